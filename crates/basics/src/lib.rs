@@ -1,4 +1,4 @@
-//! What the pure crates share. Unlike `runtime`, it needs no asynchronous runtime and no network.
+//! Small helpers for the crates that only compute. Unlike `runtime`, this crate needs neither tokio nor a network.
 
 pub mod parallel;
 pub mod profile;

@@ -3,11 +3,12 @@
 use std::{collections::VecDeque, convert::Infallible, sync::mpsc};
 
 use parking_lot::Mutex;
+
 /// How many jobs per thread may be started before the result of the first one is taken.
 pub const STARTED_AHEAD: usize = 4;
 
-/// Runs `work` on each job that `next` returns, until it returns none. Passes the results to `take`, in the order of the
-/// jobs. Both run on the calling thread. Stops at the first error of `take`.
+/// Runs `work` on each job that `next` returns, until `next` returns `None`. Passes the results to `take`, in the order
+/// of the jobs. `next` and `take` run on the calling thread. Stops at the first error of `take`.
 pub fn for_each_in_order<J: Send, R: Send, E>(
     next: impl FnMut() -> Option<J>,
     work: impl Fn(J) -> R + Sync,
@@ -23,36 +24,55 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
     work: impl Fn(J) -> R + Sync,
     mut take: impl FnMut(R) -> Result<(), E>,
 ) -> Result<(), E> {
-    let threads = threads.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)).max(1);
-    // Each job comes with the channel for its result.
-    let (start, started) = mpsc::channel::<(J, mpsc::Sender<R>)>();
-    let started = Mutex::new(started);
+    let cores = || std::thread::available_parallelism().map_or(1, usize::from);
+    let threads = threads.unwrap_or_else(cores).max(1);
+
+    let (job_sender, job_receiver) = mpsc::channel::<QueuedJob<J, R>>();
+    let job_receiver = Mutex::new(job_receiver);
+
     std::thread::scope(|scope| {
-        let start = start; // dropped at the end of this closure, which ends the threads
+        // The sender moves into this closure, so that it is dropped when the closure returns. That ends the threads.
+        let job_sender = job_sender;
         for _ in 0..threads {
-            scope.spawn(|| {
-                loop {
-                    let job = started.lock().recv();
-                    let Ok((job, result)) = job else { break };
-                    let _ = result.send(work(job)); // fails if nobody needs the result any more
-                }
-            });
+            scope.spawn(|| work_on_jobs(&job_receiver, &work));
         }
-        let mut results = VecDeque::new();
+
+        // Each started job has its own channel for its result. The oldest job is at the front.
+        let mut result_receivers = VecDeque::new();
         loop {
-            while results.len() < threads * STARTED_AHEAD
+            while result_receivers.len() < threads * STARTED_AHEAD
                 && let Some(job) = next()
             {
-                let (sender, result) = mpsc::channel();
-                let _ = start.send((job, sender)); // `started` exists until the scope ends
-                results.push_back(result);
+                let (result_sender, result_receiver) = mpsc::channel();
+                // Sending cannot fail, because `job_receiver` outlives the scope.
+                let _ = job_sender.send(QueuedJob { job, result_sender });
+                result_receivers.push_back(result_receiver);
             }
-            let Some(result) = results.pop_front() else { return Ok(()) };
+
+            let Some(oldest_receiver) = result_receivers.pop_front() else { return Ok(()) };
             // A job that panicked has no result. The panic continues when the scope ends.
-            let Ok(result) = result.recv() else { return Ok(()) };
+            let Ok(result) = oldest_receiver.recv() else { return Ok(()) };
             take(result)?;
         }
     })
+}
+
+/// A job that waits for a thread, and the channel for its result.
+struct QueuedJob<J, R> {
+    job: J,
+    result_sender: mpsc::Sender<R>,
+}
+
+/// Runs one job after the other, until the channel of jobs is closed and empty.
+fn work_on_jobs<J, R>(jobs: &Mutex<mpsc::Receiver<QueuedJob<J, R>>>, work: &impl Fn(J) -> R) {
+    loop {
+        // The lock is released at the end of this statement, so other threads can take jobs while this one works.
+        let received = jobs.lock().recv();
+        let Ok(QueuedJob { job, result_sender }) = received else { break };
+
+        // Sending fails if nobody needs the result any more.
+        let _ = result_sender.send(work(job));
+    }
 }
 
 /// Runs `work` on each job, and returns the results in the order of the jobs. If `threads` is 1, no thread is started.
@@ -61,10 +81,12 @@ pub fn map<J: Send, R: Send>(
     jobs: impl IntoIterator<Item = J>,
     work: impl Fn(J) -> R + Sync,
 ) -> Vec<R> {
-    let (mut jobs, mut results) = (jobs.into_iter(), Vec::new());
+    let mut jobs = jobs.into_iter();
     if threads <= 1 {
         return jobs.map(work).collect();
     }
+
+    let mut results = Vec::new();
     let take = |result| {
         results.push(result);
         Ok::<(), Infallible>(())

@@ -1,4 +1,4 @@
-//! Mistakes in the settings.
+//! The error for a mistake in the settings, and a parser of flag values that several crates use.
 
 use std::fmt;
 
@@ -16,6 +16,8 @@ impl std::error::Error for UsageError {}
 
 /// Reads a number from 0 to 1 from the command line.
 pub fn share(text: &str) -> Result<f64, String> {
-    let share = text.parse().ok().filter(|share| (0.0..=1.0).contains(share));
-    share.ok_or_else(|| "must be a number from 0 to 1".to_owned())
+    match text.parse() {
+        Ok(share) if (0.0..=1.0).contains(&share) => Ok(share),
+        _ => Err("must be a number from 0 to 1".to_owned()),
+    }
 }

@@ -4,8 +4,9 @@ use std::{cell::Cell, time::Duration};
 
 /// A record is rejected as `poison` after this many failed attempts.
 ///
-/// It is also the number of times that a message may be delivered without being acknowledged. After that, its record may
-/// be what crashes workers, and it is isolated. If it then is delivered as many times again, it is rejected.
+/// It is also the number of times that a message may be delivered without being acknowledged. After that, its record
+/// is suspected of crashing workers, and the message is isolated from the others. If the isolated message is delivered
+/// as many times again, the record is rejected.
 pub const MAX_ATTEMPTS: u32 = 3;
 
 /// How long one attempt may take. RabbitMQ delivers a message again after 30 minutes without an acknowledgement. A
@@ -22,22 +23,30 @@ tokio::task_local! {
 
 /// Notes that the current attempt has waited for a service, such as for a free slot of a server.
 pub fn note_waiting(time: Duration) {
-    let _ = WAITED.try_with(|waited| waited.set(waited.get() + time)); // commands such as `eval` make no attempts
+    // This fails outside of an attempt, as in the command `eval`. There is nothing to note then.
+    let _ = WAITED.try_with(|waited| waited.set(waited.get() + time));
 }
 
 /// Runs an attempt until [`ATTEMPT_DEADLINE`].
 ///
 /// # Errors
-/// [`StageError::Failed`] if its own work takes longer, and [`StageError::Unavailable`] if it had to wait.
+/// If the deadline passes, the error is [`StageError::Failed`], or [`StageError::Unavailable`] if the attempt has had
+/// a long wait for a service.
 pub async fn within_deadline<T>(attempt: impl Future<Output = T>) -> Result<T, StageError> {
     let timed = async {
         let result = tokio::time::timeout(ATTEMPT_DEADLINE, attempt).await;
-        result.map_err(|_| match WAITED.with(Cell::get) < EXCUSING_WAIT {
-            true => StageError::Failed(format!("timed out after {} s", ATTEMPT_DEADLINE.as_secs())),
-            false => StageError::Unavailable("a record has waited too long for a free slot".into()),
-        })
+        result.map_err(|_| error_for_passed_deadline())
     };
     WAITED.scope(Cell::default(), timed).await
+}
+
+/// Decides whether the record or a service is to blame that the current attempt has passed its deadline.
+fn error_for_passed_deadline() -> StageError {
+    if WAITED.with(Cell::get) < EXCUSING_WAIT {
+        StageError::Failed(format!("timed out after {} s", ATTEMPT_DEADLINE.as_secs()))
+    } else {
+        StageError::Unavailable("a record has waited too long for a free slot".into())
+    }
 }
 
 /// Why an attempt to process a record failed.
@@ -53,7 +62,7 @@ pub enum StageError {
     /// The servers of this process refuse a request for the record, but answer others. Another server may accept it.
     #[error("{0}")]
     Refused(String),
-    /// The same, but they time out or fail on the request.
+    /// The servers of this process time out or fail on a request for the record, but answer others.
     #[error("{0}")]
     Unanswered(String),
     /// The record needs an answer from the next batch. This happens only in `run` with batches.

@@ -42,6 +42,7 @@ pub enum Failure {
     Other(#[from] anyhow::Error),
 }
 
+/// Lets `?` turn each of these error types into [`Failure::Other`].
 macro_rules! other_failures {
     ($($error:ty),+) => {
         $(impl From<$error> for Failure {
@@ -70,6 +71,7 @@ impl Failure {
             Self::Waiting(_) => 4,
             Self::Limit(_) => 5,
             Self::Other(error) if error.is::<UsageError>() => 2,
+            // A `Failure` that has been wrapped in an `anyhow::Error` keeps its exit code.
             Self::Other(error) => error.downcast_ref().map_or(1, Self::exit_code),
         }
     }

@@ -6,8 +6,10 @@ use std::sync::{
     atomic::{AtomicI64, Ordering},
 };
 
-struct Armed {
+/// The point that a test has chosen with `CASE2CODE_FAILPOINT`.
+struct ArmedFailpoint {
     name: String,
+    /// The process aborts at the pass that brings this count to 0.
     passes_left: AtomicI64,
 }
 
@@ -18,8 +20,8 @@ pub fn pass(name: &str) {
     }
 }
 
-/// Aborts the process if the test chose records like this one: with `CASE2CODE_FAILPOINT=deliver:TEXT=1` every record
-/// that contains `TEXT` crashes its worker.
+/// Aborts the process if the test chose the message with this `body`. With `CASE2CODE_FAILPOINT=deliver:TEXT=1`, every
+/// message that contains `TEXT` crashes its worker.
 pub fn deliver(body: &[u8]) {
     if let Some(armed) = armed()
         && let Some(text) = armed.name.strip_prefix("deliver:")
@@ -31,25 +33,36 @@ pub fn deliver(body: &[u8]) {
 
 /// Panics if the test chose this record, with `CASE2CODE_FAILPOINT=panic:ID=1`.
 pub fn panic_at(id: &str) {
-    assert!(armed().is_none_or(|armed| armed.name.strip_prefix("panic:") != Some(id)), "the failpoint of {id}");
+    let Some(armed) = armed() else { return };
+    assert!(armed.name.strip_prefix("panic:") != Some(id), "the failpoint of {id}");
 }
 
-/// Whether the sandbox should fail on this program, with `CASE2CODE_FAILPOINT=sandbox:TEXT=1` for those that contain `TEXT`.
+/// Whether the sandbox should fail on this program. With `CASE2CODE_FAILPOINT=sandbox:TEXT=1`, it fails on all programs
+/// that contain `TEXT`.
 pub fn breaks_sandbox(program: &str) -> bool {
-    armed().and_then(|armed| armed.name.strip_prefix("sandbox:")).is_some_and(|text| program.contains(text))
+    let Some(armed) = armed() else { return false };
+    armed.name.strip_prefix("sandbox:").is_some_and(|text| program.contains(text))
 }
 
-/// Whether the process should abort here. Some callers write half of their data before they abort.
+/// Counts a pass of the point `name`, and returns whether the process should abort now. Unlike [`pass`], this lets the
+/// caller write half of its data before it aborts.
 pub fn is_hit(name: &str) -> bool {
-    armed().is_some_and(|armed| armed.name == name && armed.passes_left.fetch_sub(1, Ordering::SeqCst) == 1)
+    let Some(armed) = armed() else { return false };
+    if armed.name != name {
+        return false;
+    }
+
+    let passes_left_before = armed.passes_left.fetch_sub(1, Ordering::SeqCst);
+    passes_left_before == 1
 }
 
-fn armed() -> Option<&'static Armed> {
-    static ARMED: OnceLock<Option<Armed>> = OnceLock::new();
-    let read = || {
-        let text = std::env::var("CASE2CODE_FAILPOINT").ok()?;
-        let (name, passes) = text.rsplit_once('=')?;
-        Some(Armed { name: name.to_owned(), passes_left: AtomicI64::new(passes.parse().ok()?) })
-    };
-    if cfg!(debug_assertions) { ARMED.get_or_init(read).as_ref() } else { None }
+fn armed() -> Option<&'static ArmedFailpoint> {
+    static ARMED: OnceLock<Option<ArmedFailpoint>> = OnceLock::new();
+    if cfg!(debug_assertions) { ARMED.get_or_init(read_variable).as_ref() } else { None }
+}
+
+fn read_variable() -> Option<ArmedFailpoint> {
+    let text = std::env::var("CASE2CODE_FAILPOINT").ok()?;
+    let (name, passes) = text.rsplit_once('=')?;
+    Some(ArmedFailpoint { name: name.to_owned(), passes_left: AtomicI64::new(passes.parse().ok()?) })
 }

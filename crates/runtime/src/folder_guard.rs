@@ -1,5 +1,7 @@
-//! Ends a process whose folder is deleted or moved while it works. The lock goes with the folder, so a new run can begin
-//! under the same name. The old process would then write into that run's files.
+//! Ends a process whose folder is deleted or moved while it works.
+//!
+//! The lock file disappears with the folder, so a new run can begin under the same name. Without this guard, the old
+//! process would write into the files of the new run.
 
 use std::{
     path::{Path, PathBuf},
@@ -19,6 +21,7 @@ pub(crate) struct FolderGuard {
 }
 
 impl FolderGuard {
+    /// Begins to guard `folder`. `is_lost` gets the folder, and says whether it has been deleted or moved.
     pub fn new(folder: &Path, is_lost: impl Fn(&Path) -> bool + Send + Sync + 'static) -> Arc<Self> {
         let guard = Arc::new(Self { folder: folder.to_owned(), is_lost: Box::new(is_lost) });
         GUARDS.lock().push(Arc::downgrade(&guard));
@@ -26,7 +29,9 @@ impl FolderGuard {
     }
 }
 
-/// Call this before a file is changed. It exits at once, because cleaning up would delete files of the new run.
+/// Ends the process if `file` is in a guarded folder that has been deleted or moved. Call this before changing a file.
+///
+/// The process exits at once, because cleaning up would delete files of the new run.
 pub fn exit_if_lost(file: &Path) {
     let guards = GUARDS.lock();
     for guard in guards.iter().filter_map(Weak::upgrade) {

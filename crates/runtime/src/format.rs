@@ -10,11 +10,14 @@ pub const FORMAT: u64 = 11;
 /// The last format that has changed the columns of samples.
 pub const COLUMN_FORMAT: u64 = 11;
 
-/// The key of an identity that has the version of the rules for items. Runs of 0.6.0 and older lack it, and have version 1.
-/// All parts of a run need the same rules, because they take its items by their numbers.
+/// The key under which a run's identity (its input and settings) stores the version of the rules that turn raw code into
+/// numbered items. Runs of 0.6.0 and older lack the key, and have version 1.
+///
+/// All parts of a run need the same rules, because they divide the items among them by number.
 pub const ITEM_RULES: &str = "item_rules";
 
-/// The key of an identity whose shards grow. Without it, all shards have the same size.
+/// The key under which a run's identity stores the size up to which its shards grow. Without this key, all shards have
+/// the same size.
 pub const MAX_SHARD_SIZE: &str = "max_shard_size";
 
 /// The version of this program.
@@ -25,6 +28,7 @@ pub fn ensure_readable(format: u64, location: impl Display) -> Result<(), Failur
     if format <= FORMAT {
         return Ok(());
     }
+
     Err(Failure::Usage(format!(
         "{location} has format version {format}, but this program reads only up to {FORMAT}; use a newer case2code"
     )))

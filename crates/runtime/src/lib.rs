@@ -10,8 +10,10 @@
 //! - [`repeated_errors`]: notices the errors that are logged again and again
 //! - [`descriptors`]: raises the limit of open files
 //! - [`lock_file`]: keeps a second process away from a folder
+//! - [`folder_guard`]: ends a process whose folder has been deleted
 //! - [`output_folder`]: opens, locks, resumes and finishes the output of a command
 //! - [`manifest`]: the identity of a run, and its `run.json`
+//! - [`mod@format`]: the version of the stored files. `compat` converts what older releases have stored
 //! - [`new_file`]: replaces a file in one step
 //! - [`saved_state`]: what a stopped process needs to continue
 //! - [`progress`]: a progress bar. `pace` estimates its time left
@@ -19,6 +21,7 @@
 //! - [`failpoint`]: lets tests abort a process
 
 pub mod attempt;
+mod compat;
 pub mod descriptors;
 pub mod error;
 pub mod failpoint;

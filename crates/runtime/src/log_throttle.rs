@@ -3,28 +3,40 @@
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+
 /// The same message is logged again after this time.
 const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
 /// Remembers the last logged message and its time.
 #[derive(Debug, Default)]
-pub struct LogThrottle(Mutex<Option<(String, Instant)>>);
+pub struct LogThrottle {
+    last: Mutex<Option<LoggedMessage>>,
+}
+
+#[derive(Debug)]
+struct LoggedMessage {
+    text: String,
+    time: Instant,
+}
 
 impl LogThrottle {
-    /// Whether to log this message now. True if it differs from the last one or if that was long ago.
+    /// Whether to log this message now. It is refused only if it repeats the last one, and that was logged recently.
     pub fn allows(&self, message: &str) -> bool {
-        let mut last = self.0.lock();
-        let is_repeated =
-            last.as_ref().is_some_and(|(logged, when)| logged == message && when.elapsed() < REPEAT_AFTER);
-        if !is_repeated {
-            *last = Some((message.to_owned(), Instant::now()));
+        let mut last = self.last.lock();
+        if let Some(logged) = &*last
+            && logged.text == message
+            && logged.time.elapsed() < REPEAT_AFTER
+        {
+            return false;
         }
-        !is_repeated
+
+        *last = Some(LoggedMessage { text: message.to_owned(), time: Instant::now() });
+        true
     }
 
     /// Forgets the last message because its cause is gone. If it comes back, it is logged at once.
     pub fn reset(&self) {
-        *self.0.lock() = None;
+        *self.last.lock() = None;
     }
 }
 

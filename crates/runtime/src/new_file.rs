@@ -21,8 +21,8 @@ impl NewFile {
         Ok(NamedTempFile::from_parts(file, TempPath::try_from_path(temporary)?).into())
     }
 
-    /// Creates a hidden file with a random name, and the folder if need be. Use this if several processes may write the
-    /// same file. The umask decides whether other users can read it.
+    /// Creates a hidden file with a random name in `folder`, which is created if it is missing. Use this if several
+    /// processes may write the same file. The umask decides whether other users can read the file.
     pub fn in_folder(folder: &Path) -> io::Result<Self> {
         fs::create_dir_all(folder)?;
         Ok(tempfile::Builder::new().make_in(folder, |path| File::create_new(path))?.into())
@@ -61,6 +61,8 @@ impl Write for NewFile {
 
 /// Waits until the disk has the name of a new or renamed file.
 pub(crate) fn sync_folder_of(path: &Path) -> io::Result<()> {
-    // The parent of a bare file name is the empty path.
-    path.parent().map_or(Ok(()), |folder| File::open(Path::new(".").join(folder))?.sync_all())
+    let Some(folder) = path.parent() else { return Ok(()) };
+
+    // The parent of a bare file name is the empty path, which cannot be opened. Joining it to `.` makes it valid.
+    File::open(Path::new(".").join(folder))?.sync_all()
 }

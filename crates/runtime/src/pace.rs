@@ -1,95 +1,131 @@
 //! Estimates the time that is left from the recent rate of work.
+//!
+//! The work is a count of results. The rate is measured over a *window*, which ends at the latest result. The start of
+//! the window moves forward as the work goes on.
 
 use std::{
     collections::VecDeque,
     time::{Duration, Instant},
 };
 
-/// The rate is that of the last three quarters of the work, because the first results take longer. It is measured
-/// over at most this time, so that it follows a fleet that grows or shrinks.
+/// The window covers this share of the time so far. It leaves out the beginning, because the first results take longer.
+const WINDOW_SHARE: f64 = 0.75;
+/// The window is kept to this length, so that the rate follows a fleet that grows or shrinks.
 const MAX_WINDOW: Duration = Duration::from_secs(30 * 60);
-/// A shorter time or fewer results say nothing about the rate.
+/// A shorter window says nothing about the rate.
 const MIN_WINDOW: Duration = Duration::from_secs(5);
+/// A window with fewer results says nothing about the rate.
 const MIN_RESULTS: u64 = 8;
-/// Results come in waves at first. So the window must be as long as the wait for the first one, up to this time.
+/// Results come in waves at first. So the window must be as long as the wait for the first result, up to this time.
 const MAX_WAVE_TIME: Duration = Duration::from_secs(60);
-/// Work stands still if it has had no result for this time, and for longer than the window lasts.
+/// A shorter pause is never a standstill.
 const MIN_STANDSTILL: Duration = Duration::from_secs(30);
-/// A pause of this length is a standstill in any case, unless results are that rare.
+/// A longer pause is a standstill, unless results are so rare that such pauses are normal.
 const MAX_PAUSE: Duration = Duration::from_secs(5 * 60);
-const MARK_INTERVAL: Duration = Duration::from_secs(1);
+/// The history keeps at most one reading in this time.
+const HISTORY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The value of the count at one moment.
+#[derive(Clone, Copy, Debug)]
+struct CountReading {
+    time: Instant,
+    done: u64,
+}
 
 /// The recent history of a count.
 #[derive(Debug)]
 pub struct Pace {
     started: Instant,
-    /// `None` before the first result.
+    /// The length that the window needs before there is an estimate. It is `None` before the first result.
     min_window: Option<Duration>,
-    /// Where the window begins.
-    first: (Instant, u64),
-    /// Where it will begin later.
-    marks: VecDeque<(Instant, u64)>,
+    window_start: CountReading,
+    /// The readings after `window_start`, the oldest first. The start of the window moves from one to the next.
+    history: VecDeque<CountReading>,
     /// The latest change of the count.
-    last: (Instant, u64),
+    latest: CountReading,
 }
 
 impl Pace {
-    /// Begins to measure. Earlier processes may have `done` some work.
+    /// Begins to measure. `done` is the count so far, which may include the work of earlier processes.
     pub fn new(done: u64, now: Instant) -> Self {
-        Self { started: now, min_window: None, first: (now, done), marks: VecDeque::new(), last: (now, done) }
+        let reading = CountReading { time: now, done };
+        Self { started: now, min_window: None, window_start: reading, history: VecDeque::new(), latest: reading }
     }
 
     /// Notes the current count.
     pub fn update(&mut self, done: u64, now: Instant) {
-        if done == self.last.1 {
+        if done == self.latest.done {
             return;
         }
-        // Neither the wait for the first result nor an outage says anything about the rate.
-        if self.min_window.is_none() || self.stands_still(now) && self.results() >= MIN_RESULTS {
+
+        // Neither the wait for the first result nor an outage says anything about the rate, so measuring starts anew.
+        let is_first_result = self.min_window.is_none();
+        let ends_outage = self.stands_still(now) && self.results_in_window() >= MIN_RESULTS;
+        if is_first_result || ends_outage {
             let min_window = self.idle_time(now).clamp(MIN_WINDOW, MAX_WAVE_TIME);
             *self = Self { min_window: Some(min_window), ..Self::new(done, now) };
             return;
         }
-        self.last = (now, done);
-        if self.marks.back().is_none_or(|(at, _)| now - *at >= MARK_INTERVAL) {
-            self.marks.push_back(self.last);
+
+        self.latest = CountReading { time: now, done };
+        if self.history.back().is_none_or(|newest| now - newest.time >= HISTORY_INTERVAL) {
+            self.history.push_back(self.latest);
         }
-        let window = (now - self.started).mul_f64(0.75).clamp(self.min_window.unwrap_or(MIN_WINDOW), MAX_WINDOW);
-        let is_old = |(at, count): &mut (Instant, u64)| now - *at >= window && *count + MIN_RESULTS <= done;
-        while let Some(mark) = self.marks.pop_front_if(is_old) {
-            self.first = mark;
+        self.advance_window();
+    }
+
+    /// Moves the start of the window forward, as far as the window stays long enough and keeps enough results.
+    fn advance_window(&mut self) {
+        let latest = self.latest;
+        let min_window = self.min_window.unwrap_or(MIN_WINDOW);
+        let wanted_length = (latest.time - self.started).mul_f64(WINDOW_SHARE).clamp(min_window, MAX_WINDOW);
+
+        let can_start_window = |reading: &mut CountReading| {
+            latest.time - reading.time >= wanted_length && reading.done + MIN_RESULTS <= latest.done
+        };
+        while let Some(reading) = self.history.pop_front_if(can_start_window) {
+            self.window_start = reading;
         }
     }
 
-    fn results(&self) -> u64 {
-        self.last.1.saturating_sub(self.first.1)
+    fn results_in_window(&self) -> u64 {
+        self.latest.done.saturating_sub(self.window_start.done)
     }
 
-    fn window(&self) -> Duration {
-        self.last.0 - self.first.0
+    fn window_length(&self) -> Duration {
+        self.latest.time - self.window_start.time
     }
 
     /// The time since the last result.
     pub fn idle_time(&self, now: Instant) -> Duration {
-        now - self.last.0
+        now - self.latest.time
     }
 
+    /// Whether the current pause is longer than the window, and so long that several results should have come.
     fn stands_still(&self, now: Instant) -> bool {
-        let of_some_results = self.window().mul_f64(MIN_RESULTS as f64 / self.results().max(1) as f64);
-        self.idle_time(now) > self.window().clamp(MIN_STANDSTILL, MAX_PAUSE).max(of_some_results)
+        let window = self.window_length();
+        let time_for_min_results = window.mul_f64(MIN_RESULTS as f64 / self.results_in_window().max(1) as f64);
+        let longest_normal_pause = window.clamp(MIN_STANDSTILL, MAX_PAUSE).max(time_for_min_results);
+
+        self.idle_time(now) > longest_normal_pause
     }
 
     /// Results per second.
     pub fn rate_per_s(&self, now: Instant) -> f64 {
-        self.results() as f64 / (now - self.first.0).as_secs_f64().max(0.001)
+        let seconds = (now - self.window_start.time).as_secs_f64().max(0.001);
+        self.results_in_window() as f64 / seconds
     }
 
     /// The time until the count is `total`. `None` at the start, and while the work stands still.
     pub fn time_left(&self, total: u64, now: Instant) -> Option<Duration> {
-        if self.window() < self.min_window? || self.results() < MIN_RESULTS || self.stands_still(now) {
+        let min_window = self.min_window?;
+        let knows_rate = self.window_length() >= min_window && self.results_in_window() >= MIN_RESULTS;
+        if !knows_rate || self.stands_still(now) {
             return None;
         }
-        Duration::try_from_secs_f64(total.saturating_sub(self.last.1) as f64 / self.rate_per_s(now)).ok()
+
+        let results_left = total.saturating_sub(self.latest.done);
+        Duration::try_from_secs_f64(results_left as f64 / self.rate_per_s(now)).ok()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Instant};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::shutdown::CancellationToken;
 
@@ -23,13 +23,9 @@ pub struct Permit {
 }
 
 impl Permit {
-    fn grant(&self) -> MutexGuard<'_, Grant> {
-        self.grant.lock()
-    }
-
     /// Replaces the grant.
     pub fn renew(&self, grant: Grant) {
-        *self.grant() = grant;
+        *self.grant.lock() = grant;
     }
 
     /// Ends the permit for good.
@@ -37,16 +33,18 @@ impl Permit {
         self.revoked.cancel();
     }
 
-    /// Whether it has ended for good, so that waiting for a new grant is useless.
+    /// Whether the permit has ended for good, so that waiting for a new grant is useless.
     pub fn is_revoked(&self) -> bool {
         self.revoked.is_cancelled()
     }
 
-    /// Whether a holder that has used so many tokens may begin a request now.
+    /// Whether a holder that has used `tokens` in total may begin a request now.
     pub fn allows(&self, tokens: u64) -> bool {
-        let Grant { until, max_tokens } = *self.grant();
+        let Grant { until, max_tokens } = *self.grant.lock();
         let is_current = until.is_none_or(|until| Instant::now() < until);
-        !self.is_revoked() && is_current && max_tokens.is_none_or(|max_tokens| tokens < max_tokens)
+        let has_tokens_left = max_tokens.is_none_or(|max_tokens| tokens < max_tokens);
+
+        !self.is_revoked() && is_current && has_tokens_left
     }
 }
 

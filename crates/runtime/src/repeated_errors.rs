@@ -7,80 +7,102 @@ use std::{
     time::{Duration, Instant},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tracing::{Event, Level, Metadata, Subscriber, callsite::Identifier, field::Field};
 use tracing_subscriber::layer::{Context, Layer};
 
-/// Throttled messages come every 30 s. After a longer pause, a message counts as new.
+/// After a longer pause, an error counts as new. A throttled error is logged every 30 s, so it stays below this.
 const MAX_PAUSE: Duration = Duration::from_secs(75);
-/// An error must go on for this long. It is over when it stays away for this long and twice its last pause.
+/// An error counts as repeated once it has gone on for this long.
 const MIN_DURATION: Duration = Duration::from_secs(2);
 const MAX_TEXT_BYTES: usize = 1000;
 
-static LOGGED: LazyLock<Mutex<HashMap<Identifier, Series>>> = LazyLock::new(Mutex::default);
+/// The history of each statement in the source that has logged an error.
+static LOGGED: LazyLock<Mutex<HashMap<Identifier, ErrorHistory>>> = LazyLock::new(Mutex::default);
 
-/// The messages of one line of the source.
-struct Series {
+/// What one statement in the source has logged.
+struct ErrorHistory {
+    /// The latest message, with its fields.
     text: String,
+    /// Whether the level is "error", and not "warning".
     is_error: bool,
     first: Instant,
     last: Instant,
+    /// The time between the last two messages.
     pause: Duration,
 }
 
-impl Series {
+impl ErrorHistory {
+    /// Whether the error has been repeated for some time, and has not stayed away for much longer than its last pause.
     fn goes_on(&self, now: Instant) -> bool {
-        self.last - self.first >= MIN_DURATION && now - self.last < MIN_DURATION + 2 * self.pause
+        let has_lasted = self.last - self.first >= MIN_DURATION;
+        let is_recent = now - self.last < MIN_DURATION + 2 * self.pause;
+        has_lasted && is_recent
     }
-}
-
-fn logged() -> MutexGuard<'static, HashMap<Identifier, Series>> {
-    LOGGED.lock()
 }
 
 /// The latest text of each error that goes on, with its fields.
 pub fn current() -> Vec<String> {
-    let mut texts: Vec<String> =
-        logged().values().filter(|it| it.goes_on(Instant::now())).map(|it| it.text.clone()).collect();
+    let mut texts = Vec::new();
+    for history in LOGGED.lock().values() {
+        if history.goes_on(Instant::now()) {
+            texts.push(history.text.clone());
+        }
+    }
+
     texts.sort();
     texts
 }
 
 /// Forgets the error with this message at once, because it is known to be over.
 pub fn end(message: &str) {
-    logged().retain(|_, series| !series.text.starts_with(message));
+    LOGGED.lock().retain(|_, history| !history.text.starts_with(message));
 }
 
-/// Whether one of them is logged as an error, and not only as a warning.
+/// Whether any error that goes on is logged with the level "error", and not only as a warning.
 pub fn is_failing() -> bool {
-    logged().values().any(|series| series.is_error && series.goes_on(Instant::now()))
+    LOGGED.lock().values().any(|history| history.is_error && history.goes_on(Instant::now()))
 }
 
-/// Errors count, and so do warnings that have the field `error`. Those of libraries do not.
-pub(crate) fn counts(metadata: &Metadata<'_>) -> bool {
-    let is_warning = *metadata.level() == Level::WARN && metadata.fields().field("error").is_some();
-    (is_warning || *metadata.level() == Level::ERROR) && !metadata.target().starts_with("lapin")
+/// Whether a log event is recorded. Errors are, and so are warnings that have the field `error`. The events of the AMQP
+/// library lapin are not.
+pub(crate) fn should_record(metadata: &Metadata<'_>) -> bool {
+    let is_error = *metadata.level() == Level::ERROR;
+    let is_warning_about_error = *metadata.level() == Level::WARN && metadata.fields().field("error").is_some();
+    (is_error || is_warning_about_error) && !metadata.target().starts_with("lapin")
 }
 
-/// The layer of the log that records them.
-pub(crate) struct Recorder;
+/// The layer of the log that records the errors.
+pub(crate) struct ErrorRecorder;
 
-impl<S: Subscriber> Layer<S> for Recorder {
+impl<S: Subscriber> Layer<S> for ErrorRecorder {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
-        let (mut text, now) = (String::new(), Instant::now());
-        event.record(&mut |field: &Field, value: &dyn Debug| match field.name() {
-            "message" => text.insert_str(0, &format!("{value:?}")),
-            name => _ = write!(text, "; {name}: {value:?}"),
-        });
-        text.truncate(text.floor_char_boundary(MAX_TEXT_BYTES));
-        let (mut logged, metadata) = (logged(), event.metadata());
-        let earlier = logged.remove(&metadata.callsite()).filter(|series| now - series.last < MAX_PAUSE);
-        let (first, pause) = earlier.map_or((now, Duration::ZERO), |series| (series.first, now - series.last));
-        logged.insert(
-            metadata.callsite(),
-            Series { text, is_error: *metadata.level() == Level::ERROR, first, last: now, pause },
-        );
+        let now = Instant::now();
+        let metadata = event.metadata();
+        let is_error = *metadata.level() == Level::ERROR;
+        let mut history = ErrorHistory { text: text_of(event), is_error, first: now, last: now, pause: Duration::ZERO };
+
+        let mut logged = LOGGED.lock();
+        if let Some(earlier) = logged.remove(&metadata.callsite())
+            && now - earlier.last < MAX_PAUSE
+        {
+            history.first = earlier.first;
+            history.pause = now - earlier.last;
+        }
+        logged.insert(metadata.callsite(), history);
     }
+}
+
+/// The message of an event, followed by its other fields.
+fn text_of(event: &Event<'_>) -> String {
+    let mut text = String::new();
+    event.record(&mut |field: &Field, value: &dyn Debug| match field.name() {
+        "message" => text.insert_str(0, &format!("{value:?}")),
+        name => _ = write!(text, "; {name}: {value:?}"),
+    });
+
+    text.truncate(text.floor_char_boundary(MAX_TEXT_BYTES));
+    text
 }
 
 #[cfg(test)]
@@ -89,16 +111,16 @@ mod tests {
 
     use tracing_subscriber::layer::SubscriberExt as _;
 
-    use super::{Recorder, Series, end, logged};
+    use super::{ErrorHistory, ErrorRecorder, LOGGED, end};
 
     #[test]
     fn only_the_error_that_is_over_is_forgotten() {
-        tracing::subscriber::with_default(tracing_subscriber::registry().with(Recorder), || {
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(ErrorRecorder), || {
             tracing::warn!(error = "refused", "no broker");
             tracing::warn!(error = "full", "no disk");
         });
         end("no broker");
-        let is_known = |start: &str| logged().values().any(|series| series.text.starts_with(start));
+        let is_known = |start: &str| LOGGED.lock().values().any(|history| history.text.starts_with(start));
         assert!(is_known("no disk") && !is_known("no broker"));
     }
 
@@ -107,8 +129,14 @@ mod tests {
         let first = Instant::now();
         let at = |seconds| first + Duration::from_secs(seconds);
         let goes_on = |last, pause, now| {
-            Series { text: String::new(), is_error: true, first, last: at(last), pause: Duration::from_secs(pause) }
-                .goes_on(at(now))
+            ErrorHistory {
+                text: String::new(),
+                is_error: true,
+                first,
+                last: at(last),
+                pause: Duration::from_secs(pause),
+            }
+            .goes_on(at(now))
         };
         assert!(goes_on(10, 1, 12) && goes_on(30, 30, 80));
         assert!(!goes_on(0, 0, 0) && !goes_on(10, 1, 15));

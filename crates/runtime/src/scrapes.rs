@@ -1,4 +1,5 @@
-//! Remembers who fetches the metrics, so that a process can wait until Prometheus has its final ones.
+//! Remembers who fetches the metrics, so that a process can wait until Prometheus has its final ones. Each such request
+//! is called a scrape.
 
 use std::{
     collections::BTreeMap,
@@ -13,8 +14,10 @@ use crate::new_counters::KnownSeries;
 
 /// A process waits at most this long after a scrape for the next one.
 const MAX_WAIT: Duration = Duration::from_secs(65);
-/// Prometheus is taken to find and scrape a new process within this time.
+/// Prometheus is assumed to find and scrape a new process within this time.
 const FIRST_SCRAPE_TIME: Duration = Duration::from_secs(35);
+/// After the last scrape is noted, its response needs some time to be sent.
+const RESPONSE_TIME: Duration = Duration::from_millis(500);
 
 /// Tells the clients that fetch the metrics apart.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,19 +28,24 @@ pub struct Peer {
 
 /// What is known of one client.
 struct Scraper {
-    last: Instant,
-    /// The time between its last two scrapes.
-    gap: Option<Duration>,
+    last_scrape: Instant,
+    /// The time between its last two scrapes. `None` if it has come only once.
+    interval: Option<Duration>,
     known: KnownSeries,
     /// Whether its last scrape has got 0 in place of a count.
     lacks_counts: bool,
 }
 
 impl Scraper {
-    /// How long to wait for its next scrape. `patience` counts if it has come only once, and has got true values.
-    fn due(&self, patience: Duration) -> Instant {
-        let patience = if self.lacks_counts { FIRST_SCRAPE_TIME } else { patience };
-        self.last + self.gap.map_or(patience, |gap| 2 * gap).min(MAX_WAIT)
+    /// The time until which its next scrape is awaited. `patience` is the wait for a client that has come only once, and
+    /// has got true values then.
+    fn deadline(&self, patience: Duration) -> Instant {
+        let wait = match self.interval {
+            Some(interval) => 2 * interval,
+            None if self.lacks_counts => FIRST_SCRAPE_TIME,
+            None => patience,
+        };
+        self.last_scrape + wait.min(MAX_WAIT)
     }
 }
 
@@ -53,18 +61,23 @@ impl Scrapes {
         Self { begun: Instant::now(), scrapers: watch::Sender::default() }
     }
 
-    /// Notes a scrape. Among `counters`, those that are new to the peer become 0.
+    /// Notes a scrape by `peer`, and sets those `counters` to 0 that the peer has not seen yet.
     pub fn note(&self, peer: Peer, counters: &mut [MetricFamily]) {
         self.scrapers.send_modify(|scrapers| {
-            scrapers.retain(|_, scraper| scraper.last.elapsed() < MAX_WAIT);
-            let (gap, mut known) = match scrapers.remove(&peer) {
-                Some(scraper) => (Some(scraper.last.elapsed()), scraper.known),
-                None if self.begun.elapsed() < MAX_WAIT => (None, KnownSeries::default()),
-                // The work of days must not look like that of a moment.
-                None => (None, KnownSeries::of(counters)),
+            scrapers.retain(|_, scraper| scraper.last_scrape.elapsed() < MAX_WAIT);
+
+            let earlier = scrapers.remove(&peer);
+            let interval = earlier.as_ref().map(|scraper| scraper.last_scrape.elapsed());
+            let mut known = match earlier {
+                Some(scraper) => scraper.known,
+                None if self.begun.elapsed() < MAX_WAIT => KnownSeries::default(),
+                // The process is old and only the peer is new, so the peer gets the true values. If it first got 0, the
+                // work of days would look like that of a moment.
+                None => KnownSeries::of(counters),
             };
+
             let lacks_counts = known.start_at_zero(counters);
-            scrapers.insert(peer, Scraper { last: Instant::now(), gap, known, lacks_counts });
+            scrapers.insert(peer, Scraper { last_scrape: Instant::now(), interval, known, lacks_counts });
         });
     }
 
@@ -73,31 +86,42 @@ impl Scrapes {
         self.scrapers.borrow().is_empty()
     }
 
-    /// Waits for all who come regularly. With `is_patient`, also for a Prometheus that has come once, or not yet.
+    /// Waits until each client that comes regularly has fetched the final values. With `is_patient`, this also waits for
+    /// a Prometheus that has come only once, or not yet.
     pub async fn wait_for_next(&self, is_patient: bool) {
-        let begun = Instant::now();
+        let wait_begun = Instant::now();
         let patience = if is_patient { FIRST_SCRAPE_TIME } else { Duration::ZERO };
         let mut changes = self.scrapers.subscribe();
         let mut has_waited = false;
-        loop {
-            let deadline = {
-                let scrapers = changes.borrow_and_update();
-                let waiting = scrapers.values().filter(|scraper| scraper.last < begun || scraper.lacks_counts);
-                let of_first = scrapers.is_empty().then_some(begun + patience);
-                waiting.map(|scraper| scraper.due(patience)).chain(of_first).max()
-            };
-            let Some(deadline) = deadline.filter(|deadline| *deadline > Instant::now()) else { break };
 
-            if !std::mem::replace(&mut has_waited, true) {
-                let seconds = deadline.duration_since(begun).as_secs() + 1;
+        loop {
+            let Some(deadline) = last_deadline(&changes.borrow_and_update(), wait_begun, patience) else { break };
+            if deadline <= Instant::now() {
+                break;
+            }
+
+            if !has_waited {
+                has_waited = true;
+                let seconds = deadline.duration_since(wait_begun).as_secs() + 1;
                 tracing::info!("waiting up to {seconds} s for Prometheus to fetch the final metrics");
             }
             let _ = tokio::time::timeout_at(deadline.into(), changes.changed()).await;
         }
+
         if has_waited {
-            tokio::time::sleep(Duration::from_millis(500)).await; // for sending the response
+            tokio::time::sleep(RESPONSE_TIME).await;
         }
     }
+}
+
+/// The time until which any client is awaited. `None` if all have got true values since `wait_begun`.
+fn last_deadline(scrapers: &BTreeMap<Peer, Scraper>, wait_begun: Instant, patience: Duration) -> Option<Instant> {
+    if scrapers.is_empty() {
+        return Some(wait_begun + patience);
+    }
+
+    let awaited = scrapers.values().filter(|scraper| scraper.last_scrape < wait_begun || scraper.lacks_counts);
+    awaited.map(|scraper| scraper.deadline(patience)).max()
 }
 
 #[cfg(test)]

@@ -9,7 +9,9 @@ use crate::error::Failure;
 /// Unfinished messages will be delivered again.
 pub fn on_signals() -> std::io::Result<CancellationToken> {
     let token = CancellationToken::new();
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+
     let stop = token.clone();
     tokio::spawn(async move {
         for is_second in [false, true] {
@@ -24,11 +26,12 @@ pub fn on_signals() -> std::io::Result<CancellationToken> {
             stop.cancel();
         }
     });
+
     Ok(token)
 }
 
-/// Turns [`Failure::Interrupted`] into success. For workers that were stopped before they had received any message: no
-/// work is left behind.
+/// Turns [`Failure::Interrupted`] into success. This is for a worker that was stopped before it had received any
+/// message, and so leaves no work behind.
 pub fn ignore_interrupted(result: Result<(), Failure>) -> Result<(), Failure> {
     match result {
         Err(Failure::Interrupted) => Ok(()),

@@ -24,7 +24,8 @@ pub fn further_authorities() -> &'static [CertificateDer<'static>] {
     &ALL
 }
 
-/// A wrong file is only a warning, because the variable may be meant for another program.
+/// Reads the certificates in the file that an environment variable names. A wrong file causes only a warning, because
+/// the variable may be meant for another program.
 fn read_bundle(variable: &str) -> Vec<CertificateDer<'static>> {
     let Some(path) = std::env::var_os(variable).filter(|path| !path.is_empty()) else { return Vec::new() };
     let mut certificates = match CertificateDer::pem_file_iter(&path) {
@@ -34,6 +35,7 @@ fn read_bundle(variable: &str) -> Vec<CertificateDer<'static>> {
             return Vec::new();
         }
     };
+
     // One certificate that the library cannot read would keep a client from being built.
     certificates.retain(|certificate| rustls::RootCertStore::empty().add(certificate.clone()).is_ok());
     if certificates.is_empty() {
@@ -47,7 +49,8 @@ pub fn is_about_certificate(error: &(dyn std::error::Error + 'static)) -> bool {
     if let Some(rustls::Error::InvalidCertificate(_)) = error.downcast_ref() {
         return true;
     }
-    // `source` of an I/O error skips the error that it wraps.
+
+    // The method `source` of an I/O error skips the error that it wraps, so that error is taken with `get_ref`.
     match error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref) {
         Some(wrapped) => is_about_certificate(wrapped),
         None => error.source().is_some_and(is_about_certificate),

@@ -6,23 +6,30 @@ use anyhow::{Context as _, bail};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 
-use super::releases::{self, Format};
 use crate::{
+    compat::{self, IdentityFormat},
     error::Failure,
-    format::{COLUMN_FORMAT, FORMAT, ITEM_RULES, MAX_SHARD_SIZE, VERSION, ensure_readable},
+    format::{COLUMN_FORMAT, FORMAT, MAX_SHARD_SIZE, VERSION, ensure_readable},
     saved_state::{differences, ensure_same_identity, read_json},
 };
 
-/// Hashes of templates, each with the setting that names the user's own. Built-in templates may change in an upgrade.
-const TEMPLATES: [(&str, &str); 7] = [
-    ("wording", "wording_file"),
-    ("prompt_sha256", "prompts_dir"),
-    ("structured_prompt_sha256", "prompts_dir"),
-    ("repair_prompt_sha256", "prompts_dir"),
-    ("review_prompt_sha256", "prompts_dir"),
-    ("further_prompt_sha256", "prompts_dir"),
-    ("derive_prompt_sha256", "prompts_dir"),
+/// The settings that hold the hash of a template.
+const TEMPLATE_HASHES: [TemplateHash; 7] = [
+    TemplateHash { key: "wording", path_key: "wording_file" },
+    TemplateHash { key: "prompt_sha256", path_key: "prompts_dir" },
+    TemplateHash { key: "structured_prompt_sha256", path_key: "prompts_dir" },
+    TemplateHash { key: "repair_prompt_sha256", path_key: "prompts_dir" },
+    TemplateHash { key: "review_prompt_sha256", path_key: "prompts_dir" },
+    TemplateHash { key: "further_prompt_sha256", path_key: "prompts_dir" },
+    TemplateHash { key: "derive_prompt_sha256", path_key: "prompts_dir" },
 ];
+
+struct TemplateHash {
+    /// The setting that holds the hash.
+    key: &'static str,
+    /// The setting with which users name their own template. Without it, the built-in template is used.
+    path_key: &'static str,
+}
 
 /// The input and the settings of a run. Each stage adds its own with [`Self::with`]. Those that concern the whole run
 /// are the [`IdentityFields`], and [`Self::read_as`] reads others.
@@ -31,9 +38,10 @@ const TEMPLATES: [(&str, &str); 7] = [
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "Map<String, Value>", into = "Map<String, Value>")]
 pub struct Identity {
+    /// The settings exactly as they were stored.
     stored: Map<String, Value>,
-    stored_format: Format,
-    /// `stored`, and the settings that its release did not have.
+    stored_format: IdentityFormat,
+    /// The stored settings, completed by those that did not exist yet in the release that stored them.
     settings: Map<String, Value>,
     fields: IdentityFields,
 }
@@ -44,6 +52,7 @@ pub struct Identity {
 pub struct IdentityFields {
     /// The version of the program that has collected the items.
     pub version: Option<String>,
+    /// The command that wrote the output, if it is `solve`, `vary` or `select`.
     command: Option<String>,
     /// The seed of all random choices.
     pub seed: u64,
@@ -51,7 +60,7 @@ pub struct IdentityFields {
     pub shard_size: u64,
     /// Number of items up to which shards grow. `None` if they do not.
     pub max_shard_size: Option<u64>,
-    /// The number of the part, from 0.
+    /// The number of the part, from 0. With `--parts`, several processes each make one part of a run.
     pub part: u64,
     /// Number of parts. 0 for a run without parts.
     pub parts: u64,
@@ -78,13 +87,14 @@ pub struct IdentityFields {
 impl Identity {
     /// An identity in the format of this program, with the fields of `settings`.
     pub fn new(settings: impl Serialize) -> anyhow::Result<Self> {
-        Self::try_from(table(json!({ "schema": FORMAT }))?)?.with(settings)
+        let format_only = to_object(json!({ "schema": FORMAT }))?;
+        Self::try_from(format_only)?.with(settings)
     }
 
     /// Adds the fields of `settings`. They replace those of the same name.
     pub fn with(&self, settings: impl Serialize) -> anyhow::Result<Self> {
         let mut stored = self.stored.clone();
-        stored.extend(table(settings)?);
+        stored.extend(to_object(settings)?);
         Ok(Self::try_from(stored)?)
     }
 
@@ -125,14 +135,14 @@ impl Identity {
         self.command.as_deref() == Some("select")
     }
 
-    /// The name of the release that has stored it, if that release stored no version.
+    /// The name of the release that has stored this identity, if that release is too old to store its version.
     pub fn older_release(&self) -> Option<&'static str> {
         self.stored_format.release()
     }
 
     /// Whether the input files are identified by their bytes.
     pub fn has_content_hashes(&self) -> bool {
-        releases::has_content_hashes(&self.stored)
+        compat::has_content_hashes(&self.stored)
     }
 
     /// The same settings in the format of this program, which older programs refuse.
@@ -140,15 +150,17 @@ impl Identity {
         self.with(json!({ "schema": FORMAT }))
     }
 
-    /// The same with the [`IdentityFields::first_format`] of the run that it continues, if there is one.
+    /// A copy with the [`IdentityFields::first_format`] of `saved`, the run that is continued. Without `saved`, the run
+    /// is new and gets the current columns.
     pub fn continuing(&self, saved: Option<&Self>) -> anyhow::Result<Self> {
-        let first_format = saved.map_or(COLUMN_FORMAT, |it| it.first_format);
+        let first_format = saved.map_or(COLUMN_FORMAT, |saved| saved.first_format);
+
         let mut stored = self.stored.clone();
-        releases::keep_names(&mut stored, first_format);
+        compat::keep_names(&mut stored, first_format);
         Self::try_from(stored)?.with(json!({ "first_format": first_format }))
     }
 
-    /// Only the settings that were stored.
+    /// A copy with only the stored settings, without those that were added because an older release lacked them.
     pub(crate) fn without_added_settings(&self) -> Self {
         Self { settings: self.stored.clone(), ..self.clone() }
     }
@@ -160,63 +172,73 @@ impl Identity {
         Ok(Self::try_from(stored)?)
     }
 
-    /// Describes the settings in which another part of the run differs, but must not.
+    /// Describes the settings that must be the same in all parts of a run, but differ in the part `other`.
     pub fn differences_to_part(&self, other: &Self) -> Vec<String> {
-        let mut common = other.common_to_parts();
+        let mut our_settings = self.common_to_parts();
+        let mut their_settings = other.common_to_parts();
+
+        // The built-in templates come with the program, so they may differ between its versions.
         if self.version != other.version {
-            // These come with the program.
-            common.retain(|name, _| TEMPLATES.iter().all(|(hash, _)| hash != name));
+            their_settings.retain(|name, _| TEMPLATE_HASHES.iter().all(|hash| hash.key != name));
         }
-        let mut own = self.common_to_parts();
-        forget_same_environment(&mut common, &own);
-        for settings in [&mut own, &mut common] {
-            settings.entry(ITEM_RULES).or_insert(json!(1));
-            settings.entry(MAX_SHARD_SIZE).or_insert(Value::Null);
+        forget_same_environment(&mut their_settings, &our_settings);
+
+        for settings in [&mut our_settings, &mut their_settings] {
+            compat::add_item_rules(settings);
+            add_missing_max_shard_size(settings);
         }
-        differences("", &own.into(), &common.into())
+        differences("", &our_settings.into(), &their_settings.into())
     }
 
     /// The settings that are the same in all parts of a run.
     pub fn common_to_parts(&self) -> Map<String, Value> {
         let mut common = self.stored.clone();
-        common.retain(|name, _| !["part", "version", "wording", "commits"].contains(&name.as_str()));
-        // The shared index is named by a hash of these, and must keep its name when a part is upgraded.
+        remove_all(&mut common, &["part", "version", "wording", "commits"]);
+
+        // The index that the parts share is named by a hash of these settings. The format is fixed here, so that the
+        // index keeps its name when a part is upgraded.
         common.insert("schema".into(), json!(7));
         common
     }
 
     /// Checks that a command with the identity `now` continues this run, which is stored at `location`.
     pub fn ensure_continued_by(&self, now: &Self, location: impl Display) -> Result<(), Failure> {
+        // Only settings that both sides have are compared. So removing a setting from `now` allows it to change.
         let mut now = now.stored.clone();
-        for (hash, own) in TEMPLATES {
-            // A folder of prompts may lack some templates, and those are built in.
-            let is_upgrade = own == "prompts_dir" && self.version.as_deref() != Some(VERSION);
-            if is_upgrade || now.get(own).is_none_or(Value::is_null) {
-                now.remove(hash);
-            }
-        }
-        // The user's templates may move, because their hashes are compared. So may a commit, because its files are.
-        now.retain(|name, _| !["schema", "version", "wording_file", "prompts_dir", "commits"].contains(&name.as_str()));
-        // These describe the inputs, which are compared by their hashes.
-        now.retain(|name, _| !["sources", "wording_text"].contains(&name.as_str()));
+        self.forget_built_in_templates(&mut now);
+        remove_all(&mut now, &["schema", "version"]);
+        // The user's templates may move, because their hashes are compared. A commit may change, because its files are.
+        remove_all(&mut now, &["wording_file", "prompts_dir", "commits"]);
+        // These settings only describe the inputs, which are compared by their hashes.
+        remove_all(&mut now, &["sources", "wording_text"]);
         forget_same_environment(&mut now, &self.stored);
-        for name in ["decontaminate", "exclude"] {
-            let hash = |settings: &Map<String, Value>| settings.get(name)?.get("hash").cloned();
-            if hash(&now).is_some() && hash(&now) == hash(&self.stored) {
-                now.remove(name); // these files may move too
-            }
-        }
+        forget_files_with_same_hash(&mut now, &self.stored);
+
         self.stored_format.align(&mut now, &self.stored);
         if self.settings.get("names") != now.get("names") {
-            releases::keep_names(&mut now, self.first_format);
+            compat::keep_names(&mut now, self.first_format);
         }
+
         let mut before = self.settings.clone();
         if now.contains_key("shard_size") {
-            for settings in [&mut before, &mut now] {
-                settings.entry(MAX_SHARD_SIZE).or_insert(Value::Null);
-            }
+            add_missing_max_shard_size(&mut before);
+            add_missing_max_shard_size(&mut now);
         }
         ensure_same_identity(&before.into(), &now.into(), location)
+    }
+
+    /// Removes the hashes of built-in templates from `now`, because these templates may change in an upgrade.
+    fn forget_built_in_templates(&self, now: &mut Map<String, Value>) {
+        let is_upgrade = self.version.as_deref() != Some(VERSION);
+
+        for TemplateHash { key, path_key } in TEMPLATE_HASHES {
+            let is_built_in = now.get(path_key).is_none_or(Value::is_null);
+            // A user's folder of prompts may lack some templates, and the built-in ones then take their place.
+            let may_be_built_in = path_key == "prompts_dir";
+            if is_built_in || (may_be_built_in && is_upgrade) {
+                now.remove(key);
+            }
+        }
     }
 }
 
@@ -225,30 +247,57 @@ pub fn minor_version(version: &str) -> &str {
     version.match_indices('.').nth(1).map_or(version, |(end, _)| &version[..end])
 }
 
-/// A new build has another image, and perhaps a newer patch release of Python. Each sample names its own.
+/// Removes the settings of the sandbox from `now` that may change with a new build: the image, and the patch release of
+/// Python. Each sample names the environment in which it was made.
 fn forget_same_environment(now: &mut Map<String, Value>, before: &Map<String, Value>) {
-    let python = |settings: &Map<String, Value>| Some(minor_version(settings.get("python")?.as_str()?).to_owned());
-    if python(now) == python(before) {
+    if minor_python_version(now) == minor_python_version(before) {
         now.remove("python");
     }
     now.remove("sandbox_image_digest");
 }
 
-fn table(settings: impl Serialize) -> anyhow::Result<Map<String, Value>> {
-    let Value::Object(table) = serde_json::to_value(settings)? else { bail!("the settings are not a table") };
-    Ok(table)
+fn minor_python_version(settings: &Map<String, Value>) -> Option<&str> {
+    settings.get("python")?.as_str().map(minor_version)
+}
+
+/// Removes `--decontaminate` and `--exclude` from `now` if their hashes are unchanged, so that their files may move.
+fn forget_files_with_same_hash(now: &mut Map<String, Value>, before: &Map<String, Value>) {
+    for name in ["decontaminate", "exclude"] {
+        let hash_now = now.get(name).and_then(|files| files.get("hash"));
+        let hash_before = before.get(name).and_then(|files| files.get("hash"));
+        if hash_now.is_some() && hash_now == hash_before {
+            now.remove(name);
+        }
+    }
+}
+
+/// A run whose shards do not grow lacks this setting. It gets null, because a missing setting would not be compared.
+fn add_missing_max_shard_size(settings: &mut Map<String, Value>) {
+    settings.entry(MAX_SHARD_SIZE).or_insert(Value::Null);
+}
+
+/// Removes these settings, and keeps the order of the others.
+fn remove_all(settings: &mut Map<String, Value>, names: &[&str]) {
+    settings.retain(|name, _| !names.contains(&name.as_str()));
+}
+
+fn to_object(settings: impl Serialize) -> anyhow::Result<Map<String, Value>> {
+    let Value::Object(object) = serde_json::to_value(settings)? else { bail!("the settings are not a table") };
+    Ok(object)
 }
 
 impl TryFrom<Map<String, Value>> for Identity {
     type Error = serde_json::Error;
 
     fn try_from(stored: Map<String, Value>) -> serde_json::Result<Self> {
-        let stored_format = Format::of(&stored);
+        let stored_format = IdentityFormat::of(&stored);
         let settings = stored_format.complete(&stored);
+
         let mut fields = IdentityFields::deserialize(&settings)?;
         if !stored.contains_key("first_format") {
-            fields.first_format = releases::first_format(&stored);
+            fields.first_format = compat::first_format(&stored);
         }
+
         Ok(Self { fields, stored, stored_format, settings })
     }
 }

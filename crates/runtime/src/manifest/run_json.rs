@@ -1,4 +1,4 @@
-//! The file `run.json`.
+//! The file `run.json`, which a command writes last. It says how the output was made, and what it holds.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -36,9 +36,9 @@ pub struct Manifest<C> {
 /// The workers that had the same settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WorkerCount {
-    /// Number of the functions that they have worked on.
+    /// Number of the functions that these workers have worked on.
     pub functions: u64,
-    /// Their `program`, `version` and `settings`.
+    /// The `program`, `version` and `settings` of these workers.
     #[serde(flatten)]
     pub worker: Map<String, Value>,
 }
@@ -62,11 +62,10 @@ pub struct LastProcess {
 impl<C: Serialize> Manifest<C> {
     /// The manifest of work that this program has finished.
     pub fn new(identity: Identity, counts: C) -> Self {
-        let (version, versions) = (VERSION.to_owned(), Vec::new());
         Self {
             complete: true,
-            version,
-            versions,
+            version: VERSION.to_owned(),
+            versions: Vec::new(),
             identity,
             counts,
             usage: Value::Null,
@@ -83,13 +82,19 @@ impl<C: Serialize> Manifest<C> {
     /// A short hash of settings and counts. It stands in the header of the dataset card, because the cache of `datasets`
     /// confuses folders with the same name and header.
     pub fn digest(&self) -> String {
-        blake3::hash(format!("{}{}", json!(self.identity), json!(self.counts)).as_bytes()).to_hex()[..16].to_owned()
+        let text = format!("{}{}", json!(self.identity), json!(self.counts));
+        blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
     }
 
-    /// The versions that took part, and this one.
+    /// The versions that took part in the run, including that of this program.
     pub fn versions_with_own(&self) -> Vec<String> {
         let mut versions = self.versions.clone();
-        versions.extend(self.identity.older_release().filter(|_| self.versions.is_empty()).map(str::to_owned));
+        if versions.is_empty()
+            && let Some(release) = self.identity.older_release()
+        {
+            versions.push(release.to_owned());
+        }
+
         if !versions.iter().any(|version| version == VERSION) {
             versions.push(VERSION.to_owned());
         }

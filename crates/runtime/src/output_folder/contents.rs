@@ -1,6 +1,10 @@
-//! Finds out what a folder holds. Nothing here changes it.
+//! Finds out what an output folder holds. Nothing here changes the folder.
+//!
+//! The rows of an output are in *part files*, which are called `part-NNNNN`. These have nothing to do with the *parts
+//! of a run*, which are the processes that share a run under `--parts`.
 
 use std::{
+    ffi::OsString,
     fs::{self, File},
     io::{BufRead as _, BufReader},
     path::{Path, PathBuf},
@@ -25,18 +29,19 @@ pub const RUN_EVENTS: &str = "run.jsonl";
 pub(super) const SINK_IDENTITY: &str = "sink.json";
 /// The state file with the identity of an unfinished `solve`.
 pub(super) const SOLVE_IDENTITY: &str = "solve.json";
-/// The same for `vary`.
+/// The state file with the identity of an unfinished `vary`.
 pub(super) const VARY_IDENTITY: &str = "vary.json";
 /// The state file that says that the folder has had visible files.
 pub(super) const HAS_OUTPUT: &str = "has-output";
-/// The file in a work folder that has the URL of its output.
+/// The file in a work folder that has the URL of its output. A work folder holds files until they are uploaded.
 pub const OUTPUT_MARK: &str = ".uploaded-to.json";
 /// The file in a work folder that names the start of the run that it belongs to.
 pub const START_MARK: &str = ".start.json";
+/// A folder with any of these files holds an evaluation.
 const EVALUATION_FILES: [&str; 3] = [".state/generation.json", ".state/identity.json", "verdicts.jsonl"];
 /// The folder in which the parts of a run say how far they are.
 pub const PARTS: &str = "parts";
-/// The folders with the samples and the rejections.
+/// The folders with the part files of the samples and the rejections.
 pub const PART_FOLDERS: [&str; 3] = ["data", "validation", "rejected"];
 
 /// The message for a folder that [`is_unfinished`].
@@ -44,7 +49,7 @@ pub const UNFINISHED: &str = "the run in this folder is not finished; run its co
 
 /// What a folder holds.
 pub(super) enum Contents {
-    /// No output, but perhaps the state of a command that has ended before it began to work.
+    /// The folder has no output. It may have the state of a command that has ended before it began to work.
     Nothing,
     /// The output of `run`, `sink`, `assemble`, `select`, `vary` or `solve`.
     Finished(Identity),
@@ -54,7 +59,7 @@ pub(super) enum Contents {
     StoppedVary(Identity),
     /// A stopped `assemble` or `select`, which keeps no state and so is known by its files alone.
     StoppedAssemble {
-        has_parts: bool,
+        has_part_files: bool,
     },
     Evaluation,
     /// Files that case2code did not write.
@@ -62,32 +67,36 @@ pub(super) enum Contents {
 }
 
 impl Contents {
-    /// Refuses a newer format.
+    /// Inspects the folder `out`. Fails if its work has a newer format.
     pub fn of(out: &Path) -> Result<Self, Failure> {
-        // If the folder cannot be read, locking it fails with a better message.
-        let names = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
-        Ok(if is_deleted(out) {
-            Self::Nothing
-        } else if is_evaluation(out) {
-            Self::Evaluation
-        } else if has_manifest(out) {
-            Identity::in_file(&out.join(MANIFEST), out.display())?.map_or(Self::Foreign, Self::Finished)
-        } else if let Some(identity) = state_identity(out, SOLVE_IDENTITY)? {
-            Self::StoppedSolve(identity)
-        } else if let Some(identity) = state_identity(out, VARY_IDENTITY)? {
-            Self::StoppedVary(identity)
-        } else if is_unfinished(out) {
-            Self::StoppedRun(run_identity(out)?)
-        } else if names(out)
-            .all(|name| [STATE, OUTPUT_MARK, START_MARK].iter().any(|own| name.to_string_lossy().starts_with(own)))
-        {
-            Self::Nothing
-        } else if out.join(STATE).exists() && !out.join(MANIFEST).exists() {
-            let mut files = PART_FOLDERS.iter().flat_map(|folder| names(&out.join(folder)));
-            Self::StoppedAssemble { has_parts: files.any(|name| is_part(&name.to_string_lossy())) }
-        } else {
-            Self::Foreign
-        })
+        if is_deleted(out) {
+            return Ok(Self::Nothing);
+        }
+        if is_evaluation(out) {
+            return Ok(Self::Evaluation);
+        }
+        if has_manifest(out) {
+            let identity = Identity::in_file(&out.join(MANIFEST), out.display())?;
+            return Ok(identity.map_or(Self::Foreign, Self::Finished));
+        }
+
+        if let Some(identity) = state_identity(out, SOLVE_IDENTITY)? {
+            return Ok(Self::StoppedSolve(identity));
+        }
+        if let Some(identity) = state_identity(out, VARY_IDENTITY)? {
+            return Ok(Self::StoppedVary(identity));
+        }
+        if is_unfinished(out) {
+            return Ok(Self::StoppedRun(run_identity(out)?));
+        }
+
+        if names_in(out).all(|name| is_state_or_mark(&name.to_string_lossy())) {
+            return Ok(Self::Nothing);
+        }
+        if out.join(STATE).exists() && !out.join(MANIFEST).exists() {
+            return Ok(Self::StoppedAssemble { has_part_files: has_part_files(out) });
+        }
+        Ok(Self::Foreign)
     }
 
     pub fn identity(&self) -> Option<&Identity> {
@@ -101,33 +110,57 @@ impl Contents {
     }
 }
 
-/// Whether a file of this name is a part, or was to become one.
-pub(super) fn is_part(name: &str) -> bool {
+/// The names in a folder. An unreadable folder counts as empty, because locking it fails with a better message.
+fn names_in(folder: &Path) -> impl Iterator<Item = OsString> + use<> {
+    let entries = fs::read_dir(folder).into_iter().flatten();
+    entries.filter_map(Result::ok).map(|entry| entry.file_name())
+}
+
+fn is_state_or_mark(name: &str) -> bool {
+    [STATE, OUTPUT_MARK, START_MARK].iter().any(|prefix| name.starts_with(prefix))
+}
+
+fn has_part_files(out: &Path) -> bool {
+    let mut names = PART_FOLDERS.iter().flat_map(|folder| names_in(&out.join(folder)));
+    names.any(|name| is_part_file(&name.to_string_lossy()))
+}
+
+/// Whether this is the name of a part file, or of the hidden file under which one is written.
+pub(super) fn is_part_file(name: &str) -> bool {
     name.trim_start_matches('.').starts_with("part-")
 }
 
+/// Whether the folder has a `run.json` that case2code has written.
 fn has_manifest(out: &Path) -> bool {
-    read_json::<Value>(&out.join(MANIFEST)).ok().flatten().is_some_and(|run| run.get("identity").is_some())
+    let Ok(Some(manifest)) = read_json::<Value>(&out.join(MANIFEST)) else { return false };
+    manifest.get("identity").is_some()
 }
 
+/// Reads the identity in the state file `name`, if that file exists.
 fn state_identity(out: &Path, name: &str) -> Result<Option<Identity>, Failure> {
     let file = state_file(out, name);
-    let stored = if file.exists() { read_json(&file)? } else { None };
-    stored.map(|stored| Identity::from_json(&stored, out.display())).transpose()
+    if !file.exists() {
+        return Ok(None);
+    }
+
+    let Some(stored) = read_json(&file)? else { return Ok(None) };
+    Identity::from_json(&stored, out.display()).map(Some)
 }
 
-/// The identity with which a run was opened, and the settings of its sink.
+/// The identity with which an unfinished run was opened, together with the settings of its sink.
 fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
     let file = state_file(out, RUN_EVENTS);
     let events = BufReader::new(File::open(&file).with_context(|| format!("reading {}", file.display()))?);
+
     for line in events.split(b'\n') {
-        if let Some(stored) = serde_json::from_slice::<Value>(&line?).unwrap_or_default().pointer("/open/identity") {
-            let identity = Identity::from_json(stored, out.display())?;
-            return Ok(Some(match state_identity(out, SINK_IDENTITY)? {
-                Some(sink) => identity.with(sink.settings())?,
-                None => identity,
-            }));
+        let event: Value = serde_json::from_slice(&line?).unwrap_or_default();
+        let Some(stored) = event.pointer("/open/identity") else { continue };
+
+        let mut identity = Identity::from_json(stored, out.display())?;
+        if let Some(sink_identity) = state_identity(out, SINK_IDENTITY)? {
+            identity = identity.with(sink_identity.settings())?;
         }
+        return Ok(Some(identity));
     }
     Ok(None)
 }
@@ -139,9 +172,13 @@ pub fn state_file(out: &Path, name: &str) -> PathBuf {
 
 /// Whether only the hidden state is left of an output, as after `rm -r OUT/*`.
 pub fn is_deleted(out: &Path) -> bool {
+    if !state_file(out, HAS_OUTPUT).exists() {
+        return false;
+    }
+
+    let Ok(mut entries) = fs::read_dir(out) else { return false };
     let is_hidden = |entry: fs::DirEntry| entry.file_name().to_string_lossy().starts_with('.');
-    let has_only_hidden = |mut entries: fs::ReadDir| entries.all(|entry| entry.is_ok_and(is_hidden));
-    state_file(out, HAS_OUTPUT).exists() && fs::read_dir(out).is_ok_and(has_only_hidden)
+    entries.all(|entry| entry.is_ok_and(is_hidden))
 }
 
 /// Whether a folder holds an evaluation, finished or not.
@@ -156,14 +193,16 @@ pub fn is_unfinished(out: &Path) -> bool {
 
 /// Whether `case2code` wrote this folder: as the output of a command, or as the state of `submit`.
 pub fn is_written_by_us(path: &Path) -> bool {
-    let has = |name: &str| path.join(name).exists();
-    state_file(path, "lock").exists() || (has("cursor.json") && has("lock")) || has_manifest(path) || has_parts(path)
+    state_file(path, "lock").exists() || is_state_of_submit(path) || has_manifest(path) || has_run_in_parts(path)
+}
+
+fn is_state_of_submit(folder: &Path) -> bool {
+    folder.join("cursor.json").exists() && folder.join("lock").exists()
 }
 
 /// Whether `run --parts` writes to this folder.
-fn has_parts(out: &Path) -> bool {
-    let mut entries = fs::read_dir(out.join(PARTS)).into_iter().flatten().flatten();
-    entries.any(|entry| entry.file_name().to_string_lossy().ends_with(".status.json"))
+fn has_run_in_parts(out: &Path) -> bool {
+    names_in(&out.join(PARTS)).any(|name| name.to_string_lossy().ends_with(".status.json"))
 }
 
 /// The identity of the work in a folder, finished or not. Refuses a newer format.
@@ -173,36 +212,47 @@ pub fn saved_identity(out: &Path) -> Result<Option<Identity>, Failure> {
 
 /// Reads `run.json`. If there is none, the error says what the folder holds.
 pub fn read_manifest<C: DeserializeOwned + Default>(out: &Path) -> Result<Manifest<C>, Failure> {
-    let (file, message) = (out.join(MANIFEST), |problem: &str| format!("{}: {problem}", out.display()));
-    Identity::in_file(&file, out.display())?; // a newer format is refused before its other fields are read
+    // The identity is read first, so that a newer format is refused before the other fields fail to parse.
+    let file = out.join(MANIFEST);
+    Identity::in_file(&file, out.display())?;
     if let Some(manifest) = read_json(&file)? {
         return Ok(manifest);
     }
+
+    let message = |problem: &str| format!("{}: {problem}", out.display());
     Err(match Contents::of(out)? {
         Contents::Evaluation => Failure::Usage(message("this folder holds an evaluation, not a run")),
         Contents::StoppedRun(_) | Contents::StoppedSolve(_) | Contents::StoppedVary(_) => {
             Failure::Unavailable(message(UNFINISHED))
         }
-        _ if has_parts(out) => Failure::Unavailable(message("parts are missing; `case2code status` names them")),
+        _ if has_run_in_parts(out) => Failure::Unavailable(message("parts are missing; `case2code status` names them")),
         _ => Failure::Unavailable(message("holds no finished run")),
     })
 }
 
 /// The files `part-NNNNN` with one of these extensions, in the order of their numbers. Empty if the folder does not exist.
 pub fn numbered_files(folder: &Path, extensions: &[&str]) -> anyhow::Result<Vec<(u64, PathBuf)>> {
+    if !folder.exists() {
+        return Ok(Vec::new());
+    }
+
     let mut files = Vec::new();
-    if folder.exists() {
-        for entry in folder.read_dir().with_context(|| format!("reading {}", folder.display()))? {
-            let path = entry?.path();
-            let name = path.file_name().and_then(|name| name.to_str()?.strip_prefix("part-")?.split_once('.'));
-            if let Some((number, extension)) = name
-                && let Ok(number) = number.parse()
-                && extensions.contains(&extension)
-            {
-                files.push((number, path));
-            }
+    for entry in folder.read_dir().with_context(|| format!("reading {}", folder.display()))? {
+        let path = entry?.path();
+        if let Some((number, extension)) = number_and_extension(&path)
+            && extensions.contains(&extension)
+        {
+            files.push((number, path));
         }
     }
+
     files.sort_unstable();
     Ok(files)
+}
+
+/// Splits a file name such as `part-00007.jsonl.zst` into 7 and `jsonl.zst`.
+fn number_and_extension(path: &Path) -> Option<(u64, &str)> {
+    let name = path.file_name()?.to_str()?;
+    let (number, extension) = name.strip_prefix("part-")?.split_once('.')?;
+    Some((number.parse().ok()?, extension))
 }

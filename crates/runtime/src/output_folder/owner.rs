@@ -12,9 +12,10 @@ use anyhow::Context as _;
 use serde::Serialize;
 
 use super::{
+    command::Command,
     contents::{
         Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, PARTS, SINK_IDENTITY, SOLVE_IDENTITY, STATE,
-        UNFINISHED, VARY_IDENTITY, is_deleted, is_part, read_manifest, state_file,
+        VARY_IDENTITY, is_deleted, is_part_file, read_manifest, state_file,
     },
     shard_manifest,
 };
@@ -26,6 +27,7 @@ use crate::{
     saved_state::{self, lock_folder},
 };
 
+/// The folders that may have files called `part-NNNNN`, besides the [`PART_FOLDERS`].
 const OTHER_PART_FOLDERS: [&str; 9] = [
     "stages/outcomes",
     shard_manifest::FOLDER,
@@ -40,111 +42,55 @@ const OTHER_PART_FOLDERS: [&str; 9] = [
 
 const SAMPLE_FOLDERS: [&str; 2] = ["data", "validation"];
 
-const FROM_VARY: &str = "the folder has the output of `vary`; choose another folder";
-
-/// A command that writes an output folder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the variants have the names of the commands")]
-pub enum Command {
-    Run,
-    Sink,
-    Assemble,
-    Select,
-    Vary,
-    Solve,
-    /// An evaluation is never finished for good, because the same command repeats programs that could not be run.
-    Eval,
-}
-
-impl Command {
-    /// Says why the command must not write to a folder with these contents.
-    fn objection(self, contents: &Contents) -> Option<&'static str> {
-        match (self, contents) {
-            (_, Contents::Nothing)
-            | (Self::Eval, Contents::Evaluation)
-            | (Self::Solve, Contents::StoppedSolve(_))
-            | (Self::Vary, Contents::StoppedVary(_))
-            | (Self::Assemble | Self::Select | Self::Vary, Contents::StoppedAssemble { .. })
-            | (Self::Run | Self::Sink, Contents::StoppedRun(_) | Contents::StoppedAssemble { has_parts: false }) => {
-                None
-            }
-            (Self::Solve, Contents::Finished(identity)) if identity.is_solved() => None,
-            (Self::Vary, Contents::Finished(identity)) if identity.is_varied() => None,
-            (Self::Vary, _) => Some("the folder has files that are not from `vary`; choose another folder"),
-            (_, Contents::StoppedVary(_)) => Some(FROM_VARY),
-            (_, Contents::Finished(identity)) if identity.is_varied() => Some(FROM_VARY),
-            (Self::Select, Contents::Finished(identity)) if identity.is_selection() => None,
-            (Self::Select, _) => Some("the folder has files that are not from `select`; choose another folder"),
-            (_, Contents::Finished(identity)) if identity.is_selection() => {
-                Some("the folder has the output of `select`; choose another folder")
-            }
-            (Self::Run | Self::Sink | Self::Assemble, Contents::Finished(identity)) if !identity.is_solved() => None,
-            (Self::Assemble, Contents::StoppedRun(_)) => Some(UNFINISHED),
-            (_, Contents::Evaluation) => Some("the folder has the output of `eval`; choose another folder"),
-            (Self::Eval, _) => Some("the folder has files that are not from an evaluation; choose another folder"),
-            (Self::Solve, _) => Some("the folder has files that are not from `solve`; choose another folder"),
-            (_, Contents::StoppedSolve(_) | Contents::Finished(_)) => {
-                Some("the folder has the output of `solve`; choose another folder")
-            }
-            _ => Some("the folder has files that are not from a run; choose another folder"),
-        }
-    }
-}
-
 /// An open output folder. No other process can write to it at the same time. Until the work is finished, its subfolder
 /// `.state` holds what is needed to resume.
 pub struct OutputFolder {
     path: PathBuf,
     command: Command,
     contents: Contents,
-    /// A finished folder without state needs none, because nothing writes to it.
+    /// `None` for a finished folder without state. It needs no lock, because nothing writes to it.
     lock: Option<LockFile>,
     guard: Option<Arc<FolderGuard>>,
 }
 
 impl OutputFolder {
-    /// Opens or creates a folder and locks it. Refuses one with files of another command, of another program or of a
-    /// newer format, and leaves it as it is.
+    /// Opens or creates a folder and locks it. Refuses a folder with files of another command, of another program or of
+    /// a newer format, and leaves it as it is.
     pub fn open(path: &Path, command: Command) -> Result<Self, Failure> {
-        let location = format!("--out {}", path.display());
-        let refusal = |problem| Failure::Usage(format!("{location}: {problem}"));
         if path.to_string_lossy().contains("://") {
-            return Err(refusal("only `run` and `sink` can write to object storage; choose a folder"));
+            return Err(refusal(path, "only `run` and `sink` can write to object storage; choose a folder"));
         }
-        let inspect = || {
-            let contents = Contents::of(path)?;
-            match command.objection(&contents) {
-                Some(_) if matches!(command, Command::Run | Command::Sink) && path.join(PARTS).is_dir() => {
-                    Err(refusal("the folder has a run in parts; give its --parts, or choose another folder"))
-                }
-                Some(problem) => Err(refusal(problem)),
-                None => Ok(contents),
-            }
-        };
-        let (mut contents, mut lock) = (inspect()?, None);
-        if !matches!(contents, Contents::Finished(_)) || path.join(STATE).exists() {
-            lock = Some(lock_folder(&path.join(STATE), &location)?);
-            if is_deleted(path) {
-                crate::print_note!("the output in {} was deleted, so the work starts anew", path.display());
-                clear_state(path)?;
-            }
-            contents = inspect()?; // another process may have had the lock in between
+
+        let contents = inspect(path, command)?;
+        if matches!(contents, Contents::Finished(_)) && !path.join(STATE).exists() {
+            return Ok(Self { path: path.to_owned(), command, contents, lock: None, guard: None });
         }
-        let guard = lock.is_some().then(|| guard(path)).transpose()?;
-        Ok(Self { path: path.to_owned(), command, contents, lock, guard })
+
+        let lock = lock_folder(&path.join(STATE), as_flag(path))?;
+        if is_deleted(path) {
+            crate::print_note!("the output in {} was deleted, so the work starts anew", path.display());
+            clear_state(path)?;
+        }
+
+        // Another process may have had the lock, and changed the folder, since it was first inspected.
+        let contents = inspect(path, command)?;
+        let guard = guard(path)?;
+        Ok(Self { path: path.to_owned(), command, contents, lock: Some(lock), guard: Some(guard) })
     }
 
-    /// Whether a folder has only the files of a sink that has never had a run. They are deleted, unless that sink still runs.
+    /// Returns whether a folder has only the files of a sink that has never had a run. If so, these files are deleted,
+    /// unless the sink still runs and holds the lock.
     pub fn discard_if_unopened(path: &Path) -> Result<bool, Failure> {
-        let is_unopened = || Ok::<_, Failure>(matches!(Contents::of(path)?, Contents::StoppedRun(None)));
-        if !is_unopened()? {
+        if !is_unopened(path)? {
             return Ok(false);
         }
+
         if let Ok(_lock) = lock_folder(&path.join(STATE), "")
-            && is_unopened()?
+            && is_unopened(path)?
         {
-            // Another part may be doing the same.
-            let _ = (fs::remove_file(path.join("README.md")), fs::remove_dir_all(path.join(STATE)));
+            // Errors are ignored, because another part of the run may be deleting the same files.
+            let _ = fs::remove_file(path.join("README.md"));
+            let _ = fs::remove_dir_all(path.join(STATE));
         }
         Ok(true)
     }
@@ -166,80 +112,112 @@ impl OutputFolder {
 
     /// Fails if the work in the folder was begun with other input or settings than those in `identity`.
     pub fn ensure_continues(&self, identity: &Identity) -> Result<(), Failure> {
-        let location = format!("--out {}", self.path.display());
-        let result = match self.saved_identity() {
-            None => Ok(()),
-            // `assemble` takes no settings from its output, so it cannot have those of an older release.
-            Some(saved) if self.command == Command::Assemble => {
-                saved.without_added_settings().ensure_continued_by(identity, location)
-            }
-            Some(saved) => saved.ensure_continued_by(identity, location),
+        let Some(saved) = self.saved_identity() else { return Ok(()) };
+
+        let location = as_flag(&self.path);
+        let result = if self.command == Command::Assemble {
+            // `assemble` does not take its settings from its output folder. So it cannot have the values that are added
+            // to the identity of an older release, and only the stored settings are compared.
+            saved.without_added_settings().ensure_continued_by(identity, location)
+        } else {
+            saved.ensure_continued_by(identity, location)
         };
         result.map_err(|refusal| saved_state::with_advice(&refusal, &self.path))
     }
 
-    /// Returns the folder if it has work left. If not, says so and deletes what is left of the state. Fails like
-    /// [`Self::ensure_continues`].
+    /// Returns the folder if it has work left. If it is finished, this tells the user, deletes what is left of the state,
+    /// and returns `None`. Fails like [`Self::ensure_continues`].
     pub fn resume(self, identity: &Identity) -> Result<Option<Self>, Failure> {
         self.ensure_continues(identity)?;
         if !matches!(self.contents, Contents::Finished(_)) {
             return Ok(Some(self));
         }
-        let counts = read_manifest::<serde_json::Value>(&self.path)?.counts;
-        let has_files = |folder| fs::read_dir(self.path.join(folder)).is_ok_and(|mut files| files.next().is_some());
-        if counts["samples"].as_u64() > Some(0) && !SAMPLE_FOLDERS.into_iter().any(has_files) {
-            self.refuse_loss("data/")?;
-        }
-        let rest = if self.path.join(OUTPUT_MARK).exists() { " but to check its output" } else { "" };
-        crate::print_note!("{} is complete already; nothing to do{rest}", self.path.display());
+
+        self.ensure_has_samples()?;
+        let exception = if self.is_work_folder() { " but to check its output" } else { "" };
+        crate::print_note!("{} is complete already; nothing to do{exception}", self.path.display());
         self.remove_state();
         Ok(None)
     }
 
-    /// Fails if a shard that the state calls written has lost its samples or its rejections. The arguments count these.
-    pub fn ensure_has_shard(&self, shard: u64, samples: u64, rejections: u64) -> Result<(), Failure> {
-        let name = format!("part-{shard:05}");
-        let has_file = |folder: &&str| {
-            let path = self.path.join(folder).join(&name);
-            path.with_extension("parquet").exists() || path.with_extension("jsonl").exists()
-        };
-        for (rows, folders) in [(samples, &SAMPLE_FOLDERS[..]), (rejections, &["rejected"])] {
-            if rows > 0 && !folders.iter().any(has_file) {
-                self.refuse_loss(&format!("{}/{name}", folders[0]))?;
-            }
+    /// Fails if `run.json` counts samples, but all their files are gone.
+    fn ensure_has_samples(&self) -> Result<(), Failure> {
+        let counts = read_manifest::<serde_json::Value>(&self.path)?.counts;
+        let samples = counts["samples"].as_u64().unwrap_or(0);
+
+        let has_files = |folder| fs::read_dir(self.path.join(folder)).is_ok_and(|mut files| files.next().is_some());
+        if samples > 0 && !SAMPLE_FOLDERS.into_iter().any(has_files) {
+            self.refuse_loss("data/")?;
         }
         Ok(())
     }
 
+    /// Fails if a written shard has lost a file. `samples` and `rejections` are the numbers of rows that it should have.
+    pub fn ensure_has_shard(&self, shard: u64, samples: u64, rejections: u64) -> Result<(), Failure> {
+        let name = format!("part-{shard:05}");
+        let has_file_in = |folder: &str| {
+            let path = self.path.join(folder).join(&name);
+            path.with_extension("parquet").exists() || path.with_extension("jsonl").exists()
+        };
+
+        if samples > 0 && !SAMPLE_FOLDERS.into_iter().any(has_file_in) {
+            self.refuse_loss(&format!("data/{name}"))?;
+        }
+        if rejections > 0 && !has_file_in("rejected") {
+            self.refuse_loss(&format!("rejected/{name}"))?;
+        }
+        Ok(())
+    }
+
+    /// Fails because the file or folder `name` is missing, unless this is a work folder.
     fn refuse_loss(&self, name: &str) -> Result<(), Failure> {
         // The files of a work folder move on to its output, and are checked there.
-        if self.path.join(OUTPUT_MARK).exists() {
+        if self.is_work_folder() {
             return Ok(());
         }
+
         let advice = saved_state::advice_to_start_anew(&self.path);
         Err(Failure::Unavailable(format!("--out {}: {name} is gone; put it back. {advice}", self.path.display())))
     }
 
-    /// Must be called before any output is written, so that it never mixes with output of other settings.
+    /// Whether the folder holds its files only until they are uploaded to the real output.
+    fn is_work_folder(&self) -> bool {
+        self.path.join(OUTPUT_MARK).exists()
+    }
+
+    /// Prepares the folder for work with this identity. Call it before any output is written, so that the output never
+    /// mixes with that of other settings.
     pub fn begin(&self, identity: &Identity) -> Result<(), Failure> {
         self.ensure_continues(identity)?;
-        let save = |name| saved_state::replace(&self.state_file(name), &serde_json::to_vec(identity)?);
-        let sink_file = self.state_file(SINK_IDENTITY);
+
         match self.command {
-            Command::Sink => save(SINK_IDENTITY),
-            Command::Solve => save(SOLVE_IDENTITY),
-            Command::Vary if self.saved_identity().is_some() => Ok(()),
-            Command::Vary => self.remove_parts().and_then(|()| save(VARY_IDENTITY)),
-            Command::Assemble | Command::Select => self.remove_parts(),
-            // A run has all its settings in its events, so those of an earlier sink must not count.
-            Command::Run if sink_file.exists() => fs::remove_file(sink_file).map_err(Into::into),
-            // Their journals depend on the identity, so they save it with them.
-            Command::Run | Command::Eval => Ok(()),
-        }?;
+            Command::Sink => self.save_identity(SINK_IDENTITY, identity)?,
+            Command::Solve => self.save_identity(SOLVE_IDENTITY, identity)?,
+            Command::Vary if self.saved_identity().is_some() => {}
+            Command::Vary => {
+                self.remove_part_files()?;
+                self.save_identity(VARY_IDENTITY, identity)?;
+            }
+            Command::Assemble | Command::Select => self.remove_part_files()?,
+            // `run` and `eval` save the identity themselves, together with the journals that depend on it.
+            Command::Run => self.remove_sink_identity()?,
+            Command::Eval => {}
+        }
+
         if matches!(self.command, Command::Solve | Command::Vary) {
             self.write("README.md", "This dataset is not finished. Run its command again to continue it.\n")?;
         }
         Ok(())
+    }
+
+    fn save_identity(&self, name: &str, identity: &Identity) -> anyhow::Result<()> {
+        saved_state::replace(&self.state_file(name), &serde_json::to_vec(identity)?)
+    }
+
+    /// A run has all its settings in its events, so the settings of an earlier sink in this folder must not count.
+    fn remove_sink_identity(&self) -> std::io::Result<()> {
+        let file = self.state_file(SINK_IDENTITY);
+        if file.exists() { fs::remove_file(file) } else { Ok(()) }
     }
 
     /// Writes a file in one step.
@@ -261,42 +239,80 @@ impl OutputFolder {
     }
 
     fn remove_state(self) {
+        // The guard goes first, because it would take the deleted lock file for a lost folder.
         drop(self.guard);
+        if self.lock.is_none() {
+            return;
+        }
+
         let state = self.path.join(STATE);
-        if self.lock.is_some() && fs::remove_dir_all(&state).is_err() {
-            // NFS keeps a deleted file under another name for as long as it is open.
-            drop(self.lock);
-            if let Err(error) = fs::remove_dir_all(&state) {
-                tracing::warn!(%error, "cannot delete {}, which is no longer needed", state.display());
-            }
+        if fs::remove_dir_all(&state).is_ok() {
+            return;
+        }
+
+        // NFS keeps a deleted file under another name for as long as it is open. So close the lock file and try again.
+        drop(self.lock);
+        if let Err(error) = fs::remove_dir_all(&state) {
+            tracing::warn!(%error, "cannot delete {}, which is no longer needed", state.display());
         }
     }
 
-    fn remove_parts(&self) -> anyhow::Result<()> {
+    /// Deletes the files called `part-NNNNN` that an earlier process has left.
+    fn remove_part_files(&self) -> anyhow::Result<()> {
         let names = PART_FOLDERS.iter().chain(&OTHER_PART_FOLDERS);
         for folder in names.map(|name| self.path.join(name)).filter(|folder| folder.exists()) {
             for entry in fs::read_dir(&folder)? {
                 let entry = entry?;
-                if is_part(&entry.file_name().to_string_lossy()) {
+                if is_part_file(&entry.file_name().to_string_lossy()) {
                     fs::remove_file(entry.path()).with_context(|| format!("deleting {}", entry.path().display()))?;
                 }
             }
-            let _ = fs::remove_dir(folder); // it stays if it has other files
+
+            // This fails if the folder has other files, and the folder then stays.
+            let _ = fs::remove_dir(folder);
         }
         Ok(())
     }
 }
 
-/// The lock file is open, so no new file can get its inode.
-fn guard(out: &Path) -> std::io::Result<Arc<FolderGuard>> {
-    let inode = fs::metadata(state_file(out, "lock"))?.ino();
-    Ok(FolderGuard::new(out, move |out| match fs::metadata(state_file(out, "lock")) {
-        Ok(lock) => lock.ino() != inode || is_deleted(out),
-        Err(error) => matches!(error.kind(), ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle),
-    }))
+/// Returns what the folder holds. Fails if `command` must not write to it.
+fn inspect(out: &Path, command: Command) -> Result<Contents, Failure> {
+    let contents = Contents::of(out)?;
+    let Some(problem) = command.objection(&contents) else { return Ok(contents) };
+
+    if matches!(command, Command::Run | Command::Sink) && out.join(PARTS).is_dir() {
+        return Err(refusal(out, "the folder has a run in parts; give its --parts, or choose another folder"));
+    }
+    Err(refusal(out, problem))
 }
 
-/// Deletes the state except its lock. The mark goes last, so that the next process finishes what a killed one has left.
+/// Whether the folder has the state of a sink that has never had a run.
+fn is_unopened(out: &Path) -> Result<bool, Failure> {
+    Ok(matches!(Contents::of(out)?, Contents::StoppedRun(None)))
+}
+
+fn refusal(out: &Path, problem: &str) -> Failure {
+    Failure::Usage(format!("{}: {problem}", as_flag(out)))
+}
+
+/// How messages name the folder.
+fn as_flag(out: &Path) -> String {
+    format!("--out {}", out.display())
+}
+
+/// Creates a guard that notices if the folder is deleted or replaced. It recognises the folder by the inode of its lock
+/// file. No new file can get that inode, because this process keeps the lock file open.
+fn guard(out: &Path) -> std::io::Result<Arc<FolderGuard>> {
+    let inode = fs::metadata(state_file(out, "lock"))?.ino();
+    let is_lost = move |out: &Path| match fs::metadata(state_file(out, "lock")) {
+        Ok(lock) => lock.ino() != inode || is_deleted(out),
+        Err(error) => matches!(error.kind(), ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle),
+    };
+    Ok(FolderGuard::new(out, is_lost))
+}
+
+/// Deletes the state except its lock file. The file [`HAS_OUTPUT`] is deleted last. If this process is killed before
+/// that, the next one still sees a deleted output, and clears the rest.
 fn clear_state(out: &Path) -> std::io::Result<()> {
     for entry in fs::read_dir(out.join(STATE))? {
         let entry = entry?;

@@ -1,4 +1,4 @@
-//! Finds the files with samples that an argument names.
+//! Finds the files with samples that an argument names. A *table* is a file with rows, such as Parquet or JSON Lines.
 
 use std::{
     io,
@@ -12,7 +12,7 @@ use super::{
 use crate::error::Failure;
 
 const TABLE_EXTENSIONS: [&str; 8] = ["parquet", "jsonl", "ndjson", "json", "arrow", "feather", "csv", "tsv"];
-/// What `datasets` and our commands write beside the samples.
+/// The names of what the Python library `datasets` and our commands write beside the samples.
 const NO_SAMPLES: [&str; 11] = [
     "answers",
     "dataset_dict.json",
@@ -28,6 +28,7 @@ const NO_SAMPLES: [&str; 11] = [
 ];
 /// In a folder of another program, files and subfolders whose names begin with these words are not for training.
 const HELD_OUT_SPLITS: [&str; 8] = ["validation", "valid", "val", "dev", "test", "eval", "holdout", "heldout"];
+/// How many levels of a folder are searched for tables, if another program has written it.
 const MAX_DEPTH: usize = 6;
 
 /// A table of samples.
@@ -35,7 +36,7 @@ const MAX_DEPTH: usize = 6;
 pub struct SampleFile {
     /// The file.
     pub path: PathBuf,
-    /// The number in its name. If the files of a split are not named so, its position among them.
+    /// The number in its name `part-NNNNN`. If the files of its split are not numbered so, its position among them.
     pub number: u64,
     /// Whether it belongs to the validation split.
     pub is_for_validation: bool,
@@ -55,14 +56,16 @@ pub struct SampleFiles {
 }
 
 impl SampleFiles {
-    /// Whether a file or folder with this path in a dataset is neither hidden nor something else that we know.
+    /// Whether a file or folder with this path in a dataset is neither hidden, nor a cache, nor known to hold other data.
     pub fn may_hold_samples(path: &str) -> bool {
         !path.split('/').any(|name| name.starts_with('.') || name.starts_with("cache-") || NO_SAMPLES.contains(&name))
     }
 
     /// Whether a file has the name of a table.
     pub fn is_table(name: &str) -> bool {
-        name.to_ascii_lowercase().split('.').skip(1).any(|extension| TABLE_EXTENSIONS.contains(&extension))
+        let name = name.to_ascii_lowercase();
+        let mut extensions = name.split('.').skip(1);
+        extensions.any(|extension| TABLE_EXTENSIONS.contains(&extension))
     }
 
     /// Whether a split, a file or a folder with this name is not for training.
@@ -70,97 +73,167 @@ impl SampleFiles {
         HELD_OUT_SPLITS.contains(&first_word(Path::new(name.trim())).as_str())
     }
 
-    /// `path` is an output folder, one of its splits, a table, or a folder of tables such as `datasets` saves.
+    /// Finds the samples in `path`, which is an output folder, one of its splits, a table, or a folder of tables such as
+    /// `datasets` saves.
     ///
     /// # Errors
-    /// It does not exist, holds an evaluation, or has a newer format.
+    /// `path` does not exist, holds an evaluation, or has a newer format.
     pub fn find(path: &Path) -> Result<Self, Failure> {
         let message = |problem: &dyn std::fmt::Display| format!("{}: {problem}", path.display());
         let unreadable = |error: io::Error| Failure::Unavailable(message(&error));
-        // A file without a name can be open as /dev/stdin.
-        let whole_path =
-            path.canonicalize().or_else(|_| path.metadata().map(|_| path.to_owned())).map_err(|error| {
-                match error.kind() {
-                    io::ErrorKind::NotFound => Failure::Unavailable(message(&"no such file or folder")),
-                    _ => unreadable(error),
-                }
-            })?;
+
+        let whole_path = resolve(path).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => Failure::Unavailable(message(&"no such file or folder")),
+            _ => unreadable(error),
+        })?;
         if !path.is_dir() && !path.is_file() {
             return Err(Failure::Usage(message(&"samples are read several times, so they cannot come from a pipe")));
         }
+
         let is_whole_folder = is_written_by_us(path) || is_evaluation(path);
-        // A table that was saved into the top of an output folder is no part of it.
-        let mut owners = whole_path.ancestors().skip(if path.is_dir() { 1 } else { 2 }).take(1);
-        let folder = if is_whole_folder { Some(path) } else { owners.find(|it| is_written_by_us(it)) };
-        if let Some(Contents::Evaluation) = folder.map(Contents::of).transpose()? {
+        let folder = if is_whole_folder { Some(path) } else { enclosing_output(&whole_path, path.is_dir()) };
+        if let Some(folder) = folder
+            && matches!(Contents::of(folder)?, Contents::Evaluation)
+        {
             return Err(Failure::Usage(message(&"this folder holds an evaluation, not a run")));
         }
-        let named = whole_path.iter().rev().take(if folder.is_some() && path.is_file() { 2 } else { 1 });
-        let is_validation = named.map(Path::new).any(|name| first_word(name) == "validation");
-        let mut files = Vec::new();
-        if is_whole_folder {
-            for (split, is_validation) in [("data", false), ("validation", true)] {
-                if path.join(split).is_dir() {
-                    add_tables(&path.join(split), is_validation, 1, &mut files).map_err(unreadable)?;
-                }
-            }
-        } else if path.is_dir() {
-            add_tables(path, is_validation, MAX_DEPTH, &mut files).map_err(unreadable)?;
+
+        let tables = if is_whole_folder {
+            tables_of_output(path)
         } else {
-            files.push((is_validation, part_number(path), path.to_owned()));
-        }
-        if files.is_empty() && folder.is_none() {
+            let is_table_of_output = folder.is_some() && path.is_file();
+            tables_at(path, is_named_validation(&whole_path, is_table_of_output))
+        };
+        let tables = tables.map_err(unreadable)?;
+        if tables.is_empty() && folder.is_none() {
             return Err(Failure::Unavailable(message(&"holds no finished run, and no table of samples")));
         }
-        Ok(Self { folder: folder.map(Path::to_owned), is_whole_folder, files: numbered(files) })
+
+        Ok(Self { folder: folder.map(Path::to_owned), is_whole_folder, files: numbered(tables) })
     }
 }
 
-/// Whether a file is for validation, the number in its name, and its path.
-type Found = (bool, Option<u64>, PathBuf);
+/// Returns the canonical path. A file without a name, which can be open as /dev/stdin, has none and keeps `path`.
+fn resolve(path: &Path) -> io::Result<PathBuf> {
+    if let Ok(canonical) = path.canonicalize() {
+        return Ok(canonical);
+    }
 
-fn add_tables(folder: &Path, is_validation: bool, depth: usize, files: &mut Vec<Found>) -> io::Result<()> {
-    let shards = std::fs::File::open(folder.join(STATE_FILE)).ok().and_then(SavedShards::read);
+    path.metadata()?;
+    Ok(path.to_owned())
+}
+
+/// The output folder that a split or a table belongs to. A split is one level below its output, and a table two. So a
+/// table that a user has saved into the top of an output folder does not belong to it.
+fn enclosing_output(whole_path: &Path, is_split: bool) -> Option<&Path> {
+    let levels = if is_split { 1 } else { 2 };
+    whole_path.ancestors().nth(levels).filter(|folder| is_written_by_us(folder))
+}
+
+/// Whether the last name in the path begins with the word "validation". For a table of an output, the name of its
+/// folder counts too.
+fn is_named_validation(whole_path: &Path, is_table_of_output: bool) -> bool {
+    let names = if is_table_of_output { 2 } else { 1 };
+    whole_path.iter().rev().take(names).any(|name| first_word(Path::new(name)) == "validation")
+}
+
+/// A table that has been found. Tables are sorted by these fields, in this order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct FoundTable {
+    is_for_validation: bool,
+    /// The number in a name such as `part-00007.parquet`.
+    number: Option<u64>,
+    path: PathBuf,
+}
+
+impl FoundTable {
+    fn new(path: PathBuf, is_for_validation: bool) -> Self {
+        Self { is_for_validation, number: part_number(&path), path }
+    }
+}
+
+/// The tables in both splits of an output folder.
+fn tables_of_output(out: &Path) -> io::Result<Vec<FoundTable>> {
+    let mut tables = Vec::new();
+    for (name, is_for_validation) in [("data", false), ("validation", true)] {
+        let split = out.join(name);
+        if split.is_dir() {
+            add_tables(&split, is_for_validation, 1, &mut tables)?;
+        }
+    }
+    Ok(tables)
+}
+
+/// The table `path`, or all tables below it if it is a folder.
+fn tables_at(path: &Path, is_for_validation: bool) -> io::Result<Vec<FoundTable>> {
+    if !path.is_dir() {
+        return Ok(vec![FoundTable::new(path.to_owned(), is_for_validation)]);
+    }
+
+    let mut tables = Vec::new();
+    add_tables(path, is_for_validation, MAX_DEPTH, &mut tables)?;
+    Ok(tables)
+}
+
+/// Adds the tables in `folder` to `tables`. With a `depth` of 1, subfolders are not searched.
+fn add_tables(folder: &Path, is_for_validation: bool, depth: usize, tables: &mut Vec<FoundTable>) -> io::Result<()> {
+    let saved_shards = std::fs::File::open(folder.join(STATE_FILE)).ok().and_then(SavedShards::read);
+
     for entry in folder.read_dir()? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
         if !SampleFiles::may_hold_samples(&name) {
             continue;
         }
-        if shards.as_ref().is_some_and(|shards| shards.is_stale(&name)) {
+        if saved_shards.as_ref().is_some_and(|shards| shards.is_stale(&name)) {
             crate::print_note!("skipped, left from an earlier save_to_disk: {}", path.display());
             continue;
         }
-        let is_validation = is_validation || SampleFiles::is_held_out(&name);
+
+        let is_for_validation = is_for_validation || SampleFiles::is_held_out(&name);
         if !path.is_dir() && SampleFiles::is_table(&name) {
-            files.push((is_validation, part_number(&path), path));
+            tables.push(FoundTable::new(path, is_for_validation));
         } else if path.is_dir() && depth > 1 {
-            add_tables(&path, is_validation, depth - 1, files)?;
+            add_tables(&path, is_for_validation, depth - 1, tables)?;
         }
     }
     Ok(())
 }
 
+/// The letters with which the name of a file or folder begins, in lower case.
 fn first_word(path: &Path) -> String {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     name.chars().take_while(char::is_ascii_alphabetic).collect::<String>().to_ascii_lowercase()
 }
 
 fn part_number(path: &Path) -> Option<u64> {
-    path.file_name()?.to_str()?.strip_prefix("part-")?.split('.').next()?.parse().ok()
+    let name = path.file_name()?.to_str()?;
+    let digits = name.strip_prefix("part-")?.split('.').next()?;
+    digits.parse().ok()
 }
 
-fn numbered(mut found: Vec<Found>) -> Vec<SampleFile> {
-    found.sort();
+/// Sorts the tables, and gives each its [`SampleFile::number`].
+fn numbered(mut tables: Vec<FoundTable>) -> Vec<SampleFile> {
+    tables.sort();
+
     let mut files = Vec::new();
-    for split in found.chunk_by(|a, b| a.0 == b.0) {
-        let has_numbers = split[0].1.is_some() && split.windows(2).all(|pair| pair[0].1 < pair[1].1);
-        files.extend((0..).zip(split).map(|(position, (is_for_validation, number, path))| SampleFile {
-            path: path.clone(),
-            number: number.filter(|_| has_numbers).unwrap_or(position),
-            is_for_validation: *is_for_validation,
-            has_both_splits: false,
-        }));
+    for split in tables.chunk_by(|one, next| one.is_for_validation == next.is_for_validation) {
+        // Tables without a number are sorted first, so all have a number if the first one has.
+        let has_distinct_numbers =
+            split[0].number.is_some() && split.windows(2).all(|pair| pair[0].number < pair[1].number);
+
+        for (position, table) in (0..).zip(split) {
+            let number = match table.number {
+                Some(number) if has_distinct_numbers => number,
+                _ => position,
+            };
+            files.push(SampleFile {
+                path: table.path.clone(),
+                number,
+                is_for_validation: table.is_for_validation,
+                has_both_splits: false,
+            });
+        }
     }
     files
 }

@@ -1,4 +1,5 @@
-//! Knows which files belong to a folder that `save_to_disk` has written. Saving again leaves the old shards there.
+//! Knows which files belong to a folder that `save_to_disk` of the Python library `datasets` has written. Saving to the
+//! same folder again leaves the old shards there, and these must not be read.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +9,13 @@ use serde::Deserialize;
 pub const STATE_FILE: &str = "state.json";
 
 /// The shards that `load_from_disk` reads.
-pub struct SavedShards(BTreeSet<String>);
+pub struct SavedShards {
+    names: BTreeSet<String>,
+}
 
+/// The part of a [`STATE_FILE`] that is needed here.
 #[derive(Deserialize)]
-struct State {
+struct SavedDatasetState {
     #[serde(rename = "_data_files")]
     data_files: Vec<DataFile>,
 }
@@ -22,14 +26,15 @@ struct DataFile {
 }
 
 impl SavedShards {
-    /// Reads a [`STATE_FILE`]. `None` if it is not one of `datasets`.
+    /// Reads a [`STATE_FILE`]. Returns `None` if `datasets` has not written it.
     pub fn read(state: impl std::io::Read) -> Option<Self> {
-        let State { data_files } = serde_json::from_reader(std::io::BufReader::new(state)).ok()?;
-        Some(Self(data_files.into_iter().map(|file| file.filename).collect()))
+        let SavedDatasetState { data_files } = serde_json::from_reader(std::io::BufReader::new(state)).ok()?;
+        Some(Self { names: data_files.into_iter().map(|file| file.filename).collect() })
     }
 
-    /// Whether a file of this name, beside the state, is left from an earlier save.
+    /// Whether a file of this name, in the same folder as the [`STATE_FILE`], is left from an earlier save.
     pub fn is_stale(&self, name: &str) -> bool {
-        name.starts_with("data-") && name.ends_with(".arrow") && !self.0.contains(name)
+        let is_shard = name.starts_with("data-") && name.ends_with(".arrow");
+        is_shard && !self.names.contains(name)
     }
 }

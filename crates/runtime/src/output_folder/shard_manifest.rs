@@ -1,7 +1,11 @@
-//! The manifest of a shard has what a restart, `assemble` and `--exclude` need, so that they do not open its files.
+//! The manifest of a shard has what a restart, `assemble` and `--exclude` need, so that they do not open its files. A
+//! shard is a range of consecutive items, and an item is a function, or a file or row of the input that has none.
 //!
-//! It begins with two lines of JSON: the [`Head`], and the hashes by which `--exclude` knows the shard's functions. Then
-//! come 17 bytes for each item, in order: the hashes of its id and its code, and its kind. A reader stops where it has enough.
+//! A manifest has three sections, and a reader stops as soon as it has what it needs:
+//!
+//! 1. a line of JSON with the [`Head`]
+//! 2. a line of JSON with the hashes by which `--exclude` recognises the functions of the shard
+//! 3. 17 bytes for each item, in order: 8 for the hash of its id, 8 for the hash of its code, and 1 for its kind
 
 use std::{
     collections::BTreeMap,
@@ -22,6 +26,8 @@ pub const FOLDER: &str = "stages/manifests";
 pub const EXTENSION: &str = "bin";
 
 const ITEM_BYTES: usize = 17;
+
+// The kinds of items.
 const REJECTED: u8 = 0;
 const FUNCTION: u8 = 1;
 const UNLICENSED: u8 = 2;
@@ -31,7 +37,7 @@ pub fn path(out: &Path, shard: u64) -> PathBuf {
     out.join(FOLDER).join(format!("part-{shard:05}.{EXTENSION}"))
 }
 
-/// The first line. `T` is what the sink notes.
+/// The first line of a manifest. `T` is the type of the notes, which the writer of the shard defines.
 #[derive(Serialize, Deserialize)]
 pub struct Head<T> {
     /// The format version.
@@ -43,7 +49,7 @@ pub struct Head<T> {
 }
 
 impl<T> Head<T> {
-    /// Whether a file of the output `out` is still as it was written.
+    /// Whether the file `name` in the output `out` still has the size with which it was written.
     pub fn has_unchanged(&self, out: &Path, name: &str) -> bool {
         out.join(name).metadata().is_ok_and(|file| self.files.get(name) == Some(&file.len()))
     }
@@ -52,7 +58,7 @@ impl<T> Head<T> {
 /// An item of the shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListedItem {
-    /// Its hashes.
+    /// The hashes of its id and its code.
     pub key: ItemKey,
     /// Whether it was rejected for its licence, before its functions were looked at.
     pub is_unlicensed: bool,
@@ -68,14 +74,18 @@ pub fn encode(
     bytes.push(b'\n');
     serde_json::to_writer(&mut bytes, functions)?;
     bytes.push(b'\n');
+
     for ListedItem { key, is_unlicensed } in items {
+        let kind = if key.is_function {
+            FUNCTION
+        } else if *is_unlicensed {
+            UNLICENSED
+        } else {
+            REJECTED
+        };
         bytes.extend(key.id.to_le_bytes());
         bytes.extend(key.code.to_le_bytes());
-        bytes.push(match (key.is_function, is_unlicensed) {
-            (true, _) => FUNCTION,
-            (false, true) => UNLICENSED,
-            (false, false) => REJECTED,
-        });
+        bytes.push(kind);
     }
     Ok(bytes)
 }
@@ -89,7 +99,7 @@ pub struct ShardManifest<T> {
 }
 
 impl<T: DeserializeOwned> ShardManifest<T> {
-    /// `None` if there is no such file.
+    /// Opens a manifest and reads its head. Returns `None` if there is no such file.
     ///
     /// # Errors
     /// The file is damaged, or has a newer format.
@@ -97,6 +107,7 @@ impl<T: DeserializeOwned> ShardManifest<T> {
         if !path.exists() {
             return Ok(None);
         }
+
         let read = || {
             let mut rest = BufReader::new(File::open(path)?);
             let head: Head<T> = read_line(&mut rest)?;
@@ -106,23 +117,18 @@ impl<T: DeserializeOwned> ShardManifest<T> {
         read().with_context(|| format!("reading {}", path.display()))
     }
 
-    /// The second line, and the items.
+    /// Reads the rest of the file. Returns the head, the hashes of the functions as an `F`, and the items.
     pub fn body<F: DeserializeOwned>(mut self) -> anyhow::Result<(Head<T>, F, Vec<ListedItem>)> {
-        let mut read = || {
-            let functions = read_line(&mut self.rest)?;
-            let mut bytes = Vec::new();
-            self.rest.read_to_end(&mut bytes)?;
-            let (items, rest) = bytes.as_chunks::<ITEM_BYTES>();
-            ensure!(rest.is_empty(), "it is cut off");
-            Ok((functions, items.iter().map(decode_item).collect()))
-        };
-        let (functions, items) = read().with_context(|| format!("reading {}", self.path.display()))?;
+        let context = || format!("reading {}", self.path.display());
+        let functions = read_line(&mut self.rest).with_context(context)?;
+        let items = read_items(&mut self.rest).with_context(context)?;
         Ok((self.head, functions, items))
     }
 
-    /// The items.
+    /// Reads only the items.
     pub fn items(self) -> anyhow::Result<Vec<ListedItem>> {
-        Ok(self.body::<serde::de::IgnoredAny>()?.2)
+        let (_head, _functions, items) = self.body::<serde::de::IgnoredAny>()?;
+        Ok(items)
     }
 }
 
@@ -132,7 +138,17 @@ fn read_line<T: DeserializeOwned>(file: &mut BufReader<File>) -> anyhow::Result<
     Ok(serde_json::from_slice(&line)?)
 }
 
+fn read_items(file: &mut BufReader<File>) -> anyhow::Result<Vec<ListedItem>> {
+    let mut bytes = Vec::new();
+    file.read_to_end(&mut bytes)?;
+
+    let (items, remainder) = bytes.as_chunks::<ITEM_BYTES>();
+    ensure!(remainder.is_empty(), "it is cut off");
+    Ok(items.iter().map(decode_item).collect())
+}
+
 fn decode_item([hashes @ .., kind]: &[u8; ITEM_BYTES]) -> ListedItem {
+    // The hash of the id comes first, so it is the lower half of this number.
     let hashes = u128::from_le_bytes(*hashes);
     let key = ItemKey { id: hashes as u64, code: (hashes >> 64) as u64, is_function: *kind == FUNCTION };
     ListedItem { key, is_unlicensed: *kind == UNLICENSED }

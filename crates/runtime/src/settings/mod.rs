@@ -4,16 +4,13 @@
 //! Values from the environment and from the settings file are added to the command line as flags, so that clap checks
 //! all of them. The variable of a flag is named `CASE2CODE_…` after it, and so is its key in the settings file.
 
+mod file;
 mod python;
+mod startup;
 mod unread;
 mod values;
 
-use std::{
-    ffi::OsString,
-    path::{Path, PathBuf},
-    sync::OnceLock,
-    time::{Duration, Instant},
-};
+use std::{ffi::OsString, path::PathBuf, sync::OnceLock};
 
 use clap::{
     Arg, ArgAction, ArgMatches, Args, Command,
@@ -21,11 +18,11 @@ use clap::{
     error::{ContextKind, ContextValue},
     parser::ValueSource,
 };
-use config::{Config, File, FileFormat};
 use serde_json::{Map, Value};
 
-pub use self::unread::suggestion;
-use crate::{error::Failure, log_throttle::LogThrottle};
+use self::file::read_file;
+pub use self::{file::check_keys, startup::retry_while_unavailable, unread::suggestion};
+use crate::error::Failure;
 
 /// Options that say what a single command does. They have no effect in a settings file.
 const ONLY_ON_THE_COMMAND_LINE: [&str; 4] = ["dry_run", "out", "raw", "until_eof"];
@@ -39,7 +36,8 @@ static ADDED: OnceLock<Vec<OsString>> = OnceLock::new();
 
 /// The arguments of this process after the program's name, with the options of a call from Python.
 pub fn typed_arguments() -> impl Iterator<Item = OsString> {
-    TYPED.get().cloned().unwrap_or_else(|| std::env::args_os().collect()).into_iter().skip(1)
+    let command_line = TYPED.get().cloned().unwrap_or_else(|| std::env::args_os().collect());
+    command_line.into_iter().skip(1)
 }
 
 /// Reads the settings of this process. `command` may have subcommands, and a flag `--config` for the settings file.
@@ -54,101 +52,165 @@ pub fn read_with_saved(
     command: Command,
     saved: impl FnOnce(&str, &ArgMatches) -> Result<Map<String, Value>, Failure>,
 ) -> Result<ArgMatches, Failure> {
-    let command = without_empty_variables(command);
+    // First, parse only what the user has typed. That names the subcommand and the settings file.
+    let program = without_empty_variables(command);
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
-    let switched_off = python::add_options(&command, &mut arguments)?;
-    let is_open = |flag: &&Arg| !switched_off.contains(flag.get_id());
+    let switched_off = python::add_options(&program, &mut arguments)?;
     TYPED.get_or_init(|| arguments.clone());
-    unread::warn_of_variables(&command);
-    let matches = command.clone().get_matches_from(&arguments);
-    let mut file = matches.get_one::<PathBuf>("config").map(|file| read_file(file)).transpose()?.unwrap_or_default();
-    for key in ONLY_ON_THE_COMMAND_LINE.into_iter().filter(|key| file.remove(*key).is_some()) {
-        tracing::warn!("`{key}` has no effect in a settings file; give it on the command line");
-    }
-    let (subcommand, matches) = match matches.subcommand() {
-        Some((name, matches)) => (command.find_subcommand(name), matches),
-        None => (None, &matches),
-    };
-    let mut added = Vec::new();
-    // A subcommand may have its own copy of a global flag.
-    let own_flags = subcommand.into_iter().flat_map(Command::get_arguments).filter(|flag| !flag.is_global_set());
-    let flags: Vec<&Arg> = command.get_arguments().chain(own_flags).collect();
-    for flag in flags.iter().copied().filter(is_open) {
-        added.extend(further_arguments(flag, matches, &file)?);
-    }
-    ADDED.get_or_init(|| added.clone());
-    // In the containers of a fleet, a variable names the file for every command.
-    if subcommand.is_none() || has_flag(typed_arguments(), "config") {
-        let read = flags.iter().filter(|flag| flag.get_long().is_some() && !flag.is_hide_set());
-        unread::note_keys(&file, &Vec::from_iter(read.map(|flag| flag.get_id().as_str())));
-    }
-    // After `--` come no more flags.
-    let end = arguments.iter().position(|argument| argument == "--").unwrap_or(arguments.len());
-    arguments.splice(end..end, added.iter().cloned());
-    let parse = |arguments: &[OsString]| {
-        command.clone().try_get_matches_from(arguments).unwrap_or_else(|error| with_source(error, &added).exit())
-    };
-    let all = parse(&arguments);
-    let (Some(subcommand), Some((name, given))) = (subcommand, all.subcommand()) else { return Ok(all) };
-    let mut saved = saved(name, given)?;
-    saved.retain(|key, _| !file.contains_key(key));
-    let mut inherited = Vec::new();
-    for flag in subcommand.get_arguments().filter(is_open) {
-        if saved.get(flag.get_id().as_str()).is_some_and(|value| !is_default(flag, value)) {
-            inherited.extend(further_arguments(flag, given, &saved)?);
-        }
-    }
+    unread::warn_of_variables(&program);
+    let typed = program.clone().get_matches_from(&arguments);
+    let file = settings_in_file(&typed)?;
+
+    // Then add the flags from the environment and the settings file. They must stand before a `--`.
+    let added = added_arguments(&program, &typed, &file, &switched_off)?;
+    let end_of_flags = arguments.iter().position(|argument| argument == "--").unwrap_or(arguments.len());
+    arguments.splice(end_of_flags..end_of_flags, added.iter().cloned());
+    let matches = parse_or_exit(&program, &arguments, &added);
+
+    // Last, add the saved settings of the work that a subcommand continues.
+    let Some((name, given)) = matches.subcommand() else { return Ok(matches) };
+    let Some(subcommand) = program.find_subcommand(name) else { return Ok(matches) };
+    let mut saved_settings = saved(name, given)?;
+    saved_settings.retain(|key, _| !file.contains_key(key));
+    let inherited = inherited_arguments(subcommand, given, &saved_settings, &switched_off)?;
     if inherited.is_empty() {
-        return Ok(all);
+        return Ok(matches);
     }
+
     crate::print_note!("settings taken from the run: {}", inherited.join(" ".as_ref()).display());
     INHERITED.get_or_init(|| inherited.clone());
-    arguments.splice(end..end, inherited);
-    Ok(parse(&arguments))
+    arguments.splice(end_of_flags..end_of_flags, inherited);
+    Ok(parse_or_exit(&program, &arguments, &added))
+}
+
+/// The settings in the file of `--config`, without those that only the command line may give.
+fn settings_in_file(typed: &ArgMatches) -> Result<Map<String, Value>, Failure> {
+    let Some(path) = typed.get_one::<PathBuf>("config") else { return Ok(Map::new()) };
+
+    let mut settings = read_file(path)?;
+    for key in ONLY_ON_THE_COMMAND_LINE {
+        if settings.remove(key).is_some() {
+            tracing::warn!("`{key}` has no effect in a settings file; give it on the command line");
+        }
+    }
+    Ok(settings)
+}
+
+/// The arguments that stand for the environment and the settings file. They are also stored in [`ADDED`]. Flags that a
+/// call from Python has `switched_off` get none.
+fn added_arguments(
+    program: &Command,
+    typed: &ArgMatches,
+    file: &Map<String, Value>,
+    switched_off: &[clap::Id],
+) -> Result<Vec<OsString>, Failure> {
+    let (subcommand, given) = match typed.subcommand() {
+        Some((name, given)) => (program.find_subcommand(name), given),
+        None => (None, typed),
+    };
+    let mut flags: Vec<&Arg> = program.get_arguments().collect();
+    if let Some(subcommand) = subcommand {
+        // A subcommand may have its own copy of a global flag, which must not be added twice.
+        flags.extend(subcommand.get_arguments().filter(|flag| !flag.is_global_set()));
+    }
+
+    let mut added = Vec::new();
+    for flag in flags.iter().filter(|flag| !switched_off.contains(flag.get_id())) {
+        added.extend(further_arguments(flag, given, file)?);
+    }
+    ADDED.get_or_init(|| added.clone());
+
+    // In the containers of a fleet, a variable names one file for every subcommand. Keys that a subcommand does not read
+    // are normal there, so they are mentioned only if `--config` is typed.
+    if subcommand.is_none() || has_flag(typed_arguments(), "config") {
+        let visible_flags = flags.iter().filter(|flag| flag.get_long().is_some() && !flag.is_hide_set());
+        let read_keys: Vec<&str> = visible_flags.map(|flag| flag.get_id().as_str()).collect();
+        unread::note_keys(file, &read_keys);
+    }
+    Ok(added)
+}
+
+/// The arguments for the `saved` settings that differ from the defaults, and that the user has not `given`.
+fn inherited_arguments(
+    subcommand: &Command,
+    given: &ArgMatches,
+    saved: &Map<String, Value>,
+    switched_off: &[clap::Id],
+) -> Result<Vec<OsString>, Failure> {
+    let mut inherited = Vec::new();
+    for flag in subcommand.get_arguments().filter(|flag| !switched_off.contains(flag.get_id())) {
+        if saved.get(flag.get_id().as_str()).is_some_and(|value| !is_default(flag, value)) {
+            inherited.extend(further_arguments(flag, given, saved)?);
+        }
+    }
+    Ok(inherited)
 }
 
 fn is_default(flag: &Arg, value: &Value) -> bool {
     let defaults: Vec<_> = flag.get_default_values().iter().map(|text| text.to_string_lossy()).collect();
-    match (defaults.as_slice(), value.as_f64()) {
-        ([default], Some(number)) => default.parse() == Ok(number),
-        _ => values::texts(flag.get_id().as_str(), value) == defaults,
+
+    // Numbers are compared by their values, because `1` and `1.0` have different texts.
+    if let [default] = defaults.as_slice()
+        && let Some(number) = value.as_f64()
+    {
+        return default.parse() == Ok(number);
     }
+    values::texts(flag.get_id().as_str(), value) == defaults
 }
 
-/// Says where a wrong value comes from if the user did not give its flag. `added` holds the flags from elsewhere.
+/// Parses the `arguments`, of which the user has not typed the `added` ones. Ends the process if they are wrong.
+fn parse_or_exit(program: &Command, arguments: &[OsString], added: &[OsString]) -> ArgMatches {
+    program.clone().try_get_matches_from(arguments).unwrap_or_else(|error| with_source(error, added).exit())
+}
+
+/// If the error is about a flag that is among the `added` ones, adds a hint that says where its value comes from.
 fn with_source(mut error: clap::Error, added: &[OsString]) -> clap::Error {
-    if let Some(ContextValue::String(flag)) = error.get(ContextKind::InvalidArg) {
-        let name = flag.split([' ', '=']).next().unwrap_or_default();
-        if added.iter().any(|added| added.to_string_lossy().starts_with(&format!("{name}="))) {
-            let variable = name.trim_start_matches('-').replace('-', "_").to_uppercase();
-            let source = format!("the value comes from the variable CASE2CODE_{variable} or from the settings file");
-            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![source.into()]));
-        }
+    let Some(ContextValue::String(flag)) = error.get(ContextKind::InvalidArg) else { return error };
+    let name = flag.split([' ', '=']).next().unwrap_or_default();
+
+    let is_added = added.iter().any(|argument| argument.to_string_lossy().starts_with(&format!("{name}=")));
+    if is_added {
+        let variable = name.trim_start_matches('-').replace('-', "_").to_uppercase();
+        let source = format!("the value comes from the variable CASE2CODE_{variable} or from the settings file");
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![source.into()]));
     }
     error
 }
 
-/// Compose files pass a variable that is not set as an empty text.
+/// Keeps clap from reading variables that are empty. Compose files pass a variable that is not set as an empty text.
 fn without_empty_variables(command: Command) -> Command {
-    let is_empty = |flag: &Arg| flag.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty());
-    let reset = move |flag: Arg| if is_empty(&flag) { flag.env(Resettable::Reset) } else { flag };
-    command.mut_args(reset).mut_subcommands(without_empty_variables)
+    let ignore_empty_variable = |flag: Arg| {
+        let value = flag.get_env().and_then(std::env::var_os);
+        if value.is_some_and(|value| value.is_empty()) { flag.env(Resettable::Reset) } else { flag }
+    };
+    command.mut_args(ignore_empty_variable).mut_subcommands(without_empty_variables)
 }
 
-/// The arguments that set a flag to its value from the environment or the settings file, unless the user gave the flag.
+/// The arguments that set a flag to its value from the environment or from `file`, unless the user gave the flag.
 fn further_arguments(flag: &Arg, matches: &ArgMatches, file: &Map<String, Value>) -> Result<Vec<OsString>, Failure> {
+    values::arguments(flag, &further_value(flag, matches, file))
+}
+
+/// The value of a flag in the environment, or else in `file`. It is null if there is none, or if clap has one already.
+fn further_value(flag: &Arg, matches: &ArgMatches, file: &Map<String, Value>) -> Value {
     let id = flag.get_id().as_str();
-    let variable = format!("CASE2CODE_{}", id.to_uppercase());
     let source = matches.value_source(id);
-    let value = match std::env::var(&variable).ok().filter(|text| !text.is_empty()) {
-        _ if source == Some(ValueSource::CommandLine) || flag.get_long().is_none() => Value::Null,
-        Some(text) if matches!(flag.get_action(), ArgAction::Append) => text.split(',').map(str::trim).collect(),
-        Some(text) => text.into(),
-        // clap reads some variables under other names, such as AMQP_URL.
-        None if source == Some(ValueSource::EnvVariable) => Value::Null,
-        None => file.get(id).cloned().unwrap_or_default(),
-    };
-    values::arguments(flag, &value)
+    if source == Some(ValueSource::CommandLine) || flag.get_long().is_none() {
+        return Value::Null;
+    }
+
+    if let Ok(text) = std::env::var(format!("CASE2CODE_{}", id.to_uppercase()))
+        && !text.is_empty()
+    {
+        let takes_list = matches!(flag.get_action(), ArgAction::Append);
+        return if takes_list { text.split(',').map(str::trim).collect() } else { text.into() };
+    }
+
+    // clap reads some variables under other names, such as AMQP_URL. These also win over the file.
+    if source == Some(ValueSource::EnvVariable) {
+        return Value::Null;
+    }
+    file.get(id).cloned().unwrap_or_default()
 }
 
 /// The long names of the flags that a struct declares.
@@ -163,7 +225,8 @@ pub fn defaults<T: Args>() -> T {
     T::from_arg_matches(&matches).expect("no flag is required")
 }
 
-/// Warns of those flags that are on the command line. A settings file and the environment may serve other commands too.
+/// Warns that each of these flags "has no effect" in the `circumstance`, if the user has typed it. A value from the
+/// settings file or the environment causes no warning, because it may be meant for another command.
 pub fn warn_of(flags: impl IntoIterator<Item = impl AsRef<str>>, circumstance: &str) {
     for flag in flags.into_iter().filter(|flag| has_flag(typed_arguments(), flag.as_ref())) {
         tracing::warn!("--{} has no effect {circumstance}", flag.as_ref());
@@ -172,65 +235,26 @@ pub fn warn_of(flags: impl IntoIterator<Item = impl AsRef<str>>, circumstance: &
 
 /// Whether the user has set a flag: on the command line, by a variable or in the settings file.
 pub fn is_set(flag: &str) -> bool {
-    has_flag(ADDED.get().into_iter().flatten().cloned().chain(typed_arguments()), flag)
+    let added = ADDED.get().into_iter().flatten().cloned();
+    has_flag(added.chain(typed_arguments()), flag)
 }
 
+/// Whether `--FLAG` or `--FLAG=VALUE` is among the arguments before a `--`.
 fn has_flag(arguments: impl Iterator<Item = OsString>, flag: &str) -> bool {
     let mut words = arguments.filter_map(|word| word.into_string().ok()).take_while(|word| word != "--");
-    words.any(|word| word.strip_prefix("--").and_then(|rest| rest.split('=').next()) == Some(flag))
+    words.any(|word| long_name_in(&word) == Some(flag))
 }
 
-/// Fails if the file contains a key that is not in `known`. Otherwise a misspelt setting would silently have no effect.
-pub fn check_keys(file: &Path, known: &[String]) -> Result<(), Failure> {
-    for (key, value) in read_file(file)? {
-        let problem = if value.is_object() && !values::TABLES.contains(&key.as_str()) {
-            format!("settings cannot be in a section, but there is `{key}`")
-        } else if known.contains(&key) {
-            continue;
-        } else {
-            format!("unknown setting `{key}`{}", suggestion(&key, known.iter().map(String::as_str)))
-        };
-        return Err(Failure::Usage(format!("--config {}: {problem}", file.display())));
-    }
-    Ok(())
-}
-
-fn read_file(path: &Path) -> Result<Map<String, Value>, Failure> {
-    let file = Config::builder().add_source(File::from(path).format(FileFormat::Toml)).build();
-    let table = file.and_then(Config::try_deserialize);
-    table.map_err(|error| {
-        // The parser quotes the wrong line behind a `|`. It may hold a password.
-        let is_quote =
-            |line: &&str| line.trim_start_matches(|it: char| it == ' ' || it.is_ascii_digit()).starts_with('|');
-        let error = error.to_string();
-        let lines: Vec<&str> = error.lines().filter(|line| !line.trim().is_empty() && !is_quote(line)).collect();
-        Failure::Usage(format!("--config {}: {}", path.display(), lines.join(": ")))
-    })
+fn long_name_in(word: &str) -> Option<&str> {
+    word.strip_prefix("--")?.split('=').next()
 }
 
 /// Reads a number from the command line. `nan` and `inf` are refused: JSON cannot express them, so the setting would be
 /// lost.
 pub fn finite(text: &str) -> Result<f64, String> {
-    text.parse().ok().filter(|number: &f64| number.is_finite()).ok_or_else(|| "not a finite number".to_owned())
-}
-
-/// Calls `start` again for up to `timeout_s`, as long as it returns [`Failure::Unavailable`]. Workers may start before
-/// the services that they need.
-pub async fn retry_while_unavailable<T, F>(timeout_s: u64, mut start: impl FnMut() -> F) -> Result<T, Failure>
-where
-    F: Future<Output = Result<T, Failure>>,
-{
-    let (begun, log_throttle) = (Instant::now(), LogThrottle::default());
-    loop {
-        match start().await {
-            Err(Failure::Unavailable(reason)) if begun.elapsed().as_secs() < timeout_s => {
-                if log_throttle.allows(&reason) {
-                    tracing::warn!(reason, "a service is not available yet; trying again");
-                }
-                tokio::time::sleep(Duration::from_secs(1)).await;
-            }
-            result => return result,
-        }
+    match text.parse::<f64>() {
+        Ok(number) if number.is_finite() => Ok(number),
+        _ => Err("not a finite number".to_owned()),
     }
 }
 
@@ -263,6 +287,7 @@ mod tests {
         assert_eq!(arguments, ["--llm-url=a", "--llm-url=b", "--again"]);
         Ok(())
     }
+
     #[test]
     fn errors_say_where_a_value_comes_from() {
         let command = Command::new("test").arg(Arg::new("n").long("n").value_parser(value_parser!(u8)));

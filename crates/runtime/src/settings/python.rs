@@ -1,5 +1,7 @@
-//! The options of a call from Python that are no plain texts or numbers. They come as a JSON object in a variable, and
-//! count as flags. So they mean the same as in a settings file.
+//! Turns the options of a call from Python into flags.
+//!
+//! The Python package passes options that are not plain texts or numbers as a JSON object in an environment variable.
+//! Their values mean the same as in a settings file.
 
 use std::ffi::OsString;
 
@@ -11,32 +13,47 @@ use crate::error::Failure;
 
 const VARIABLE: &str = "_CASE2CODE_PYTHON_OPTIONS";
 
-/// Appends their flags to `arguments`. Returns the ids of the flags that are switched off, which no other source may set.
+/// Appends the flags for the Python options to `arguments`. Returns the ids of the flags that the call has set to
+/// `False`. No other source of settings may set these flags.
 pub(super) fn add_options(program: &Command, arguments: &mut Vec<OsString>) -> Result<Vec<clap::Id>, Failure> {
-    let command = arguments.get(1).and_then(|name| program.find_subcommand(name));
-    let (Some(command), Ok(options)) = (command, std::env::var(VARIABLE)) else { return Ok(Vec::new()) };
-    let flags = command.get_arguments().chain(program.get_arguments());
-    let flags: Vec<(String, &Arg)> =
-        flags.filter_map(|flag| Some((flag.get_long()?.replace('-', "_"), flag))).collect();
+    let Some(command) = arguments.get(1).and_then(|name| program.find_subcommand(name)) else { return Ok(Vec::new()) };
+    let Ok(options) = std::env::var(VARIABLE) else { return Ok(Vec::new()) };
+    let flags: Vec<&Arg> = command.get_arguments().chain(program.get_arguments()).collect();
+
     let mut switched_off = Vec::new();
     for (key, value) in serde_json::from_str::<Map<String, Value>>(&options)? {
-        let Some((_, flag)) = flags.iter().find(|(known, _)| *known == key) else {
-            let nearest = suggestion(&key, flags.iter().map(|(known, _)| known.as_str()));
-            let problem = format!("`{}` has no option `{key}`{nearest}", command.get_name());
-            // Releases have accepted these values under any name.
-            if value != false && !values::texts(&key, &value).is_empty() {
-                return Err(Failure::Usage(problem));
-            }
-            tracing::warn!("{problem}");
+        let Some(flag) = flags.iter().find(|flag| python_name(flag).as_ref() == Some(&key)) else {
+            report_unknown_option(command, &flags, &key, &value)?;
             continue;
         };
-        if value.is_object() && !values::TABLES.contains(&key.as_str()) {
+        if value.is_object() && !values::TAKING_OBJECTS.contains(&key.as_str()) {
             return Err(Failure::Usage(format!("`{key}` takes no dict")));
         }
+
         if value == false {
             switched_off.push(flag.get_id().clone());
         }
         arguments.extend(values::arguments(flag, &value)?);
     }
     Ok(switched_off)
+}
+
+/// The name of a flag as a keyword argument in Python.
+fn python_name(flag: &Arg) -> Option<String> {
+    Some(flag.get_long()?.replace('-', "_"))
+}
+
+/// Fails because none of the `flags` has the name `key`. If the value is `False`, `None` or an empty list, this only
+/// warns, because earlier releases have accepted these values under any name.
+fn report_unknown_option(command: &Command, flags: &[&Arg], key: &str, value: &Value) -> Result<(), Failure> {
+    let known: Vec<String> = flags.iter().filter_map(|flag| python_name(flag)).collect();
+    let hint = suggestion(key, known.iter().map(String::as_str));
+    let problem = format!("`{}` has no option `{key}`{hint}", command.get_name());
+
+    let sets_nothing = *value == false || values::texts(key, value).is_empty();
+    if !sets_nothing {
+        return Err(Failure::Usage(problem));
+    }
+    tracing::warn!("{problem}");
+    Ok(())
 }

@@ -7,11 +7,11 @@ use serde_json::{Map, Value};
 
 use crate::error::Failure;
 
-/// The settings that take a table.
-pub(super) const TABLES: [&str; 4] = ["extra_body", "llm_header", "reviewer", "reader"];
-/// The settings that take a pair as a range.
+/// The settings whose value may be an object: a table in TOML, or a dict in Python.
+pub(super) const TAKING_OBJECTS: [&str; 4] = ["extra_body", "llm_header", "reviewer", "reader"];
+/// The settings that take a list of two values as a range.
 const RANGES: [&str; 3] = ["pass_rate", "rules", "shown"];
-/// The numbers that `false` sets to 0.
+/// The numeric settings for which `false` means 0.
 const OFF_AT_ZERO: [&str; 10] = [
     "derive",
     "distractors",
@@ -29,23 +29,28 @@ const OFF_AT_ZERO: [&str; 10] = [
 pub(super) fn arguments(flag: &Arg, value: &Value) -> Result<Vec<OsString>, Failure> {
     let name = flag.get_long().unwrap_or_default();
     let key = name.replace('-', "_");
-    let mut values = texts(&key, value);
-    let is_switch = matches!(flag.get_action(), ArgAction::SetTrue);
-    if is_switch || flag.get_value_parser().type_id() == TypeId::of::<bool>() {
-        values = values.into_iter().map(as_truth_value).collect();
-    } else if let Value::Bool(is_on) = value {
-        values = Vec::from_iter(switched(flag, &key, *is_on)?.map(str::to_owned));
+    let value_texts = texts(&key, value);
+
+    // A switch is a flag without a value.
+    if matches!(flag.get_action(), ArgAction::SetTrue) {
+        return match value_texts.into_iter().next().map(as_truth_value).as_deref() {
+            Some("true") => Ok(vec![format!("--{name}").into()]),
+            Some("false") | None => Ok(Vec::new()),
+            Some(other) => Err(Failure::Usage(format!("settings: {key} must be true or false, not `{other}`"))),
+        };
     }
-    if !is_switch {
-        return Ok(values.into_iter().map(|value| format!("--{name}={value}").into()).collect());
-    }
-    match values.first().map(String::as_str) {
-        Some("true") => Ok(vec![format!("--{name}").into()]),
-        Some("false") | None => Ok(Vec::new()),
-        Some(other) => Err(Failure::Usage(format!("settings: {key} must be true or false, not `{other}`"))),
-    }
+
+    let takes_bool = flag.get_value_parser().type_id() == TypeId::of::<bool>();
+    let flag_values = match value {
+        _ if takes_bool => value_texts.into_iter().map(as_truth_value).collect(),
+        Value::Bool(true) => vec![meaning_of_true(&key)?.to_owned()],
+        Value::Bool(false) => Vec::from_iter(meaning_of_false(flag, &key).map(str::to_owned)),
+        _ => value_texts,
+    };
+    Ok(flag_values.into_iter().map(|text| format!("--{name}={text}").into()).collect())
 }
 
+/// Writes the usual words for yes and no as `true` and `false`. Any other text stays as it is.
 fn as_truth_value(text: String) -> String {
     match text.to_lowercase().as_str() {
         "true" | "1" | "yes" | "on" => "true".to_owned(),
@@ -54,42 +59,46 @@ fn as_truth_value(text: String) -> String {
     }
 }
 
-/// What `true` or `false` means for a flag that takes other values. `None` leaves the flag out.
-fn switched(flag: &Arg, key: &str, is_on: bool) -> Result<Option<&'static str>, Failure> {
-    Ok(match (key, is_on) {
-        ("review", true) => Some("on"),
-        ("structured", true) => Some("json"),
-        ("derive" | "repair" | "revise", true) => Some("1"),
-        ("cache", true) => {
+/// The value that `true` stands for in a setting that is not a boolean.
+fn meaning_of_true(key: &str) -> Result<&'static str, Failure> {
+    match key {
+        "review" => Ok("on"),
+        "structured" => Ok("json"),
+        "derive" | "repair" | "revise" => Ok("1"),
+        "cache" => {
             tracing::warn!("`cache` takes the name of a folder; the answers go to the folder `true`");
-            Some("true")
+            Ok("true")
         }
-        (_, true) => return Err(Failure::Usage(format!("settings: {key} needs a value, and cannot be true"))),
-        ("review" | "structured", false) => Some("off"),
-        (_, false) if OFF_AT_ZERO.contains(&key) => Some("0"),
-        (_, false) => {
-            if let [default, ..] = flag.get_default_values() {
-                tracing::warn!("`{key}` cannot be switched off, and stays {}", default.display());
-            }
-            None
-        }
-    })
+        _ => Err(Failure::Usage(format!("settings: {key} needs a value, and cannot be true"))),
+    }
+}
+
+/// The value that `false` stands for in a setting that is not a boolean. `None` leaves the flag out.
+fn meaning_of_false(flag: &Arg, key: &str) -> Option<&'static str> {
+    if matches!(key, "review" | "structured") {
+        return Some("off");
+    }
+    if OFF_AT_ZERO.contains(&key) {
+        return Some("0");
+    }
+
+    if let Some(default) = flag.get_default_values().first() {
+        tracing::warn!("`{key}` cannot be switched off, and stays {}", default.display());
+    }
+    None
 }
 
 /// The values of a setting as they would be written on the command line.
 pub(super) fn texts(key: &str, value: &Value) -> Vec<String> {
-    let joined = |values: &[Value], separator| {
-        let texts: Vec<String> = values.iter().map(|value| texts(key, value).concat()).collect();
-        vec![texts.join(separator)]
-    };
+    // A run compares these texts when it is continued, so the order of keys must not matter.
     let mut value = value.clone();
-    // A run compares these texts when it is continued.
     value.sort_all_objects();
+
     match &value {
         Value::Null => Vec::new(),
         Value::String(text) => vec![text.clone()],
-        Value::Array(ends) if ends.len() == 2 && RANGES.contains(&key) => joined(ends, ".."),
-        Value::Array(prices) if !prices.is_empty() && key == "price" => joined(prices, ","),
+        Value::Array(ends) if ends.len() == 2 && RANGES.contains(&key) => vec![joined(key, ends, "..")],
+        Value::Array(prices) if !prices.is_empty() && key == "price" => vec![joined(key, prices, ",")],
         Value::Array(values) => values.iter().flat_map(|value| texts(key, value)).collect(),
         Value::Object(headers) if key == "llm_header" => {
             headers.iter().map(|(name, value)| format!("{name}: {}", texts("", value).concat())).collect()
@@ -99,6 +108,12 @@ pub(super) fn texts(key: &str, value: &Value) -> Vec<String> {
     }
 }
 
+fn joined(key: &str, values: &[Value], separator: &str) -> String {
+    let value_texts: Vec<String> = values.iter().map(|value| texts(key, value).concat()).collect();
+    value_texts.join(separator)
+}
+
+/// The value of `--reviewer` or `--reader`. These flags take the settings of their own model as a quoted command line.
 fn flags_of_role(settings: &Map<String, Value>) -> String {
     let mut words = Vec::new();
     for (key, value) in settings {
@@ -106,9 +121,14 @@ fn flags_of_role(settings: &Map<String, Value>) -> String {
         match value {
             Value::Bool(true) => words.push(flag),
             Value::Bool(false) => tracing::warn!("a role cannot switch `{key}` off; give it its own `llm_url`"),
-            _ => words.extend(texts(&key.replace('-', "_"), value).into_iter().flat_map(|text| [flag.clone(), text])),
+            _ => {
+                for text in texts(&key.replace('-', "_"), value) {
+                    words.extend([flag.clone(), text]);
+                }
+            }
         }
     }
+
     let quoter = shlex::Quoter::new().allow_nul(true);
     quoter.join(words.iter().map(String::as_str)).expect("only a NUL byte could be refused")
 }

@@ -1,12 +1,14 @@
-//! Logs on stderr, and an HTTP server for `/metrics`, `/livez` and `/readyz` if `--metrics-addr` is set.
+//! The metrics of a process, and the HTTP server for `/metrics`, `/livez` and `/readyz` if `--metrics-addr` is set.
+//!
+//! `logs` sets up the logs on stderr, and `health_check` is the client of `/readyz`.
+
+mod health_check;
+mod logs;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    io::{IsTerminal, Read, Write},
-    net::{SocketAddr, TcpListener, TcpStream},
-    process::ExitCode,
+    net::{SocketAddr, TcpListener},
     sync::{Arc, OnceLock, Weak},
-    time::Duration,
 };
 
 use axum::{
@@ -23,65 +25,12 @@ use prometheus::{
     proto::{LabelPair, Metric, MetricFamily},
 };
 
-use tracing::Level;
-use tracing_subscriber::{
-    EnvFilter, Layer as _, filter::filter_fn, layer::SubscriberExt as _, util::SubscriberInitExt as _,
-};
-
+pub use self::{health_check::probe, logs::init_logs};
 use crate::{
     error::Failure,
     repeated_errors,
     scrapes::{Peer, Scrapes},
 };
-
-/// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
-/// the logs of the AMQP library and the routine logs of the index.
-pub fn init_logs() {
-    let filter = std::env::var("CASE2CODE_LOG")
-        .unwrap_or_else(|_| "info,lapin=off,rustls_platform_verifier=off,lsm_tree=warn,fjall=warn".into());
-    let logs = tracing_subscriber::fmt::layer()
-        .with_writer(std::io::stderr)
-        // It would panic if nobody reads stderr any more.
-        .log_internal_errors(false)
-        .with_target(false);
-    let logs = if std::io::stderr().is_terminal() { logs.boxed() } else { logs.json().boxed() };
-    let errors =
-        repeated_errors::Recorder.with_filter(filter_fn(repeated_errors::counts).with_max_level_hint(Level::WARN));
-    // Fails if logging was started before, which happens in tests.
-    let _ = tracing_subscriber::registry().with(logs.with_filter(EnvFilter::new(filter))).with(errors).try_init();
-}
-
-/// Handles the argument `probe`, which container images use as health check: asks the running process whether it is
-/// ready. Returns none for other arguments.
-pub fn probe() -> Option<ExitCode> {
-    let mut arguments = std::env::args().skip(1);
-    if arguments.next().as_deref() != Some("probe") || arguments.next().is_some() {
-        return None;
-    }
-    let address = std::env::var("CASE2CODE_METRICS_ADDR").unwrap_or_default();
-    Some(match is_ready(&address) {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::FAILURE,
-        Err(error) => {
-            crate::print_note!("CASE2CODE_METRICS_ADDR={address}: {error}");
-            ExitCode::FAILURE
-        }
-    })
-}
-
-fn is_ready(address: &str) -> std::io::Result<bool> {
-    let address: SocketAddr = address.parse().map_err(std::io::Error::other)?;
-    let timeout = Duration::from_secs(2);
-    // A process that listens on all addresses can be reached at the loopback address.
-    let loopback = SocketAddr::from(([127, 0, 0, 1], address.port()));
-    let address = if address.ip().is_unspecified() { loopback } else { address };
-    let mut stream = TcpStream::connect_timeout(&address, timeout)?;
-    stream.set_read_timeout(Some(timeout))?;
-    stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
-    let mut response = String::new();
-    stream.read_to_string(&mut response)?;
-    Ok(response.starts_with("HTTP/1.1 200"))
-}
 
 /// The metrics of one part of a program.
 pub type Collectors = Vec<Box<dyn Collector>>;
@@ -94,22 +43,24 @@ pub fn register(registry: &Registry, collectors: Collectors) -> prometheus::Resu
 /// Prometheus and the agents that replace it send this header.
 const SCRAPE_HEADER: &str = "x-prometheus-scrape-timeout-seconds";
 
-type Condition = Box<dyn Fn() -> bool + Send>;
+/// Says whether the process is ready.
+type ReadinessCheck = Box<dyn Fn() -> bool + Send>;
 
 /// The metrics of a process, and whether it is ready.
 #[derive(Clone)]
 pub struct Telemetry {
     /// All metrics of the process.
     pub registry: Registry,
-    /// The metrics of the runs that a standing worker serves.
+    /// A worker that serves several runs has a further registry for each. See [`Self::add_run`].
     runs: Arc<Mutex<Vec<Weak<Registry>>>>,
     /// The label `run` of a process that learns the name of its run only after its start.
     late_run: Arc<OnceLock<String>>,
     /// The names of the metrics from [`Self::register_totals`].
     totals: Arc<Mutex<BTreeSet<String>>>,
-    is_ready: Arc<Mutex<Condition>>,
+    is_ready: Arc<Mutex<ReadinessCheck>>,
+    /// The number of [`repeated_errors`].
     problems: IntGauge,
-    /// It is set when the HTTP server starts.
+    /// Who has fetched the metrics. This is set when the HTTP server starts.
     scrapes: Arc<OnceLock<Scrapes>>,
 }
 
@@ -128,9 +79,11 @@ pub fn process_problems() -> prometheus::Result<IntGauge> {
     )
 }
 
+/// Creates a registry that has only the metric [`process_info`]. With a `run`, all its metrics get that label.
 fn new_registry(name: &str, run: Option<&str>) -> prometheus::Result<Registry> {
     let labels = run.map(|run| [("run".to_owned(), run.to_owned())].into_iter().collect());
     let registry = Registry::new_custom(None, labels)?;
+
     let info = process_info()?;
     info.with_label_values(&[name, env!("CARGO_PKG_VERSION")]).set(1);
     registry.register(Box::new(info))?;
@@ -144,6 +97,7 @@ impl Telemetry {
         registry.register(Box::new(ProcessCollector::for_self()))?;
         let problems = process_problems()?;
         registry.register(Box::new(problems.clone()))?;
+
         Ok(Self {
             registry,
             runs: Arc::default(),
@@ -165,51 +119,64 @@ impl Telemetry {
     /// Makes a registry for the work of the process `name` on one run. It is served until it is dropped.
     pub fn add_run(&self, name: &str, run: &str) -> prometheus::Result<Arc<Registry>> {
         let registry = Arc::new(new_registry(name, Some(run))?);
+
         let mut runs = self.runs.lock();
         runs.retain(|registry| registry.strong_count() > 0);
         runs.push(Arc::downgrade(&registry));
         Ok(registry)
     }
 
-    /// From now on, all metrics have the label `run`. Those that have it already keep their value.
+    /// From now on, all metrics have the label `run`. A metric that has this label already keeps its value.
     pub fn name_run(&self, run: &str) {
         self.late_run.get_or_init(|| run.to_owned());
     }
 
+    /// Adds the label from [`Self::name_run`] to a series that lacks it.
     fn add_late_label(&self, series: &mut Metric) {
-        if let Some(run) = self.late_run.get().filter(|_| series.get_label().iter().all(|label| label.name() != "run"))
-        {
-            let mut label = LabelPair::default();
-            label.set_name("run".into());
-            label.set_value(run.clone());
-            let mut labels = series.take_label();
-            labels.push(label);
-            series.set_label(labels);
+        let Some(run) = self.late_run.get() else { return };
+        if series.get_label().iter().any(|label| label.name() == "run") {
+            return;
         }
+
+        let mut label = LabelPair::default();
+        label.set_name("run".into());
+        label.set_value(run.clone());
+
+        let mut labels = series.take_label();
+        labels.push(label);
+        series.set_label(labels);
     }
 
-    /// The text format needs all series of a metric in one place.
+    /// Gathers the metrics of the process and of its runs. Metrics with the same name are merged, because the text format
+    /// needs all series of a metric in one place.
     fn gather(&self) -> Vec<MetricFamily> {
         let runs = self.runs.lock();
-        let of_runs = runs.iter().filter_map(Weak::upgrade).flat_map(|registry| registry.gather());
-        let mut families = BTreeMap::<String, MetricFamily>::new();
-        for mut family in self.registry.gather().into_iter().chain(of_runs) {
-            let mut series = family.take_metric();
-            series.iter_mut().for_each(|series| self.add_late_label(series));
-            families.entry(family.name().to_owned()).or_insert(family).mut_metric().extend(series);
+        let run_families = runs.iter().filter_map(Weak::upgrade).flat_map(|registry| registry.gather());
+
+        let mut merged = BTreeMap::<String, MetricFamily>::new();
+        for mut family in self.registry.gather().into_iter().chain(run_families) {
+            let mut all_series = family.take_metric();
+            for series in &mut all_series {
+                self.add_late_label(series);
+            }
+
+            let merged_family = merged.entry(family.name().to_owned()).or_insert(family);
+            merged_family.mut_metric().extend(all_series);
         }
-        families.into_values().collect()
+        merged.into_values().collect()
     }
 
-    /// The metrics for one request. Any client but Prometheus gets the true values at once.
+    /// The text of the metrics for one request. Prometheus gets 0 for a counter that it sees for the first time, and
+    /// `new_counters` explains why. Any other client gets the true values at once.
     fn scrape(&self, scrapes: &Scrapes, peer: Peer) -> prometheus::Result<String> {
         self.problems.set(repeated_errors::current().len() as i64);
-        let totals = self.totals.lock().clone();
-        let (mut others, exact): (Vec<_>, Vec<_>) =
-            self.gather().into_iter().partition(|family| peer.is_prometheus && !totals.contains(family.name()));
 
-        scrapes.note(peer, &mut others);
-        TextEncoder::new().encode_to_string(&[others, exact].concat())
+        let totals = self.totals.lock().clone();
+        let starts_at_zero = |family: &MetricFamily| peer.is_prometheus && !totals.contains(family.name());
+        let (mut starting_at_zero, exact): (Vec<_>, Vec<_>) = self.gather().into_iter().partition(starts_at_zero);
+
+        scrapes.note(peer, &mut starting_at_zero);
+        TextEncoder::new().encode_to_string(&[starting_at_zero, exact].concat())
     }
 
     /// From now on `/readyz` reports the process as ready whenever `condition` is true. Replaces an earlier condition.
@@ -238,32 +205,41 @@ impl Telemetry {
     /// Starts the HTTP server, which runs until the process ends. Does nothing without an address.
     pub fn serve(&self, address: Option<SocketAddr>) -> Result<(), Failure> {
         let Some(address) = address else { return Ok(()) };
-        let listen = || {
-            let listener = TcpListener::bind(address)?;
-            listener.set_nonblocking(true)?;
-            tokio::net::TcpListener::from_std(listener)
-        };
-        let listener = listen().map_err(|error| Failure::Usage(format!("--metrics-addr {address}: {error}")))?;
-        let (telemetry, is_ready) = (self.clone(), Arc::clone(&self.is_ready));
+        let listener = listen(address).map_err(|error| Failure::Usage(format!("--metrics-addr {address}: {error}")))?;
+
         let scrapes = self.scrapes.get_or_init(Scrapes::new).clone();
-        let metrics = move |ConnectInfo(peer): ConnectInfo<SocketAddr>, headers: HeaderMap| {
-            let peer = Peer { address: peer.ip(), is_prometheus: headers.contains_key(SCRAPE_HEADER) };
-            let text = telemetry.scrape(&scrapes, peer);
-            async move { text.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())) }
-        };
-        let readyz = move || {
-            let is_ready = is_ready.lock()();
-            let (status, text) =
-                if is_ready { (StatusCode::OK, "ready\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "not ready\n") };
-            async move { (status, text) }
-        };
-        let app = Router::new()
-            .route("/metrics", get(metrics))
-            .route("/livez", get(|| async { "alive\n" }))
-            .route("/readyz", get(readyz))
-            .into_make_service_with_connect_info::<SocketAddr>();
+        let app = self.routes(scrapes).into_make_service_with_connect_info::<SocketAddr>();
+
         tracing::info!(%address, "serving metrics");
         tokio::spawn(async move { axum::serve(listener, app).await });
         Ok(())
     }
+
+    fn routes(&self, scrapes: Scrapes) -> Router {
+        let telemetry = self.clone();
+        let metrics = move |ConnectInfo(client): ConnectInfo<SocketAddr>, headers: HeaderMap| {
+            let peer = Peer { address: client.ip(), is_prometheus: headers.contains_key(SCRAPE_HEADER) };
+            let text = telemetry.scrape(&scrapes, peer);
+            async move { text.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())) }
+        };
+
+        let readiness_check = Arc::clone(&self.is_ready);
+        let readyz = move || {
+            let is_ready = readiness_check.lock()();
+            let response =
+                if is_ready { (StatusCode::OK, "ready\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "not ready\n") };
+            async move { response }
+        };
+
+        Router::new()
+            .route("/metrics", get(metrics))
+            .route("/livez", get(|| async { "alive\n" }))
+            .route("/readyz", get(readyz))
+    }
+}
+
+fn listen(address: SocketAddr) -> std::io::Result<tokio::net::TcpListener> {
+    let listener = TcpListener::bind(address)?;
+    listener.set_nonblocking(true)?;
+    tokio::net::TcpListener::from_std(listener)
 }
