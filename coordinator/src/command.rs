@@ -1,4 +1,4 @@
-//! What the commands have in common.
+//! What the commands have in common: their context, some flags, and helpers for printing and for blocking work.
 
 use std::{
     io::Write,
@@ -42,12 +42,13 @@ impl StayArgs {
 
     /// Waits until Prometheus has the final counts, and with `--stay` also for a signal.
     pub async fn wait(self, context: &Context) {
+        let last_scrape = context.telemetry.wait_for_last_scrape(false);
         if self.stay {
             context.telemetry.ready_while(|| true);
             tracing::info!("everything is done; waiting for a signal to end");
-            tokio::join!(context.stop.cancelled(), context.telemetry.wait_for_last_scrape(false));
+            tokio::join!(context.stop.cancelled(), last_scrape);
         } else {
-            context.stop.run_until_cancelled(context.telemetry.wait_for_last_scrape(false)).await;
+            context.stop.run_until_cancelled(last_scrape).await;
         }
     }
 }
@@ -60,7 +61,7 @@ pub fn print(text: &str) -> Result<(), Failure> {
 /// A path as a user would type it in a shell.
 pub fn shell_word(path: &Path) -> String {
     let text = path.display().to_string();
-    let is_plain = text.chars().all(|it| it.is_alphanumeric() || "-_./@:+=,".contains(it));
+    let is_plain = text.chars().all(|character| character.is_alphanumeric() || "-_./@:+=,".contains(character));
     if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
@@ -75,15 +76,15 @@ pub async fn run_blocking<T: Send + 'static>(
     }
 }
 
-/// Replaces each URL by the path of a downloaded copy.
+/// Replaces each argument that is a URL by the path of a downloaded copy. `needed` says which of its files are fetched.
 pub async fn download(
     arguments: impl IntoIterator<Item = &mut PathBuf>,
     needed: remote::Needed,
     context: &Context,
 ) -> Result<(), Failure> {
     for argument in arguments {
-        let own = argument.clone();
-        *argument = run_blocking(move || remote::local_path(&own, needed), &context.stop).await?;
+        let path_or_url = argument.clone();
+        *argument = run_blocking(move || remote::local_path(&path_or_url, needed), &context.stop).await?;
     }
     Ok(())
 }

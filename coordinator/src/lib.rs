@@ -13,6 +13,7 @@
 
 pub mod cli;
 mod command;
+mod compat;
 mod destination;
 mod identity;
 mod items;

@@ -1,4 +1,7 @@
 //! `case2code benchmark`: scores a model on the held-out functions of the starter set.
+//!
+//! The starter set is a collection of built-in functions. Each has rules that can be switched on and off. A task is a
+//! *variant* of such a function, which is one choice of rules. The held-out functions are never used for training.
 
 use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 
@@ -59,14 +62,14 @@ pub(crate) struct BenchmarkArgs {
     exec: ExecSettings,
 }
 
-/// Each function of a benchmark has `repeats` tasks for each number of rules from 1 to `most_rules`.
-struct Shape {
+/// Which tasks a benchmark has. Each function has `repeats` tasks for each number of rules from 1 to `most_rules`.
+struct BenchmarkShape {
     name: &'static str,
     most_rules: u32,
     repeats: u32,
 }
 
-impl Shape {
+impl BenchmarkShape {
     fn of(size: Size) -> Self {
         match size {
             Size::Small => Self { name: "small", most_rules: 3, repeats: 5 },
@@ -75,62 +78,100 @@ impl Shape {
     }
 }
 
+/// The model that is scored.
+struct ScoredModel {
+    name: String,
+    answers: Source,
+}
+
 impl BenchmarkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let Shape { name, most_rules, .. } = Shape::of(self.size);
+        let most_rules = BenchmarkShape::of(self.size).most_rules;
         if !(1..=most_rules).any(|rules| self.rules.contains(&rules)) {
             return Err(Failure::Usage(format!("--rules: the tasks have 1 to {most_rules} rules")));
         }
+
         let folder = OutputFolder::open(&self.out, Command::Eval)?;
-        let model = if self.llm.servers.llm_url.is_empty() {
-            None
-        } else {
-            let (template, budget) = (QuestionTemplate::load("plain", None)?, self.llm.budget(Usage::default())?);
-            let model = scoring::connect(&self.llm, template, 0, budget, context).await?;
-            Some((model.model.name().to_owned(), Source::Model(Box::new(model))))
-        };
+        let model = self.connect(context).await?;
         let runner = ProgramRunner::start_local(&self.exec, &context.telemetry).await?;
-        let work = async {
-            let mut tasks = self.tasks(&runner).await?;
-            let form = if self.episodes { "episodes" } else { "prompts" };
-            let title = format!("The {name} benchmark {}, {form}", version_of(&tasks));
-            tasks.retain(|task| task.traits.rules.is_some_and(|rules| self.rules.contains(&rules)));
-            let scorecard = Scorecard {
-                title,
-                tasks: &tasks,
-                splits: vec!["held-out"; tasks.len()],
-                referee: Referee { runner: &runner, float_tolerance: DEFAULT_TOLERANCE },
-                model: model.as_ref().map(|(name, source)| (name.as_str(), source)),
-                attempts: self.attempts.get(),
-                baselines: baselines::answers,
-            };
-            scoring::score(scorecard, &folder).await?;
-            let rows = tasks.iter().map(|task| if self.episodes { episode_row(task) } else { json!(task) });
-            Ok(json_lines::write(&self.out.join("tasks.jsonl"), rows)?)
-        };
-        let result = unless_stopped(&context.stop, work).await;
+
+        let result = unless_stopped(&context.stop, self.score(model.as_ref(), &runner, &folder)).await;
         runner.shutdown().await;
         result
     }
 
-    async fn tasks(&self, runner: &ProgramRunner) -> Result<Vec<Sample>, Failure> {
-        let (sources, assembler) =
-            (starter::functions(Split::HeldOut, self.size), Assembler::new(&AssembleSettings::default(), 0)?);
-        let (lab, Shape { most_rules, repeats, .. }) = (Lab::default(), Shape::of(self.size));
-        let sequence =
-            Sequence::new(Workshop { runner, lab: &lab }, &sources, 1..=most_rules, self.size.into(), &assembler);
-        // In the variants of a function, the numbers of rules take turns.
-        let count = sources.len() as u64 * u64::from(most_rules * repeats);
+    /// Connects to the model. Returns `None` without `--llm-url`.
+    async fn connect(&self, context: &Context) -> Result<Option<ScoredModel>, Failure> {
+        if self.llm.servers.llm_url.is_empty() {
+            return Ok(None);
+        }
+
+        let template = QuestionTemplate::load("plain", None)?;
+        let budget = self.llm.budget(Usage::default())?;
+        let connected = scoring::connect(&self.llm, template, 0, budget, context).await?;
+
+        let name = connected.model.name().to_owned();
+        Ok(Some(ScoredModel { name, answers: Source::Model(Box::new(connected)) }))
+    }
+
+    /// Makes the tasks, scores the model and the baselines on them, and saves both scores and tasks.
+    async fn score(
+        &self,
+        model: Option<&ScoredModel>,
+        runner: &ProgramRunner,
+        folder: &OutputFolder,
+    ) -> Result<(), Failure> {
+        let mut tasks = self.make_tasks(runner).await?;
+
+        // The title has the version of all tasks, so it does not depend on `--rules`.
+        let name = BenchmarkShape::of(self.size).name;
+        let form = if self.episodes { "episodes" } else { "prompts" };
+        let title = format!("The {name} benchmark {}, {form}", version_of(&tasks));
+        tasks.retain(|task| task.traits.rules.is_some_and(|rules| self.rules.contains(&rules)));
+
+        let scorecard = Scorecard {
+            title,
+            tasks: &tasks,
+            splits: vec!["held-out"; tasks.len()],
+            referee: Referee { runner, float_tolerance: DEFAULT_TOLERANCE },
+            model: model.map(|model| (model.name.as_str(), &model.answers)),
+            attempts: self.attempts.get(),
+            baselines: baselines::answers,
+        };
+        scoring::score(scorecard, folder).await?;
+
+        let rows = tasks.iter().map(|task| if self.episodes { episode_row(task) } else { json!(task) });
+        Ok(json_lines::write(&self.out.join("tasks.jsonl"), rows)?)
+    }
+
+    /// Makes all tasks of the benchmark, as prompts or as episodes.
+    async fn make_tasks(&self, runner: &ProgramRunner) -> Result<Vec<Sample>, Failure> {
+        let BenchmarkShape { most_rules, repeats, .. } = BenchmarkShape::of(self.size);
+        let functions = starter::functions(Split::HeldOut, self.size);
+        let assembler = Assembler::new(&AssembleSettings::default(), 0)?;
+        let lab = Lab::default();
+        let workshop = Workshop { runner, lab: &lab };
+        let sequence = Sequence::new(workshop, &functions, 1..=most_rules, self.size.into(), &assembler);
+
+        // In the variants of a function, the numbers of rules take turns. So the first `count` tasks have
+        // each number of rules `repeats` times for each function.
+        let count = functions.len() as u64 * u64::from(most_rules * repeats);
+        let indexes = Vec::from_iter(0..count);
         let mut progress = Progress::start("tasks made");
-        let made = sequence
-            .tasks(&Vec::from_iter(0..count), |made| progress.update(made as u64, count, String::new()))
-            .await?;
+        let variants = sequence.tasks(&indexes, |made| progress.update(made as u64, count, String::new())).await?;
+
         let mut tasks = Vec::new();
-        for task in made {
-            let unmade = |cause| Failure::Usage(format!("a task of {} cannot be made: {cause}", task.source.id));
-            let task = task.samples.map_err(unmade)?.remove(0);
-            tasks.push(if self.episodes { sample_of(default_row(task).map_err(anyhow::Error::msg)?)? } else { task });
+        for variant in variants {
+            let failure = |cause| Failure::Usage(format!("a task of {} cannot be made: {cause}", variant.source.id));
+            let sample = variant.samples.map_err(failure)?.remove(0);
+            tasks.push(if self.episodes { as_episode(sample)? } else { sample });
         }
         Ok(tasks)
     }
+}
+
+/// Turns a sample into an episode, in which the model may call the hidden function before it answers.
+fn as_episode(sample: Sample) -> Result<Sample, Failure> {
+    let row = default_row(sample).map_err(anyhow::Error::msg)?;
+    Ok(sample_of(row)?)
 }

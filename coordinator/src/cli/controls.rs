@@ -1,4 +1,7 @@
-//! A hidden command, through which the Python package's recipe reaches the renderer. It is no part of the interface.
+//! The hidden command `case2code controls`. It is no part of the public interface.
+//!
+//! The training recipe of the Python package trains a control model on prompts whose outputs are shuffled. It calls this
+//! command to have those prompts rendered.
 
 use std::{
     io::{BufWriter, Write, stdin, stdout},
@@ -22,7 +25,7 @@ impl ControlsArgs {
     }
 }
 
-/// Prints a pair of prompts, or null, for each line of stdin.
+/// Reads a request in JSON from each line of stdin, and prints its pair of prompts, or null if it has none.
 fn answer_lines(controls: &Controls) -> anyhow::Result<()> {
     let mut out = BufWriter::new(stdout().lock());
     for line in stdin().lines() {

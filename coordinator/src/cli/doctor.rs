@@ -31,34 +31,55 @@ pub(crate) struct DoctorArgs {
 impl DoctorArgs {
     /// Prints a line for each requirement of each backend: `backend subject ok|weak|missing explanation`.
     pub(crate) async fn run(self) -> Result<(), Failure> {
-        let (exec, writer) = (self.exec, self.writer.with_roles(&self.roles)?);
-        let print_line = |backend: &str, subject: &str, state: State, explanation: &str| {
-            let state = match state {
-                State::Fine => "ok",
-                State::Weak => "weak",
-                State::Missing => "missing",
-            };
-            print(&format!("{backend:<10} {subject:<16} {state:<8} {explanation}\n"))
-        };
-        let mut working = Vec::new();
-        for sandbox in [SandboxChoice::Docker, SandboxChoice::Namespace, SandboxChoice::Process] {
-            let findings = survey::of_backend(sandbox, &exec).await;
-            for finding in &findings {
-                print_line(finding.backend, finding.subject, finding.state, &finding.words)?;
-            }
-            working.extend(findings.last().filter(|last| last.state != State::Missing).map(|last| last.backend));
+        let writer = self.writer.with_roles(&self.roles)?;
+
+        let best_backend = check_sandboxes(&self.exec).await?;
+        check_broker(&self.broker).await?;
+        let server_failure = check_llm_servers(&writer).await?;
+        print_choice_of_sandbox(best_backend, &self.exec)?;
+
+        match server_failure {
+            Some(failure) => Err(failure),
+            None => Ok(()),
         }
-        match queue::rabbitmq::reach(&self.broker).await {
-            Ok(version) => print_line("fleet", "broker", State::Fine, &version)?,
-            Err(failure) => {
-                print_line("fleet", "broker", State::Missing, &format!("only a fleet needs one; {failure}"))?;
-            }
+    }
+}
+
+/// Checks all backends of the sandbox, the strongest first. Returns the name of the first one that works.
+async fn check_sandboxes(exec: &ExecSettings) -> Result<Option<&'static str>, Failure> {
+    let mut best_backend = None;
+    for sandbox in [SandboxChoice::Docker, SandboxChoice::Namespace, SandboxChoice::Process] {
+        let findings = survey::of_backend(sandbox, exec).await;
+        for finding in &findings {
+            print_line(finding.backend, finding.subject, finding.state, &finding.words)?;
         }
-        let mut llm_result = Ok(());
-        let servers = writer.models().into_iter().flat_map(|llm| llm.servers.llm_url.iter().map(move |url| (llm, url)));
-        for (llm, url) in servers {
-            let role = llm.role_name().unwrap_or("llm");
-            match try_server(&writer, llm, url).await {
+
+        // The last finding says whether the backend works.
+        if best_backend.is_none()
+            && let Some(last) = findings.last()
+            && last.state != State::Missing
+        {
+            best_backend = Some(last.backend);
+        }
+    }
+    Ok(best_backend)
+}
+
+async fn check_broker(broker: &BrokerSettings) -> Result<(), Failure> {
+    match queue::rabbitmq::reach(broker).await {
+        Ok(version) => print_line("fleet", "broker", State::Fine, &version),
+        Err(failure) => print_line("fleet", "broker", State::Missing, &format!("only a fleet needs one; {failure}")),
+    }
+}
+
+/// Tries each server of each model. A server that fails does not end the checks. The last such failure is returned, so
+/// that the command can end with it.
+async fn check_llm_servers(writer: &WriterSettings) -> Result<Option<Failure>, Failure> {
+    let mut last_failure = None;
+    for llm in writer.models() {
+        let role = llm.role_name().unwrap_or("llm");
+        for url in &llm.servers.llm_url {
+            match try_server(writer, llm, url).await {
                 Ok(findings) => {
                     for finding in findings {
                         let state = if finding.is_fine { State::Fine } else { State::Weak };
@@ -67,23 +88,39 @@ impl DoctorArgs {
                 }
                 Err(failure) => {
                     print_line(role, "server", State::Missing, &failure.to_string())?;
-                    llm_result = Err(failure);
+                    last_failure = Some(failure);
                 }
             }
         }
-        let Some(best) = working.first() else {
-            return Err(Failure::Unavailable(format!("this machine has no working sandbox; {FOR_THE_ADMINISTRATOR}")));
-        };
-        // Only Docker has runtimes, so no other backend can replace it here.
-        if exec.runtime.is_some() && *best != "docker" {
-            let explanation = format!("takes nothing: without --runtime it would take {best}");
-            print_line("=>", "--sandbox auto", State::Missing, &explanation)?;
-            return Err(Failure::Unavailable("this machine does not have the runtime given with --runtime".into()));
-        }
-        if *best == "process" {
-            let explanation = "takes process, which is weaker: install Docker, or allow user namespaces (see above)";
-            return print_line("=>", "--sandbox auto", State::Weak, explanation).and(llm_result);
-        }
-        print_line("=>", "--sandbox auto", State::Fine, &format!("takes {best}")).and(llm_result)
     }
+    Ok(last_failure)
+}
+
+/// Prints which backend `--sandbox auto` takes. Fails if it can take none.
+fn print_choice_of_sandbox(best_backend: Option<&str>, exec: &ExecSettings) -> Result<(), Failure> {
+    let Some(best) = best_backend else {
+        return Err(Failure::Unavailable(format!("this machine has no working sandbox; {FOR_THE_ADMINISTRATOR}")));
+    };
+
+    // Only Docker has runtimes, so no other backend can replace it here.
+    if exec.runtime.is_some() && best != "docker" {
+        let explanation = format!("takes nothing: without --runtime it would take {best}");
+        print_line("=>", "--sandbox auto", State::Missing, &explanation)?;
+        return Err(Failure::Unavailable("this machine does not have the runtime given with --runtime".into()));
+    }
+
+    if best == "process" {
+        let explanation = "takes process, which is weaker: install Docker, or allow user namespaces (see above)";
+        return print_line("=>", "--sandbox auto", State::Weak, explanation);
+    }
+    print_line("=>", "--sandbox auto", State::Fine, &format!("takes {best}"))
+}
+
+fn print_line(backend: &str, subject: &str, state: State, explanation: &str) -> Result<(), Failure> {
+    let state = match state {
+        State::Fine => "ok",
+        State::Weak => "weak",
+        State::Missing => "missing",
+    };
+    print(&format!("{backend:<10} {subject:<16} {state:<8} {explanation}\n"))
 }

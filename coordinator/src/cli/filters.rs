@@ -1,4 +1,5 @@
-//! Commands that run one stage as a filter over JSON Lines.
+//! The commands that run one stage as a filter over JSON Lines. In the order of the stages, they are `collect`,
+//! `write-inputs`, `execute` and `assemble`. Each prints its results to stdout, where the next one can read them.
 
 use std::{
     fmt::Display,
@@ -58,8 +59,8 @@ impl FilterFiles {
     }
 
     fn create_rejected(&self) -> Result<Option<BufWriter<RejectedFile>>, Failure> {
-        let create = |path: &PathBuf| create_rejected(path, self.file.as_slice());
-        self.rejected.as_ref().map(create).transpose()
+        let Some(path) = &self.rejected else { return Ok(None) };
+        create_rejected(path, self.file.as_slice()).map(Some)
     }
 }
 
@@ -84,16 +85,19 @@ impl CollectArgs {
         let seed = self.seed.seed.unwrap_or(0);
         let mut settings = CollectSettings { seed, ..self.collect };
         let _snapshots = crate::snapshot::of_excluded(&mut settings)?;
-        let is_saved = self.rejected.is_some();
+
         let work = move || {
+            let inputs = &self.inputs.paths;
             let mut out = BufWriter::new(io::stdout().lock());
             if self.explain {
-                return collect::explain(&self.inputs.paths, &settings, &mut out);
+                return collect::explain(inputs, &settings, &mut out);
             }
-            let mut rejected =
-                self.rejected.as_deref().map(|path| create_rejected(path, &self.inputs.paths)).transpose()?;
-            let rejected = rejected.as_mut().map(|file| file as &mut dyn Write);
-            log_counts("collect", collect::run_filter(&self.inputs.paths, &settings, &mut out, rejected)?, is_saved);
+
+            let mut rejected_file = self.rejected.as_deref().map(|path| create_rejected(path, inputs)).transpose()?;
+            let rejected = rejected_file.as_mut().map(|file| file as &mut dyn Write);
+            let counts = collect::run_filter(inputs, &settings, &mut out, rejected)?;
+
+            log_counts("collect", counts, self.rejected.as_deref());
             Ok(())
         };
         run_blocking(work, &context.stop).await
@@ -119,16 +123,20 @@ impl WriteInputsArgs {
         let budget = settings.budget(Usage::default())?;
         let writer = runtime::shutdown::unless_stopped(&context.stop, Writer::start(&settings, budget.clone())).await?;
         register(&context.telemetry.registry, writer.metrics().collectors()).map_err(anyhow::Error::from)?;
-        let stop = &context.stop;
-        let stops = budget.stops(stop);
-        let result = run_stage_filter(writer, &self.files, seed, read_function, settings.concurrency(), stops).await;
-        match (result, budget.why()) {
-            // Once the budget is spent, the writer stops as if after a signal, or reports the model as unavailable.
-            (Ok(()) | Err(Failure::InputCut | Failure::Unavailable(_)), Some(why)) if !stop.is_cancelled() => {
-                Err(Failure::Limit(format!("{why}; the output is complete up to that point")))
-            }
-            (result, _) => result,
+
+        let stop = budget.stops(&context.stop);
+        let result = run_stage_filter(writer, &self.files, seed, read_function, settings.concurrency(), stop).await;
+
+        // Once the budget is spent, the filter ends as if after a signal, or reports the model as unavailable. Unless
+        // there really was a signal, the user is told about the budget instead.
+        let may_be_due_to_budget = matches!(result, Ok(()) | Err(Failure::InputCut | Failure::Unavailable(_)));
+        if let Some(why) = budget.why()
+            && may_be_due_to_budget
+            && !context.stop.is_cancelled()
+        {
+            return Err(Failure::Limit(format!("{why}; the output is complete up to that point")));
         }
+        result
     }
 }
 
@@ -151,6 +159,7 @@ impl ExecuteArgs {
         let settings =
             self.exec.with_checks(self.checks).under(self.profile.profile).with_imports(&self.imports.imports);
         let executor = Arc::new(Executor::start(&settings).await?);
+
         let concurrency = executor.concurrency();
         let read = worker_llm::published::read_inputs;
         let stage = Arc::new(Execute(Arc::clone(&executor)));
@@ -176,35 +185,53 @@ pub(crate) struct AssembleArgs {
 
 impl AssembleArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        download(self.files.file.as_mut().filter(|_| self.out.is_some()), remote::Needed::All, context).await?;
-        let settings: AssembleSettings = self.assemble;
-        let seed = self.seed.seed;
-        let work = move || {
-            let files = &self.files;
-            match (files.file.as_deref().filter(|file| file.is_dir()), &self.out) {
-                (Some(from), Some(out)) => return reassemble::reassemble(from, out, &settings, seed),
-                (None, None) => {}
-                (None, Some(_)) if files.file.as_deref().is_some_and(|file| !file.exists()) => {} // `open_input` says so
-                (None, Some(_)) if let Some(file) = files.file.as_deref().filter(|it| Dataset::open(it).is_ok()) => {
-                    return Err(reassemble::without_stages(file));
-                }
-                _ => {
-                    let message = "--out DIR is needed if FILE is the output folder of a run, and only then; the \
-                                   samples of other input go to stdout";
-                    return Err(Failure::Usage(message.into()));
-                }
-            }
-            let assembler = Assembler::new(&settings, seed.unwrap_or(0))?.with_variants(variants::samples::of_record);
-            let mut input = open_input(files.file.as_deref())?;
-            let mut rejected = files.create_rejected()?;
-            let rejected = rejected.as_mut().map(|file| file as &mut dyn Write);
-            let mut out = io::stdout().lock();
-            let counts = dataset::filter::run_filter(&mut input, &files.source(), &assembler, &mut out, rejected)?;
-            log_counts("assemble", counts, files.rejected.is_some());
-            Ok(())
-        };
-        run_blocking(work, &context.stop).await
+        if self.out.is_some() {
+            download(&mut self.files.file, remote::Needed::All, context).await?;
+        }
+        run_blocking(move || self.make_samples(), &context.stop).await
     }
+
+    /// The command has two forms: from an output folder to `--out`, and from JSON Lines to stdout.
+    fn make_samples(&self) -> Result<(), Failure> {
+        let input = self.files.file.as_deref();
+        let input_folder = input.filter(|path| path.is_dir());
+
+        let Some(out) = &self.out else {
+            return if input_folder.is_some() { Err(wrong_use_of_out()) } else { self.filter_to_stdout() };
+        };
+        if let Some(folder) = input_folder {
+            return reassemble::reassemble(folder, out, &self.assemble, self.seed.seed);
+        }
+
+        // `--out` was given without an input folder. Choose the most helpful error.
+        match input {
+            // The filter reports that the input is missing.
+            Some(file) if !file.exists() => self.filter_to_stdout(),
+            Some(file) if Dataset::open(file).is_ok() => Err(reassemble::without_stages(file)),
+            _ => Err(wrong_use_of_out()),
+        }
+    }
+
+    fn filter_to_stdout(&self) -> Result<(), Failure> {
+        let files = &self.files;
+        let seed = self.seed.seed.unwrap_or(0);
+        let assembler = Assembler::new(&self.assemble, seed)?.with_variants(variants::samples::of_record);
+
+        let mut input = open_input(files.file.as_deref())?;
+        let mut rejected_file = files.create_rejected()?;
+        let rejected = rejected_file.as_mut().map(|file| file as &mut dyn Write);
+        let mut out = io::stdout().lock();
+
+        let counts = dataset::filter::run_filter(&mut input, &files.source(), &assembler, &mut out, rejected)?;
+        log_counts("assemble", counts, files.rejected.as_deref());
+        Ok(())
+    }
+}
+
+fn wrong_use_of_out() -> Failure {
+    let message = "--out DIR is needed if FILE is the output folder of a run, and only then; the \
+                   samples of other input go to stdout";
+    Failure::Usage(message.into())
 }
 
 fn read_function(source: &str, number: u64, line: &[u8]) -> Result<WriteTask, Box<Rejection>> {
@@ -213,29 +240,33 @@ fn read_function(source: &str, number: u64, line: &[u8]) -> Result<WriteTask, Bo
 
 /// Opens a file, or stdin for `-` or no path. Unlike [`filter::open_input`], the result is for blocking reads.
 fn open_input(path: Option<&Path>) -> Result<BufReader<Box<dyn Read + Send>>, Failure> {
-    let input: Box<dyn Read + Send> = match path.filter(|path| *path != Path::new("-")) {
-        None => Box::new(io::stdin()),
-        Some(path) => Box::new(
-            File::open(path)
-                .map_err(|error| Failure::Unavailable(format!("cannot open input {}: {error}", path.display())))?,
-        ),
+    let Some(path) = path.filter(|path| *path != Path::new("-")) else {
+        return Ok(BufReader::new(Box::new(io::stdin())));
     };
-    Ok(BufReader::new(input))
+
+    let file = File::open(path)
+        .map_err(|error| Failure::Unavailable(format!("cannot open input {}: {error}", path.display())))?;
+    Ok(BufReader::new(Box::new(file)))
 }
 
-/// Creates the file of `--rejected`.
+/// Creates the file of `--rejected`. Refuses to overwrite one of the `inputs`.
 fn create_rejected(path: &Path, inputs: &[PathBuf]) -> Result<BufWriter<RejectedFile>, Failure> {
     let usage_error = |problem: &dyn Display| Failure::Usage(format!("--rejected {}: {problem}", path.display()));
-    let is_same =
-        |input: &PathBuf| input.canonicalize().ok().is_some_and(|input| path.canonicalize().ok() == Some(input));
-    if inputs.iter().any(is_same) {
+    if inputs.iter().any(|input| is_same_file(input, path)) {
         return Err(usage_error(&"this is the input"));
     }
+
     let file = File::create(path).map_err(|error| usage_error(&error))?;
     Ok(BufWriter::new(RejectedFile { file, path: path.to_owned() }))
 }
 
-/// The file of `--rejected`. If it is a pipe that nobody reads any more, that is an error. With stdout it is none.
+fn is_same_file(one: &Path, other: &Path) -> bool {
+    let Ok(one) = one.canonicalize() else { return false };
+    other.canonicalize().is_ok_and(|other| one == other)
+}
+
+/// The file of `--rejected`. It gives its errors another kind, because the program takes a broken pipe to mean that the
+/// reader of stdout has seen enough, and ends with success. A broken pipe here must stay an error.
 struct RejectedFile {
     file: File,
     path: PathBuf,
@@ -252,6 +283,7 @@ impl Write for RejectedFile {
     }
 }
 
+/// Passes each line of the input through `stage`. `read` parses a line, and `concurrency` lines are worked on at once.
 async fn run_stage_filter<S: Stage<Output: Record>>(
     stage: Arc<S>,
     files: &FilterFiles,
@@ -263,18 +295,20 @@ async fn run_stage_filter<S: Stage<Output: Record>>(
     if let Some(folder) = files.file.as_deref().filter(|file| file.is_dir()) {
         return Err(Failure::Usage(format!("{}: a folder, not a JSON Lines file", folder.display())));
     }
+
     let input = filter::open_input(files.file.as_deref()).await?;
-    let mut rejected = files.create_rejected()?;
-    let rejected = rejected.as_mut().map(|file| file as &mut (dyn Write + Send));
+    let mut rejected_file = files.create_rejected()?;
+    let rejected = rejected_file.as_mut().map(|file| file as &mut (dyn Write + Send));
     let source = files.source();
     let reading = Reading { source: &source, seed, read, stop: stop.clone() };
+
     let counts = filter::run(stage, input, reading, concurrency, tokio::io::stdout(), rejected).await?;
-    log_counts(S::NAME.as_str(), counts, files.rejected.is_some());
+    log_counts(S::NAME.as_str(), counts, files.rejected.as_deref());
     if stop.is_cancelled() { Err(Failure::InputCut) } else { Ok(()) }
 }
 
-fn log_counts(stage: &str, Counts { passed, rejected }: Counts, are_rejections_saved: bool) {
-    if rejected > 0 && !are_rejections_saved {
+fn log_counts(stage: &str, Counts { passed, rejected }: Counts, rejected_file: Option<&Path>) {
+    if rejected > 0 && rejected_file.is_none() {
         tracing::warn!(stage, passed, rejected, "done; use --rejected FILE to save the rejected records");
     } else {
         tracing::info!(stage, passed, rejected, "done");

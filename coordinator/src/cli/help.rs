@@ -4,53 +4,167 @@ use clap::{Arg, Command};
 
 use super::idle;
 
-/// A command, the arguments of its example, and the options that `-h` shows besides the required ones.
-type Entry = (&'static str, &'static str, &'static str);
+/// What `-h` shows for one command.
+struct CommandHelp {
+    name: &'static str,
+    /// The arguments of its example.
+    example: &'static str,
+    /// The options that `-h` shows besides the required ones.
+    common: &'static [&'static str],
+}
 
-/// The commands under their headings, in the order of the help.
-#[rustfmt::skip]
-const COMMANDS: [(&str, &[Entry]); 5] = [
-    ("Making samples", &[
-        ("run", "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
-            "dry-run max-functions derive variants imports validation chat format llm-url model reviewer batch cache price max-cost fleet parts part sandbox"),
-        ("view", "OUT", "where port"),
-        ("select", "OUT1 OUT2 --where 'lines>4' --out TRAIN", "where exclude max-per-behaviour chat format"),
-        ("doctor", "--llm-url http://localhost:8000/v1", "llm-url model python amqp-url"),
-        ("vary", "--n 1000 --out OUT", "size hide-rules rules distractors seed chat format sandbox"),
-    ]),
-    ("Training and scoring", &[
-        ("serve", "--address 127.0.0.1:8080", "address token curriculum episode-log imports sandbox slots run"),
-        ("export", "OUT --for verl --out FILES", ""),
-        ("make-episodes", "episodes.jsonl --from OUT", "examples calls checks names"),
-        ("benchmark", "--llm-url http://localhost:8000/v1 --out SCORES", "llm-url model size episodes rules attempts max-tokens"),
-        ("eval", "--data test.jsonl --llm-url http://localhost:8000/v1 --out SCORES", "llm-url model completions n max-tokens"),
-        ("compare", "SCORES1 SCORES2", "json"),
-        ("make-test", "test.jsonl --from OUT", "n held-out seed"),
-        ("solve", "OUT --llm-url http://localhost:8000/v1 --out SOLVED",
-            "out llm-url model attempts pass-rate completions requests dry-run price max-cost"),
-    ]),
-    ("Looking after a run", &[
-        ("show", "OUT my_function", ""),
-        ("report", "OUT", "json"),
-        ("status", "--run demo", "run parts watch json amqp-url"),
-        ("dead", "--run demo", "run amqp-url limit json"),
-        ("purge", "--run demo --yes", "run amqp-url parts part yes force"),
-    ]),
-    ("Single stages", &[
-        ("collect", "corpus/ > functions.jsonl", "explain rejected imports max-functions"),
-        ("write-inputs", "functions.jsonl --llm-url http://localhost:8000/v1 > inputs.jsonl", "rejected llm-url model writer cache"),
-        ("execute", "inputs.jsonl > executed.jsonl", "rejected imports sandbox timeout"),
-        ("assemble", "OUT --chat --out CHAT", "out rejected chat format task"),
-    ]),
-    ("The old fleet (new runs use `run --fleet`)", &[
-        ("submit", "corpus/ --run demo", "run amqp-url parts part derive imports max-functions validation"),
-        ("sink", "--run demo --out OUT", "run amqp-url parts part chat format"),
-    ]),
+/// The commands that are listed under one heading.
+struct HelpSection {
+    heading: &'static str,
+    commands: &'static [CommandHelp],
+}
+
+/// All visible commands, in the order of the help.
+const SECTIONS: [HelpSection; 5] = [
+    HelpSection { heading: "Making samples", commands: MAKING_SAMPLES },
+    HelpSection { heading: "Training and scoring", commands: TRAINING_AND_SCORING },
+    HelpSection { heading: "Looking after a run", commands: LOOKING_AFTER_A_RUN },
+    HelpSection { heading: "Single stages", commands: SINGLE_STAGES },
+    HelpSection { heading: "The old fleet (new runs use `run --fleet`)", commands: OLD_FLEET },
 ];
 
-/// An option is in the group that its settings struct names, or else in that of the struct before it. These options
-/// belong to no such struct, and would end up in a group that has nothing to do with them.
-const GROUPS: [(&str, &[&str]); 2] = [
+const MAKING_SAMPLES: &[CommandHelp] = &[
+    CommandHelp {
+        name: "run",
+        example: "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
+        common: &[
+            "dry-run",
+            "max-functions",
+            "derive",
+            "variants",
+            "imports",
+            "validation",
+            "chat",
+            "format",
+            "llm-url",
+            "model",
+            "reviewer",
+            "batch",
+            "cache",
+            "price",
+            "max-cost",
+            "fleet",
+            "parts",
+            "part",
+            "sandbox",
+        ],
+    },
+    CommandHelp { name: "view", example: "OUT", common: &["where", "port"] },
+    CommandHelp {
+        name: "select",
+        example: "OUT1 OUT2 --where 'lines>4' --out TRAIN",
+        common: &["where", "exclude", "max-per-behaviour", "chat", "format"],
+    },
+    CommandHelp {
+        name: "doctor",
+        example: "--llm-url http://localhost:8000/v1",
+        common: &["llm-url", "model", "python", "amqp-url"],
+    },
+    CommandHelp {
+        name: "vary",
+        example: "--n 1000 --out OUT",
+        common: &["size", "hide-rules", "rules", "distractors", "seed", "chat", "format", "sandbox"],
+    },
+];
+
+const TRAINING_AND_SCORING: &[CommandHelp] = &[
+    CommandHelp {
+        name: "serve",
+        example: "--address 127.0.0.1:8080",
+        common: &["address", "token", "curriculum", "episode-log", "imports", "sandbox", "slots", "run"],
+    },
+    CommandHelp { name: "export", example: "OUT --for verl --out FILES", common: &[] },
+    CommandHelp {
+        name: "make-episodes",
+        example: "episodes.jsonl --from OUT",
+        common: &["examples", "calls", "checks", "names"],
+    },
+    CommandHelp {
+        name: "benchmark",
+        example: "--llm-url http://localhost:8000/v1 --out SCORES",
+        common: &["llm-url", "model", "size", "episodes", "rules", "attempts", "max-tokens"],
+    },
+    CommandHelp {
+        name: "eval",
+        example: "--data test.jsonl --llm-url http://localhost:8000/v1 --out SCORES",
+        common: &["llm-url", "model", "completions", "n", "max-tokens"],
+    },
+    CommandHelp { name: "compare", example: "SCORES1 SCORES2", common: &["json"] },
+    CommandHelp { name: "make-test", example: "test.jsonl --from OUT", common: &["n", "held-out", "seed"] },
+    CommandHelp {
+        name: "solve",
+        example: "OUT --llm-url http://localhost:8000/v1 --out SOLVED",
+        common: &[
+            "out",
+            "llm-url",
+            "model",
+            "attempts",
+            "pass-rate",
+            "completions",
+            "requests",
+            "dry-run",
+            "price",
+            "max-cost",
+        ],
+    },
+];
+
+const LOOKING_AFTER_A_RUN: &[CommandHelp] = &[
+    CommandHelp { name: "show", example: "OUT my_function", common: &[] },
+    CommandHelp { name: "report", example: "OUT", common: &["json"] },
+    CommandHelp { name: "status", example: "--run demo", common: &["run", "parts", "watch", "json", "amqp-url"] },
+    CommandHelp { name: "dead", example: "--run demo", common: &["run", "amqp-url", "limit", "json"] },
+    CommandHelp {
+        name: "purge",
+        example: "--run demo --yes",
+        common: &["run", "amqp-url", "parts", "part", "yes", "force"],
+    },
+];
+
+const SINGLE_STAGES: &[CommandHelp] = &[
+    CommandHelp {
+        name: "collect",
+        example: "corpus/ > functions.jsonl",
+        common: &["explain", "rejected", "imports", "max-functions"],
+    },
+    CommandHelp {
+        name: "write-inputs",
+        example: "functions.jsonl --llm-url http://localhost:8000/v1 > inputs.jsonl",
+        common: &["rejected", "llm-url", "model", "writer", "cache"],
+    },
+    CommandHelp {
+        name: "execute",
+        example: "inputs.jsonl > executed.jsonl",
+        common: &["rejected", "imports", "sandbox", "timeout"],
+    },
+    CommandHelp {
+        name: "assemble",
+        example: "OUT --chat --out CHAT",
+        common: &["out", "rejected", "chat", "format", "task"],
+    },
+];
+
+const OLD_FLEET: &[CommandHelp] = &[
+    CommandHelp {
+        name: "submit",
+        example: "corpus/ --run demo",
+        common: &["run", "amqp-url", "parts", "part", "derive", "imports", "max-functions", "validation"],
+    },
+    CommandHelp {
+        name: "sink",
+        example: "--run demo --out OUT",
+        common: &["run", "amqp-url", "parts", "part", "chat", "format"],
+    },
+];
+
+/// The headings of single options, by their ids. clap puts an option under the heading of its settings struct, or else
+/// under that of the struct before it. These options are in no struct with a heading, and would end up under a wrong one.
+const HEADINGS: [(&str, &[&str]); 2] = [
     ("General", &["config", "metrics_addr", "seed"]),
     (
         "Input and output",
@@ -58,90 +172,119 @@ const GROUPS: [(&str, &[&str]); 2] = [
     ),
 ];
 
+fn all_command_help() -> impl Iterator<Item = &'static CommandHelp> {
+    SECTIONS.iter().flat_map(|section| section.commands)
+}
+
 /// The commands in the order of the help.
 #[cfg(test)]
 pub(super) fn commands(program: &Command) -> impl Iterator<Item = &Command> {
-    COMMANDS.iter().flat_map(|(_, entries)| *entries).filter_map(|(name, ..)| program.find_subcommand(name))
+    all_command_help().filter_map(|help| program.find_subcommand(help.name))
 }
 
-/// Gives the program its help texts, and the commands that score answers their defaults.
+/// Gives the program its help texts. Also adapts the flags that commands share to each command.
 pub(super) fn arrange(program: Command) -> Command {
-    let prompt = "For a test set: `code-block` adds to the item's prompt what the answer must look like, and `evaluate` also names \
-                  `**input_dict`, like the paper. `plain` is the item's prompt alone, for models that were tuned on such prompts";
     let program = program
-        // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
-        .mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)))
-        .mut_subcommand("benchmark", |benchmark| benchmark.mut_arg("max_tokens", for_answers))
-        .mut_subcommand("eval", |eval| {
-            eval.mut_arg("prompt", |it| it.default_value(evaluate::prompt::DEFAULT).help(prompt))
-                .mut_arg("max_tokens", |it| it.help("Maximum number of tokens in one answer"))
-        })
-        .mut_subcommand("solve", adapt_solve);
-    let program = idle::accept(program.mut_args(|option| group(option).hide_short_help(true)));
-    let template =
-        format!("{{about}}\n\n{{usage-heading}} {{usage}}\n{}\nOptions:\n{{options}}{{after-help}}", list(&program));
-    let program = program.help_template(template).after_help("`case2code COMMAND -h` shows an example.");
-    program.mut_subcommands(arrange_command)
+        .mut_subcommand("doctor", adapt_doctor)
+        .mut_subcommand("benchmark", |benchmark| benchmark.mut_arg("max_tokens", with_room_for_answers))
+        .mut_subcommand("eval", adapt_eval)
+        .mut_subcommand("solve", adapt_solve)
+        .mut_args(|option| with_heading(option).hide_short_help(true));
+    let program = idle::accept(program);
+
+    let commands = list_of_commands(&program);
+    let template = format!("{{about}}\n\n{{usage-heading}} {{usage}}\n{commands}\nOptions:\n{{options}}{{after-help}}");
+    program
+        .help_template(template)
+        .after_help("`case2code COMMAND -h` shows an example.")
+        .mut_subcommands(arrange_command)
 }
 
-/// The commands under their headings.
-fn list(program: &Command) -> String {
+/// `doctor` does not read OPENAI_BASE_URL. Trying a server costs money, and the variable may be meant for other programs.
+fn adapt_doctor(doctor: Command) -> Command {
+    doctor.mut_arg("llm_url", |url| url.env(None::<&str>))
+}
+
+fn adapt_eval(eval: Command) -> Command {
+    let prompt_help = "For a test set: `code-block` adds to the item's prompt what the answer must look like, and `evaluate` also names \
+                       `**input_dict`, like the paper. `plain` is the item's prompt alone, for models that were tuned on such prompts";
+    eval.mut_arg("prompt", |prompt| prompt.default_value(evaluate::prompt::DEFAULT).help(prompt_help))
+        .mut_arg("max_tokens", |max_tokens| max_tokens.help("Maximum number of tokens in one answer"))
+}
+
+/// The attempts of `solve` must differ from each other, and need room for reasoning.
+fn adapt_solve(solve: Command) -> Command {
+    solve
+        .mut_arg("temperature", |temperature| temperature.default_value("0.8"))
+        .mut_arg("max_tokens", with_room_for_answers)
+}
+
+fn with_room_for_answers(max_tokens: Arg) -> Arg {
+    max_tokens.default_value("4096").help("Maximum number of tokens in one answer")
+}
+
+/// The text that lists the commands under their headings.
+fn list_of_commands(program: &Command) -> String {
     let mut text = String::new();
-    for (heading, entries) in COMMANDS {
+    for HelpSection { heading, commands } in SECTIONS {
         text += &format!("\n{heading}:\n");
-        for command in entries.iter().filter_map(|(name, ..)| program.find_subcommand(name)) {
+        for command in commands.iter().filter_map(|help| program.find_subcommand(help.name)) {
             text += &format!("  {:<15}{}\n", command.get_name(), command.get_about().cloned().unwrap_or_default());
         }
     }
     text
 }
 
-/// Attempts must differ from each other, and need room for reasoning.
-fn adapt_solve(solve: Command) -> Command {
-    solve.mut_arg("temperature", |arg| arg.default_value("0.8")).mut_arg("max_tokens", for_answers)
-}
-
-fn for_answers(max_tokens: Arg) -> Arg {
-    max_tokens.default_value("4096").help("Maximum number of tokens in one answer")
-}
-
+/// Gives a command its example, and arranges its options.
 fn arrange_command(command: Command) -> Command {
-    let mut entries = COMMANDS.iter().flat_map(|(_, entries)| *entries);
-    let Some(&(name, example, common)) = entries.find(|(name, ..)| *name == command.get_name()) else { return command };
+    let Some(help) = all_command_help().find(|help| help.name == command.get_name()) else { return command };
+
     let note = command.get_after_help().map(|note| format!("{note}\n\n")).unwrap_or_default();
-    let example = format!("{note}Example:\n  case2code {name} {example}\n\n");
-    let command = command.after_help(format!("{example}`--help` lists all options."));
-    let command =
-        command.after_long_help(example + "docs/customising.md explains environment variables and settings files.");
-    command.mut_args(|mut option| {
-        if matches!(name, "benchmark" | "eval" | "solve") && option.get_help_heading() == Some("Writing inputs") {
-            option = option.help_heading("Asking a model");
-        }
-        let is_common = common.split(' ').any(|flag| option.get_long() == Some(flag));
-        let is_needed = option.is_positional() || option.is_required_set();
-        if is_common || is_needed { with_short_text(group(option)) } else { group(option).hide_short_help(true) }
-    })
+    let example = format!("{note}Example:\n  case2code {} {}\n\n", help.name, help.example);
+    command
+        .after_help(format!("{example}`--help` lists all options."))
+        .after_long_help(example + "docs/customising.md explains environment variables and settings files.")
+        .mut_args(|option| arrange_option(option, help))
 }
 
-fn group(option: Arg) -> Arg {
-    match GROUPS.iter().find(|(_, names)| names.contains(&option.get_id().as_str())) {
+/// Puts an option under its heading, and decides whether `-h` shows it.
+fn arrange_option(mut option: Arg, command: &CommandHelp) -> Arg {
+    // The flags of a model come with the heading for `run`, which does not suit the commands that score answers.
+    let scores_answers = matches!(command.name, "benchmark" | "eval" | "solve");
+    if scores_answers && option.get_help_heading() == Some("Writing inputs") {
+        option = option.help_heading("Asking a model");
+    }
+    let option = with_heading(option);
+
+    let is_common = option.get_long().is_some_and(|name| command.common.contains(&name));
+    let is_needed = option.is_positional() || option.is_required_set();
+    if is_common || is_needed { with_short_text(option) } else { option.hide_short_help(true) }
+}
+
+fn with_heading(option: Arg) -> Arg {
+    match HEADINGS.iter().find(|(_, ids)| ids.contains(&option.get_id().as_str())) {
         Some((heading, _)) if !option.is_positional() => option.help_heading(*heading),
         _ => option,
     }
 }
 
-/// Lets `-h` show only the first sentence.
+/// Lets `-h` show only the first sentence of an option's help.
 fn with_short_text(option: Arg) -> Arg {
-    let long = option.get_long_help().or(option.get_help()).map(ToString::to_string).unwrap_or_default();
-    let end = long.match_indices(". ").map(|(at, _)| at).find(|at| !long[..*at].ends_with("e.g"));
-    option.help(long[..end.unwrap_or(long.len())].to_owned()).long_help(long)
+    let long_text = option.get_long_help().or(option.get_help()).map(ToString::to_string).unwrap_or_default();
+    option.help(first_sentence(&long_text).to_owned()).long_help(long_text)
+}
+
+/// The text before the first full stop. That of "e.g." does not count.
+fn first_sentence(text: &str) -> &str {
+    let mut candidates = text.match_indices(". ").map(|(end, _)| &text[..end]);
+    candidates.find(|sentence| !sentence.ends_with("e.g")).unwrap_or(text)
 }
 
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory;
 
-    use super::{super::Cli, COMMANDS, arrange};
+    use super::{super::Cli, CommandHelp, all_command_help, arrange};
 
     /// The options that have an entry of their own. Descriptions, which may name others, are indented further.
     fn listed(help: &str) -> Vec<&str> {
@@ -151,18 +294,18 @@ mod tests {
     #[test]
     fn each_command_has_a_valid_example_and_its_common_options() {
         let mut program = arrange(Cli::command());
-        let entries = Vec::from_iter(COMMANDS.iter().flat_map(|(_, entries)| *entries));
-        assert_eq!(entries.len(), program.get_subcommands().filter(|it| !it.is_hide_set()).count());
+        let entries = Vec::from_iter(all_command_help());
+        assert_eq!(entries.len(), program.get_subcommands().filter(|command| !command.is_hide_set()).count());
         program.build();
-        for (name, example, common) in entries {
+        for CommandHelp { name, example, common } in entries {
             let line = format!("case2code {name} {}", example.split(" > ").next().unwrap_or_default());
             assert!(program.clone().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
             let command = program.find_subcommand_mut(name).expect("a command");
             let (long, short) = (command.render_long_help().to_string(), command.render_help().to_string());
-            for option in command.get_arguments().filter(|it| !it.is_hide_set()).filter_map(clap::Arg::get_long) {
+            for option in command.get_arguments().filter(|flag| !flag.is_hide_set()).filter_map(clap::Arg::get_long) {
                 assert!(listed(&long).contains(&option), "`{name} --help` lacks --{option}");
             }
-            assert!(common.split_whitespace().all(|option| listed(&short).contains(&option)), "{short}");
+            assert!(common.iter().all(|option| listed(&short).contains(option)), "{short}");
             assert!(listed(&short).len() <= 22 && short.contains("Example:"), "{short}");
         }
     }

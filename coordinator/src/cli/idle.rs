@@ -1,33 +1,17 @@
-//! Keeps released flags accepted that a command does not read. They are not in its help.
-//! `tests/suite/idle_flags.rs` checks that all other flags act.
+//! The *idle* flags of a command are those that it accepts, but does not read. A release has accepted them, so scripts
+//! may still pass them. They are hidden from the help.
+//!
+//! `tests/suite/idle_flags.rs` checks that all other flags have an effect.
 
 use clap::{Arg, ArgAction, Args, Command};
 use sandbox::settings::CheckArgs;
 use worker_llm::settings::WriterSettings;
 
-/// Only the stage that runs collected functions reads these.
-const OF_FUNCTIONS: &str = "mutants stability";
-/// Only the stage that writes inputs reads these.
-const OF_WRITER: &str = "frugal inputs repair repair-prompt review rounds structured structured-prompt writer";
-
-/// Commands with their idle flags.
-const IDLE: [(&str, &[&str]); 8] = [
-    ("benchmark", &[OF_FUNCTIONS, "n"]),
-    (
-        "doctor",
-        &[
-            OF_FUNCTIONS,
-            "sandbox sandbox-programs slots timeout part parts run",
-            "cache frugal inputs repair repair-prompt review rounds structured writer",
-        ],
-    ),
-    ("eval", &[OF_FUNCTIONS, OF_WRITER, "bootstrap resume"]),
-    ("make-test", &[OF_FUNCTIONS]),
-    ("serve", &[OF_FUNCTIONS]),
-    ("solve", &[OF_WRITER, "n"]),
-    ("vary", &[OF_FUNCTIONS, "max-output-chars min-mutation-score shown"]),
-    ("write-inputs", &["frugal review"]),
-];
+/// Only the stage that runs collected functions reads these flags.
+const EXECUTION_FLAGS: &[&str] = &["mutants", "stability"];
+/// Only the stage that writes inputs reads these flags.
+const WRITER_FLAGS: &[&str] =
+    &["frugal", "inputs", "repair", "repair-prompt", "review", "rounds", "structured", "structured-prompt", "writer"];
 
 /// The commands that serve metrics. The others must not open that port: under `kubectl exec`, it is already in use.
 const WITH_METRICS: [&str; 7] = ["eval", "run", "serve", "sink", "solve", "submit", "write-inputs"];
@@ -36,24 +20,50 @@ pub(super) fn serves_metrics(command: &str) -> bool {
     WITH_METRICS.contains(&command)
 }
 
-pub(super) fn flags_of(command: &str) -> impl Iterator<Item = &'static str> {
-    let lists = IDLE.iter().filter(move |(name, _)| *name == command).flat_map(|(_, lists)| *lists);
-    lists.flat_map(|list| list.split(' ')).chain((!serves_metrics(command)).then_some("metrics-addr"))
+/// The long names of the idle flags of a command.
+pub(super) fn flags_of(command: &str) -> Vec<&'static str> {
+    let lists: &[&[&str]] = match command {
+        "benchmark" => &[EXECUTION_FLAGS, &["n"]],
+        "doctor" => &[
+            EXECUTION_FLAGS,
+            &["sandbox", "sandbox-programs", "slots", "timeout", "part", "parts", "run"],
+            &["cache", "frugal", "inputs", "repair", "repair-prompt", "review", "rounds", "structured", "writer"],
+        ],
+        "eval" => &[EXECUTION_FLAGS, WRITER_FLAGS, &["bootstrap", "resume"]],
+        "make-test" | "serve" => &[EXECUTION_FLAGS],
+        "solve" => &[WRITER_FLAGS, &["n"]],
+        "vary" => &[EXECUTION_FLAGS, &["max-output-chars", "min-mutation-score", "shown"]],
+        "write-inputs" => &[&["frugal", "review"]],
+        _ => &[],
+    };
+
+    let mut flags = lists.concat();
+    if !serves_metrics(command) {
+        flags.push("metrics-addr");
+    }
+    flags
 }
 
 /// Gives each command its idle flags, and hides them.
 pub(super) fn accept(program: Command) -> Command {
-    // A command's own flag takes the place of a global one.
-    let metrics = program.get_arguments().find(|flag| flag.get_id() == "metrics_addr").cloned();
-    let released = WriterSettings::augment_args(CheckArgs::augment_args(Command::new("released")))
+    // A global flag cannot be hidden in a single command. So such a command gets its own copy of `--metrics-addr`, which
+    // takes the place of the global one.
+    let metrics_flag = program.get_arguments().find(|flag| flag.get_id() == "metrics_addr").cloned();
+    let declarations = WriterSettings::augment_args(CheckArgs::augment_args(Command::new("released")))
         .arg(Arg::new("resume").long("resume").action(ArgAction::SetTrue))
         .arg(Arg::new("bootstrap").long("bootstrap").value_name("N"))
-        .args(metrics);
-    program.mut_subcommands(|command| {
-        let name = command.get_name().to_owned();
-        let is_idle = |flag: &Arg| flags_of(&name).any(|idle| flag.get_long() == Some(idle));
-        let is_missing = |flag: &Arg| command.get_arguments().all(|own| own.get_long() != flag.get_long());
-        let added = Vec::from_iter(released.get_arguments().filter(|flag| is_idle(flag) && is_missing(flag)).cloned());
-        command.args(added).mut_args(|flag| if is_idle(&flag) { flag.hide(true) } else { flag })
-    })
+        .args(metrics_flag);
+
+    program.mut_subcommands(|command| with_hidden_idle_flags(command, &declarations))
+}
+
+/// Hides the idle flags of a command. Those that it does not declare itself are copied from `declarations`.
+fn with_hidden_idle_flags(command: Command, declarations: &Command) -> Command {
+    let idle_names = flags_of(command.get_name());
+    let is_idle = |flag: &Arg| flag.get_long().is_some_and(|name| idle_names.contains(&name));
+    let is_declared = |flag: &Arg| command.get_arguments().any(|declared| declared.get_long() == flag.get_long());
+
+    let missing =
+        Vec::from_iter(declarations.get_arguments().filter(|flag| is_idle(flag) && !is_declared(flag)).cloned());
+    command.args(missing).mut_args(|flag| if is_idle(&flag) { flag.hide(true) } else { flag })
 }

@@ -1,5 +1,7 @@
 //! Warns of flags and values that have no effect.
 
+use std::ffi::OsStr;
+
 use clap::ArgMatches;
 use llm::settings::{LlmSettings, ServerSettings};
 use runtime::settings::{flags_of, is_set};
@@ -12,12 +14,18 @@ use super::{idle, prompt_files};
 use crate::{command::StayArgs, run::fleet::args::FleetArgs};
 pub(super) use runtime::settings::warn_of;
 
-/// A flag with a value, and the flags that it overrides.
-const OVERRIDES: [(&str, &str, &[&str]); 8] = [
-    (
-        "profile",
-        "reference",
-        &[
+/// With `--FLAG VALUE`, the `overridden` flags have no effect.
+struct FlagOverride {
+    flag: &'static str,
+    value: &'static str,
+    overridden: &'static [&'static str],
+}
+
+const OVERRIDES: [FlagOverride; 8] = [
+    FlagOverride {
+        flag: "profile",
+        value: "reference",
+        overridden: &[
             "shown",
             "min-mutation-score",
             "max-output-chars",
@@ -29,86 +37,148 @@ const OVERRIDES: [(&str, &str, &[&str]); 8] = [
             "reviewer",
             "reader",
         ],
-    ),
-    ("collect", "reference", &["max-code-chars", "min-lines"]),
-    ("format", "reference", &["legacy-columns"]),
-    ("review", "off", &["reviewer", "reader"]),
-    (
-        "writer",
-        "builtin",
-        &["review", "frugal", "prompt", "structured", "structured-prompt", "repair", "repair-prompt", "rounds"],
-    ),
-    ("writer", "openai", &["frugal"]),
-    ("mutants", "0", &["min-mutation-score"]),
-    ("variants", "0", &["distractors"]),
+    },
+    FlagOverride { flag: "collect", value: "reference", overridden: &["max-code-chars", "min-lines"] },
+    FlagOverride { flag: "format", value: "reference", overridden: &["legacy-columns"] },
+    FlagOverride { flag: "review", value: "off", overridden: &["reviewer", "reader"] },
+    FlagOverride {
+        flag: "writer",
+        value: "builtin",
+        overridden: &[
+            "review",
+            "frugal",
+            "prompt",
+            "structured",
+            "structured-prompt",
+            "repair",
+            "repair-prompt",
+            "rounds",
+        ],
+    },
+    FlagOverride { flag: "writer", value: "openai", overridden: &["frugal"] },
+    FlagOverride { flag: "mutants", value: "0", overridden: &["min-mutation-score"] },
+    FlagOverride { flag: "variants", value: "0", overridden: &["distractors"] },
 ];
 
+/// Warns of the flags that the command ignores, always or beside another flag.
+pub(super) fn warn(command: &str, given: &ArgMatches) {
+    warn_of(idle::flags_of(command), &format!("in `{command}`"));
+    warn_of_overridden(command, given);
+    warn_of_skipped_filters(given);
+    warn_of_unknown_licenses(given);
+    prompt_files::warn(command, given);
+    warn_of_flags_for_no_model(command, given);
+
+    if command == "run" {
+        warn_of_fleet_flags(given);
+    }
+    if matches!(command, "benchmark" | "eval") && !has_any_value(given, "max-cost") {
+        warn_of(["price"], &format!("in `{command}` without --max-cost"));
+    }
+    if ["namespace", "process", "none"].iter().any(|backend| has_value(given, "sandbox", backend)) {
+        warn_of(["runtime", "sandbox-image"], "outside the sandbox `docker`");
+    }
+    if matches!(command, "eval" | "serve" | "solve") {
+        warn_of_runner_flags(given);
+    }
+}
+
 fn warn_of_overridden(command: &str, given: &ArgMatches) {
-    let values = |flag: &str| given.try_get_raw(&flag.replace('-', "_")).ok().flatten().into_iter().flatten();
-    let has = |flag: &str, value: &str| values(flag).any(|own| own == value);
-    // A flag that switches something off agrees with its override.
-    let is_on = |flag: &&&str| is_set(flag) && !has(flag, "0") && !has(flag, "off");
-    for (cause, value, flags) in OVERRIDES.into_iter().filter(|(cause, value, _)| has(cause, value)) {
-        for flag in flags.iter().filter(is_on).filter(|flag| idle::flags_of(command).all(|idle| idle != **flag)) {
-            tracing::warn!("--{flag} has no effect with --{cause} {value}");
+    // The user has been warned of idle flags already.
+    let idle_flags = idle::flags_of(command);
+
+    for FlagOverride { flag: cause, value, overridden } in OVERRIDES {
+        if !has_value(given, cause, value) {
+            continue;
+        }
+
+        for flag in overridden {
+            // A flag that switches something off agrees with its override, and needs no warning.
+            let switches_off = has_value(given, flag, "0") || has_value(given, flag, "off");
+            if is_set(flag) && !switches_off && !idle_flags.contains(flag) {
+                tracing::warn!("--{flag} has no effect with --{cause} {value}");
+            }
         }
     }
-    for rule in values("skip-filters").filter(|_| is_set("skip-filters")) {
+}
+
+/// Warns of values of `--skip-filters` that name a rule which would not be applied anyway.
+fn warn_of_skipped_filters(given: &ArgMatches) {
+    if !is_set("skip-filters") {
+        return;
+    }
+
+    for rule in values_of(given, "skip-filters") {
+        let is_rule_of_reference = rule == "nothing_returned" || rule == "prompt_too_long";
         if rule == "context_too_long" {
             tracing::warn!("--skip-filters context_too_long has no effect; give it to --without-screens");
-        } else if has("profile", "reference") && rule != "nothing_returned" && rule != "prompt_too_long" {
+        } else if has_value(given, "profile", "reference") && !is_rule_of_reference {
             tracing::warn!(
                 "--skip-filters {} has no effect, because the reference profile lacks that rule",
                 rule.display()
             );
         }
     }
-    for name in values("licenses").map(|name| name.to_string_lossy()) {
+}
+
+fn warn_of_unknown_licenses(given: &ArgMatches) {
+    for name in values_of(given, "licenses").map(OsStr::to_string_lossy) {
         if let Some(nearest) = collect::unknown_license(&name) {
             tracing::warn!("--licenses {name} is no SPDX id, so it matches only a column with that very text{nearest}");
         }
     }
 }
 
-/// Warns of the flags that the command ignores, always or beside another flag.
-pub(super) fn warn(command: &str, given: &ArgMatches) {
-    warn_of(idle::flags_of(command), &format!("in `{command}`"));
-    let has = |id: &str, value: Option<&str>| {
-        let raw = given.try_get_raw(id).ok().flatten().and_then(|mut values| values.next());
-        raw.is_some_and(|raw| value.is_none_or(|value| raw == value))
-    };
-    warn_of_overridden(command, given);
-    prompt_files::warn(command, given);
-    if has("completions", None) {
+/// Warns of the flags for a model if the command asks none.
+fn warn_of_flags_for_no_model(command: &str, given: &ArgMatches) {
+    if has_any_value(given, "completions") {
+        // `--model` still names the author of the answers.
         let flags = flags_of::<LlmSettings>().into_iter().filter(|flag| flag != "model");
         warn_of(flags.chain(["prompt", "prompts-dir"].map(str::to_owned)), "with --completions");
     }
-    if matches!(command, "run" | "write-inputs") && has("writer", Some("builtin")) {
+    if matches!(command, "run" | "write-inputs") && has_value(given, "writer", "builtin") {
         warn_of(flags_of::<LlmSettings>(), "with --writer builtin");
-    }
-    match (command, has("fleet", Some("true"))) {
-        ("run", true) => warn_of(of_standing_workers(), "with --fleet; give it to the workers"),
-        ("run", false) => warn_of([flags_of::<FleetArgs>(), flags_of::<StayArgs>()].concat(), "without --fleet"),
-        _ => {}
-    }
-    if matches!(command, "benchmark" | "eval") && !has("max_cost", None) {
-        warn_of(["price"], &format!("in `{command}` without --max-cost"));
-    }
-    if ["namespace", "process", "none"].iter().any(|kind| has("sandbox", Some(kind))) {
-        warn_of(["runtime", "sandbox-image"], "outside the sandbox `docker`");
-    }
-    if matches!(command, "eval" | "serve" | "solve") {
-        let of_workers = [flags_of::<ExecSettings>(), flags_of::<CheckArgs>()].concat();
-        match has("run", None) {
-            true => warn_of(of_workers, "with --run, because the workers have their own settings"),
-            false => warn_of(["amqp-url", "part", "parts", "programs-in-flight", "startup-wait"], "without --run"),
-        }
     }
 }
 
-/// The flags that describe servers and sandboxes.
-fn of_standing_workers() -> Vec<String> {
-    let planned = flags_of::<ExecOutput>();
-    let of_sandboxes = flags_of::<ExecSettings>().into_iter().filter(|flag| !planned.contains(flag));
-    of_sandboxes.chain(flags_of::<ServerSettings>()).collect()
+/// Some flags of `run` are only for a fleet, and others only for a single process.
+fn warn_of_fleet_flags(given: &ArgMatches) {
+    if has_value(given, "fleet", "true") {
+        warn_of(flags_of_workers(), "with --fleet; give it to the workers");
+    } else {
+        warn_of([flags_of::<FleetArgs>(), flags_of::<StayArgs>()].concat(), "without --fleet");
+    }
+}
+
+/// The flags that describe servers and sandboxes. In a fleet, each worker has its own. The sandbox flags that change the
+/// output are not among them, because the run sends these to its workers.
+fn flags_of_workers() -> Vec<String> {
+    let output_flags = flags_of::<ExecOutput>();
+    let sandbox_flags = flags_of::<ExecSettings>().into_iter().filter(|flag| !output_flags.contains(flag));
+    sandbox_flags.chain(flags_of::<ServerSettings>()).collect()
+}
+
+/// A command that scores answers runs them on the workers of `--run`, or else in its own sandboxes. Warns of the flags for
+/// the way that is not taken.
+fn warn_of_runner_flags(given: &ArgMatches) {
+    if has_any_value(given, "run") {
+        let sandbox_flags = [flags_of::<ExecSettings>(), flags_of::<CheckArgs>()].concat();
+        warn_of(sandbox_flags, "with --run, because the workers have their own settings");
+    } else {
+        warn_of(["amqp-url", "part", "parts", "programs-in-flight", "startup-wait"], "without --run");
+    }
+}
+
+/// The values of a flag, which may be its defaults. There are none if the command lacks the flag.
+fn values_of<'a>(given: &'a ArgMatches, flag: &str) -> impl Iterator<Item = &'a OsStr> + use<'a> {
+    let id = flag.replace('-', "_");
+    given.try_get_raw(&id).ok().flatten().unwrap_or_default()
+}
+
+fn has_value(given: &ArgMatches, flag: &str, wanted: &str) -> bool {
+    values_of(given, flag).any(|value| value == wanted)
+}
+
+fn has_any_value(given: &ArgMatches, flag: &str) -> bool {
+    values_of(given, flag).next().is_some()
 }

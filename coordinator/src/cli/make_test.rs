@@ -3,7 +3,7 @@
 use std::{
     fs::File,
     io::{ErrorKind, Write},
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
 
 use clap::Args;
@@ -49,10 +49,37 @@ fn sandbox_options() -> Vec<clap::Id> {
 }
 
 impl MakeTestArgs {
+    pub(crate) async fn run(&self, context: &Context) -> Result<(), Failure> {
+        let mut dataset = self.from.clone();
+        download([&mut dataset], remote::Needed::Samples, context).await?;
+
+        let test_set = self.choose_items(&dataset, context).await?;
+        if test_set.rows.is_empty() {
+            return Err(self.no_suitable_sample(&dataset, &test_set));
+        }
+
+        self.write(&test_set)?;
+        self.print_summary(&test_set)
+    }
+
+    async fn choose_items(&self, dataset: &Path, context: &Context) -> Result<TestSet, Failure> {
+        let seed = self.seed.seed.unwrap_or(0);
+        let runner = self.start_runner(context).await?;
+
+        let test_set =
+            unless_stopped(&context.stop, make_test(dataset, self.items, self.held_out, seed, runner.as_ref())).await;
+        if let Some(runner) = runner {
+            runner.shutdown().await;
+        }
+        test_set
+    }
+
     /// Starts sandboxes if any of their settings is given.
     async fn start_runner(&self, context: &Context) -> Result<Option<ProgramRunner>, Failure> {
         let Some(exec) = &self.exec else { return Ok(None) };
-        match ProgramRunner::start_local(&exec.clone().with_imports(&self.imports.imports), &context.telemetry).await {
+        let settings = exec.clone().with_imports(&self.imports.imports);
+
+        match ProgramRunner::start_local(&settings, &context.telemetry).await {
             // The settings file of a fleet is also used on machines that have no sandbox.
             Err(Failure::Unavailable(reason)) if exec.sandbox == SandboxChoice::Auto => {
                 tracing::warn!(reason, "there is no sandbox, so the samples are not run again");
@@ -62,41 +89,45 @@ impl MakeTestArgs {
         }
     }
 
-    pub(crate) async fn run(&self, context: &Context) -> Result<(), Failure> {
-        let mut dataset = self.from.clone();
-        download([&mut dataset], remote::Needed::Samples, context).await?;
-        let (seed, runner) = (self.seed.seed.unwrap_or(0), self.start_runner(context).await?);
-        let test_set =
-            unless_stopped(&context.stop, make_test(&dataset, self.items, self.held_out, seed, runner.as_ref())).await;
-        if let Some(runner) = runner {
-            runner.shutdown().await;
+    fn no_suitable_sample(&self, dataset: &Path, test_set: &TestSet) -> Failure {
+        let mut message =
+            "no sample is suitable: it needs held-out inputs, and no other sample may have similar code".to_owned();
+
+        let has_training_split = || dataset.join("data").read_dir().is_ok_and(|files| files.count() > 0);
+        if test_set.is_from_validation && has_training_split() {
+            let from = self.from.display();
+            message += &format!("; only the validation split was used, and --from {from}/data takes the other");
         }
-        let TestSet { rows, samples, is_from_validation } = test_set?;
-        if rows.is_empty() {
-            let message = "no sample is suitable: it needs held-out inputs, and no other sample may have similar code";
-            let hint = format!(
-                "; only the validation split was used, and --from {}/data takes the other",
-                self.from.display()
-            );
-            let has_other = is_from_validation && dataset.join("data").read_dir().is_ok_and(|it| it.count() > 0);
-            return Err(Failure::Usage(format!("{message}{}", if has_other { &hint } else { "" })));
-        }
-        let text: String = rows.iter().map(|row| format!("{row}\n")).collect();
-        let file = File::create_new(&self.out).and_then(|mut file| file.write_all(text.as_bytes()));
-        let hint = |error: &std::io::Error| {
-            if error.kind() == ErrorKind::AlreadyExists { "; a test set is never replaced" } else { "" }
-        };
-        file.map_err(|error| Failure::Usage(format!("{}: {error}{}", self.out.display(), hint(&error))))?;
-        let items = rows.len();
-        if is_from_validation {
+        Failure::Usage(message)
+    }
+
+    /// Writes the test set. Fails if the file exists.
+    fn write(&self, test_set: &TestSet) -> Result<(), Failure> {
+        let text: String = test_set.rows.iter().map(|row| format!("{row}\n")).collect();
+        let written = File::create_new(&self.out).and_then(|mut file| file.write_all(text.as_bytes()));
+
+        written.map_err(|error| {
+            let hint = if error.kind() == ErrorKind::AlreadyExists { "; a test set is never replaced" } else { "" };
+            Failure::Usage(format!("{}: {error}{hint}", self.out.display()))
+        })
+    }
+
+    /// Says how many samples were chosen, and how to keep them out of training. A *twin* is a sample with similar code.
+    fn print_summary(&self, test_set: &TestSet) -> Result<(), Failure> {
+        let items = test_set.rows.len();
+        let samples = test_set.samples;
+        if test_set.is_from_validation {
             return print(&format!(
                 "chose {items} of the {samples} samples of the validation split; none has a twin in the training split\n"
             ));
         }
+
         if 2 * items > samples {
             tracing::warn!("this leaves less than half of the samples for training; --n chooses fewer");
         }
-        let (from, test) = (shell_word(&self.from), shell_word(&self.out));
+
+        let from = shell_word(&self.from);
+        let test = shell_word(&self.out);
         print(&format!(
             "chose {items} of {samples} samples. Before you train, remove them and their twins:\n  \
              case2code select {from} --exclude {test} --out TRAIN\n"

@@ -1,8 +1,15 @@
 //! The command line. Each command has a struct with its flags and a method `run`.
+//!
+//! Most modules here are one command. The others serve several commands:
+//!
+//! - `help` arranges the help texts, and `idle` keeps flags accepted that a command does not read
+//! - `ignored`, `prompt_files` and `wording_file` warn of settings that have no effect
+//! - `saved_settings` takes settings from the run that a command continues
+//! - `scoring` is what the commands that score answers have in common
 
 mod benchmark;
+mod compare;
 mod controls;
-mod datasets;
 mod doctor;
 mod episodes;
 mod evaluation;
@@ -16,16 +23,19 @@ mod prompt_files;
 mod reassemble;
 #[cfg(test)]
 mod reference;
+mod report;
 mod saved_settings;
 mod scoring;
+mod select;
 mod serve;
 mod solve;
 mod vary;
+mod view;
 mod wording_file;
 
 use std::{io::ErrorKind, path::PathBuf};
 
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
 use crate::{command::Context, legacy, run, show, status};
@@ -53,9 +63,9 @@ enum Command {
     /// Let a model answer samples: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
     /// Filter, merge or convert datasets, without a model
-    Select(datasets::SelectArgs),
+    Select(select::SelectArgs),
     /// Read and search samples, rejections and answers in a browser
-    View(datasets::ViewArgs),
+    View(view::ViewArgs),
     /// Extract functions from raw code (JSON Lines)
     Collect(filters::CollectArgs),
     /// Write example inputs for functions (JSON Lines)
@@ -81,7 +91,7 @@ enum Command {
     /// Serve rewards, episodes and scripts for reinforcement learning over HTTP
     Serve(Box<serve::ServeArgs>),
     /// Test whether two results of `eval` or `benchmark` differ by more than chance
-    Compare(evaluation::CompareArgs),
+    Compare(compare::CompareArgs),
     /// Build a test set from samples
     MakeTest(make_test::MakeTestArgs),
     /// Make prompts for a model that may call the function before it answers
@@ -89,7 +99,7 @@ enum Command {
     /// Write the files with which verl or slime train on samples or episodes
     Export(export::ExportArgs),
     /// Write report.html of a run, finished or not
-    Report(datasets::ReportArgs),
+    Report(report::ReportArgs),
     /// Print what became of one function or one file, by default the first sample
     Show(show::ShowArgs),
     /// Check the sandboxes of this machine, an LLM server and the broker
@@ -106,57 +116,17 @@ pub fn main() -> Result<(), Failure> {
     if let Some(file) = &cli.config {
         settings::check_keys(file, &known_keys())?;
     }
-    let (name, matches) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
-    ignored::warn(name, matches);
-    match (&mut cli.command, saved_settings::shown_of_run(name, matches)) {
-        (Command::Run(args), Some(shown)) => args.assemble.shown = shown,
-        (Command::Sink(args), Some(shown)) => args.assemble.shown = shown,
-        _ => {}
-    }
-    // The name of the run or its part is a label of all metrics in a fleet.
-    let part = match &cli.command {
-        Command::Run(args) => args.chosen_part_name()?,
-        _ => saved_settings::part_of(name, matches).map(|(name, _)| name),
-    };
-    let run = part.as_ref().or(matches.try_get_one::<String>("run").ok().flatten());
+
+    let (name, given) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
+    ignored::warn(name, given);
+    keep_saved_range_of_shown(&mut cli.command, name, given);
+    let run_label = run_label(&cli.command, name, given)?;
+
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
-    let result = runtime.block_on(async {
-        let telemetry = Telemetry::of(name, run.map(String::as_str))?;
-        if idle::serves_metrics(name) {
-            telemetry.serve(cli.metrics_addr)?;
-        }
-        let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
-        let context = Context { telemetry, stop };
-        match cli.command {
-            Command::Run(args) => args.run(&context).await,
-            Command::Solve(args) => args.run(&context).await,
-            Command::Select(args) => args.run(&context).await,
-            Command::Vary(args) => args.run(&context).await,
-            Command::View(args) => args.run(&context).await,
-            Command::Collect(args) => args.run(&context).await,
-            Command::WriteInputs(args) => args.run(&context).await,
-            Command::Execute(args) => args.run(&context).await,
-            Command::Assemble(args) => args.run(&context).await,
-            Command::Submit(args) => args.run(&context).await,
-            Command::Sink(args) => args.run(&context).await,
-            Command::Status(args) => args.run(&context).await,
-            Command::Dead(args) => args.run().await,
-            Command::Purge(args) => args.run().await,
-            Command::Benchmark(args) => args.run(&context).await,
-            Command::Eval(args) => args.run(&context).await,
-            Command::Serve(args) => args.run(&context).await,
-            Command::Compare(args) => args.run(),
-            Command::MakeTest(args) => args.run(&context).await,
-            Command::MakeEpisodes(args) => args.run(&context).await,
-            Command::Export(args) => args.run(&context).await,
-            Command::Report(args) => args.run(),
-            Command::Controls(args) => args.run(),
-            Command::Show(args) => args.run(&context).await,
-            Command::Doctor(args) => args.run().await,
-        }
-    });
-    // A thread that reads stdin cannot be stopped, so this does not wait for it.
+    let result = runtime.block_on(run_command(cli, name, run_label.as_deref()));
+    // A thread that reads stdin cannot be stopped, so this does not wait for the threads of the runtime.
     runtime.shutdown_background();
+
     match result {
         // The reader of our output has seen enough and closed the pipe, as `| head` does.
         Err(Failure::Other(error)) if is_broken_pipe(&error) => Ok(()),
@@ -164,15 +134,74 @@ pub fn main() -> Result<(), Failure> {
     }
 }
 
+/// If `--shown` names only the maximum of the range that the continued run has, takes that whole range.
+fn keep_saved_range_of_shown(command: &mut Command, name: &str, given: &ArgMatches) {
+    let Some(shown) = saved_settings::shown_of_run(name, given) else { return };
+    match command {
+        Command::Run(args) => args.assemble.shown = shown,
+        Command::Sink(args) => args.assemble.shown = shown,
+        _ => {}
+    }
+}
+
+/// The value of the label `run` on all metrics. In a fleet, it is the name of the run or of its part.
+fn run_label(command: &Command, name: &str, given: &ArgMatches) -> Result<Option<String>, Failure> {
+    let part_name = match command {
+        Command::Run(args) => args.chosen_part_name()?,
+        _ => saved_settings::part_of(name, given).map(|named| named.name),
+    };
+    let run_name = given.try_get_one::<String>("run").ok().flatten();
+    Ok(part_name.or_else(|| run_name.cloned()))
+}
+
+/// Starts the metrics and the handling of signals, and runs the command, which is called `name`.
+async fn run_command(cli: Cli, name: &str, run_label: Option<&str>) -> Result<(), Failure> {
+    let telemetry = Telemetry::of(name, run_label)?;
+    if idle::serves_metrics(name) {
+        telemetry.serve(cli.metrics_addr)?;
+    }
+    let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
+    let context = Context { telemetry, stop };
+
+    match cli.command {
+        Command::Run(args) => args.run(&context).await,
+        Command::Solve(args) => args.run(&context).await,
+        Command::Select(args) => args.run(&context).await,
+        Command::Vary(args) => args.run(&context).await,
+        Command::View(args) => args.run(&context).await,
+        Command::Collect(args) => args.run(&context).await,
+        Command::WriteInputs(args) => args.run(&context).await,
+        Command::Execute(args) => args.run(&context).await,
+        Command::Assemble(args) => args.run(&context).await,
+        Command::Submit(args) => args.run(&context).await,
+        Command::Sink(args) => args.run(&context).await,
+        Command::Status(args) => args.run(&context).await,
+        Command::Dead(args) => args.run().await,
+        Command::Purge(args) => args.run().await,
+        Command::Benchmark(args) => args.run(&context).await,
+        Command::Eval(args) => args.run(&context).await,
+        Command::Serve(args) => args.run(&context).await,
+        Command::Compare(args) => args.run(),
+        Command::MakeTest(args) => args.run(&context).await,
+        Command::MakeEpisodes(args) => args.run(&context).await,
+        Command::Export(args) => args.run(&context).await,
+        Command::Report(args) => args.run(),
+        Command::Controls(args) => args.run(),
+        Command::Show(args) => args.run(&context).await,
+        Command::Doctor(args) => args.run().await,
+    }
+}
+
 fn is_broken_pipe(error: &anyhow::Error) -> bool {
-    let io_error =
-        |cause: &(dyn std::error::Error + 'static)| cause.downcast_ref::<std::io::Error>().map(std::io::Error::kind);
-    error.chain().any(|cause| io_error(cause) == Some(ErrorKind::BrokenPipe))
+    let mut io_errors = error.chain().filter_map(|cause| cause.downcast_ref::<std::io::Error>());
+    io_errors.any(|io_error| io_error.kind() == ErrorKind::BrokenPipe)
 }
 
 /// The valid keys of a settings file: the flags of all commands, so that one file can serve a whole fleet.
 fn known_keys() -> Vec<String> {
-    let command = idle::accept(Cli::command());
-    let flags = command.get_subcommands().chain([&command]).flat_map(clap::Command::get_arguments);
-    flags.map(|flag| flag.get_id().to_string()).chain(["same_settings", "role"].map(str::to_owned)).collect()
+    let program = idle::accept(Cli::command());
+    let flags = program.get_subcommands().chain([&program]).flat_map(clap::Command::get_arguments);
+    let keys_of_workers = ["same_settings", "role"].map(str::to_owned);
+
+    flags.map(|flag| flag.get_id().to_string()).chain(keys_of_workers).collect()
 }

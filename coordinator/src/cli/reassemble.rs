@@ -1,4 +1,7 @@
 //! `case2code assemble OUT --out OUT2`: makes samples again from the saved records of a run.
+//!
+//! A run saves the record of each function in `stages/`, with one file for each shard. A shard is a range of consecutive
+//! items. The items that the collector has rejected have no record, and are taken from the tables in `rejected/`.
 
 use std::{
     collections::HashSet,
@@ -6,7 +9,6 @@ use std::{
 };
 
 use anyhow::Context as _;
-
 use assemble::{AssembleSettings, Assembler};
 use dataset::{
     input::{self, Dataset},
@@ -26,7 +28,7 @@ use runtime::{
     print_note,
 };
 use serde::de::IgnoredAny;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     identity,
@@ -39,133 +41,64 @@ use crate::{
     snapshot::Readable,
 };
 
+/// The hashes of the ids of functions.
+type FunctionIds = HashSet<blake3::Hash>;
+
 /// Makes samples from the run in the `named` folder and writes them to `out`. The default `seed` is that of the run.
 pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: Option<u64>) -> Result<(), Failure> {
     let status = RunStatus { started_unix_s: unix_time(), ..RunStatus::default() };
-    let readable = Readable::of(named)?;
+    let readable = open_run(named)?;
     let from = readable.path.as_path();
-    if readable.is_unfinished() && readable.lacks_files_in(stages::OUTCOMES, "jsonl.zst")? {
-        return Err(without_stages(named));
-    }
-    if !is_written_by_us(from) && Dataset::open(from).is_ok() {
-        return Err(without_stages(named));
-    }
     let run: RunManifest = read_manifest(from)?;
+
     let settings = &settings.with_names_of_run(&json!(run.identity));
     let seed = seed.unwrap_or(run.identity.seed);
-    let assembler = || anyhow::Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record));
-    assembler()?; // reports invalid settings before anything is written
+    // Building an assembler reports invalid settings before anything is written.
+    new_assembler(settings, seed)?;
     warn_of_dropped_settings(&run.identity, settings);
+
     let layout = Layout::of(settings).for_run(&run.identity);
-    let parts = stages::outcome_parts(from)?;
-    if parts.is_empty() {
+    let record_files = stages::outcome_parts(from)?;
+    if record_files.is_empty() {
         return Err(without_stages(named));
     }
     let remaining = remaining_ids(from, run.counts.samples)?;
+
     let identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
-    let folder = OutputFolder::open(out, Command::Assemble)?;
-    if folder.saved_identity().is_some_and(is_snapshot) {
-        let problem = "it was made from an unfinished run, which may have gone on; delete it, or choose another folder";
-        return Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
-    }
-    let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
-    finish::begin(&folder, &identity)?;
-    let (mut summaries, mut deleted, mut without_rows) = (Vec::new(), 0, 0);
-    for (shard, part) in parts {
-        let (entries, left_out) = entries_of(from, shard, &part)?;
-        let entries = entries.filter(|entry| {
-            let (Some(remaining), Ok((_, Entry::Outcome(record)))) = (&remaining, entry) else { return true };
-            let Ok(ItemOutcome::Executed(executed)) = ItemOutcome::read(record) else { return true };
-            let is_left = remaining.contains(&blake3::hash(executed.function.id.as_bytes()));
-            deleted += u64::from(!is_left);
-            is_left
-        });
-        without_rows += left_out.items;
-        let assembly = Assembly {
-            out: out.to_owned(),
-            shard,
-            file_number: shard,
-            first_item: 0,
-            keep_stages: true,
-            has_state: false,
-            assembler: assembler()?,
-            layout,
-            screens: None,
-            left_out,
-        };
-        summaries.push(assembly.run(entries)?);
-    }
-    if without_rows > 0 {
-        print_note!(
-            "{} has lost or changed the tables with {without_rows} rejections by the collector; they are counted, but get no rows",
-            named.join("rejected").display()
-        );
-    }
-    if remaining.is_some() {
-        print_note!(
-            "{deleted} functions were deleted from {} and stay left out; the others get all their samples",
-            from.display()
-        );
-    }
-    let (total, skipped_rows) = (ShardSummary::sum(&summaries), run.counts.skipped_rows);
-    if total.items + deleted < run.counts.items {
+    let Some(folder) = begin_output(out, &identity)? else { return Ok(()) };
+    let reassembly = Reassembly { from, out, settings, seed, layout, remaining };
+    let written = reassembly.write_shards(record_files)?;
+    reassembly.note_what_is_left_out(&written, named);
+
+    let total = ShardSummary::sum(&written.summaries);
+    if total.items + written.deleted_functions < run.counts.items {
         tracing::warn!(items = run.counts.items, records = total.items, "stages/ lacks records of the run");
     }
-    FinishedRun {
+
+    let finished = FinishedRun {
         identity,
         versions: run.versions_with_own(),
         total,
-        skipped_rows,
+        skipped_rows: run.counts.skipped_rows,
         workers: run.workers,
         usage: run.usage,
         status,
-    }
-    .write(folder, out)
+    };
+    finished.write(folder, out)
 }
 
-/// A user who changes one setting may expect the run's others to stay.
-fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
-    let Ok(mut saved) = AssembleSettings::from_identity(run.settings()) else { return };
-    let answer = saved.answer.take();
-    saved.answer = answer.filter(|answer| *answer != saved.answer_form());
-    saved.wording = run.settings().get("wording_file").and_then(|file| file.as_str()).map(PathBuf::from);
-    let (saved, now, defaults) = (json!(saved), json!(settings), json!(AssembleSettings::default()));
-    let names = defaults.as_object().into_iter().flat_map(|defaults| defaults.keys());
-    let dropped = names.filter(|name| saved[name] != defaults[name] && now[name] == defaults[name]);
-    let dropped = Vec::from_iter(dropped.map(|name| format!("{name} = {}", saved[name])));
-    if !dropped.is_empty() {
-        tracing::warn!("the run had {}; `assemble` takes the defaults unless you repeat that", dropped.join(", "));
+/// Opens the run, or a snapshot of it if it is unfinished. Fails if it cannot have saved records.
+fn open_run(named: &Path) -> Result<Readable, Failure> {
+    let readable = Readable::of(named)?;
+    if readable.is_unfinished() && readable.lacks_files_in(stages::OUTCOMES, "jsonl.zst")? {
+        return Err(without_stages(named));
     }
-}
 
-type Entries = Box<dyn Iterator<Item = ItemEntry>>;
-
-/// The items of a shard, from its `records` and its table of rejections. If that table is gone, the collector's rejections are
-/// left out, and only their counts are returned.
-fn entries_of(from: &Path, shard: u64, records: &Path) -> anyhow::Result<(Entries, ShardSummary)> {
-    let outcomes = stages::records(records)?.map(|record| assembly::entry_of(record?));
-    // The records of an older release have all items.
-    let Some(manifest) = Manifest::open(&shard_manifest::path(from, shard))? else {
-        return Ok((Box::new(outcomes), ShardSummary::default()));
-    };
-    let mut outcomes = outcomes.filter(|entry| entry.as_ref().map_or(true, |(item, _)| item.key.is_function));
-    let (head, IgnoredAny, items) = manifest.body()?;
-    let table = head.files.keys().find(|name| name.starts_with("rejected/") && head.has_unchanged(from, name));
-    let listed = items.iter().filter(|item| !item.key.is_function).count() as u64;
-    let Some(table): Option<PathBuf> =
-        table.filter(|_| listed == head.notes.of_collector.items).map(|it| from.join(it))
-    else {
-        return Ok((Box::new(outcomes), head.notes.of_collector));
-    };
-    let mut rejections = read::rows(&table).filter(|row| row.as_ref().map_or(true, RawRejection::is_of_collector));
-    let entries = items.into_iter().filter_map(move |item| {
-        if item.key.is_function {
-            return outcomes.next();
-        }
-        let rejection = rejections.next().with_context(|| format!("{} lacks rows", table.display())).flatten();
-        Some(rejection.map(|rejection| (item, Entry::Rejected(rejection))))
-    });
-    Ok((Box::new(entries), ShardSummary::default()))
+    let has_only_samples = !is_written_by_us(&readable.path) && Dataset::open(&readable.path).is_ok();
+    if has_only_samples {
+        return Err(without_stages(named));
+    }
+    Ok(readable)
 }
 
 /// The failure for samples that have no saved records.
@@ -177,26 +110,206 @@ pub fn without_stages(from: &Path) -> Failure {
     ))
 }
 
-/// If the user has deleted some samples: the hashes of the ids of the functions that are still there, or were rejected.
-fn remaining_ids(from: &Path, samples: u64) -> Result<Option<HashSet<blake3::Hash>>, Failure> {
-    let ids_in = |file: &Path| {
-        let id = |(_, row): (u64, input::Columns)| {
-            let id = row.get("id").and_then(|id| id.as_str()).unwrap_or_default();
-            blake3::hash(Sample::function_id_of(id).as_bytes())
-        };
-        let is_function = |(_, row): &(u64, input::Columns)| row.get("stage").is_none_or(|stage| stage != "collect");
-        let rows = input::rows(file, Some(&["id", "stage"])).filter(move |row| row.as_ref().map_or(true, is_function));
-        rows.map(move |row| row.map(id))
+fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assembler> {
+    Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record))
+}
+
+/// Warns of settings that the run had changed, but that are back at their defaults now. A user who changes one setting
+/// may expect the others to stay.
+fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
+    let Ok(mut saved) = AssembleSettings::from_identity(run.settings()) else { return };
+
+    // A run always stores the form of its answers. That counts as changed only if the other settings do not imply it.
+    let stored_answer = saved.answer.take();
+    let implied_answer = saved.answer_form();
+    saved.answer = stored_answer.filter(|answer| *answer != implied_answer);
+    saved.wording = run.settings().get("wording_file").and_then(|file| file.as_str()).map(PathBuf::from);
+
+    let saved = json!(saved);
+    let now = json!(settings);
+    let Value::Object(defaults) = json!(AssembleSettings::default()) else { return };
+
+    let mut dropped = Vec::new();
+    for (name, default) in &defaults {
+        if saved[name] != *default && now[name] == *default {
+            dropped.push(format!("{name} = {}", saved[name]));
+        }
+    }
+    if !dropped.is_empty() {
+        tracing::warn!("the run had {}; `assemble` takes the defaults unless you repeat that", dropped.join(", "));
+    }
+}
+
+/// Opens the output folder and begins to write to it. Returns `None` if it is complete already.
+fn begin_output(out: &Path, identity: &Identity) -> Result<Option<OutputFolder>, Failure> {
+    let folder = OutputFolder::open(out, Command::Assemble)?;
+    if folder.saved_identity().is_some_and(is_snapshot) {
+        let problem = "it was made from an unfinished run, which may have gone on; delete it, or choose another folder";
+        return Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
+    }
+
+    let Some(folder) = folder.resume(identity)? else { return Ok(None) };
+    finish::begin(&folder, identity)?;
+    Ok(Some(folder))
+}
+
+/// What is needed to write the shards again.
+struct Reassembly<'a> {
+    from: &'a Path,
+    out: &'a Path,
+    settings: &'a AssembleSettings,
+    seed: u64,
+    layout: Layout,
+    /// The functions to keep, if the user has deleted some samples. See [`remaining_ids`].
+    remaining: Option<FunctionIds>,
+}
+
+#[derive(Default)]
+struct WrittenShards {
+    summaries: Vec<ShardSummary>,
+    /// Functions that are left out because the user has deleted their samples.
+    deleted_functions: u64,
+    /// Rejections by the collector that are counted, but whose rows are lost.
+    rejections_without_rows: u64,
+}
+
+impl Reassembly<'_> {
+    /// `record_files` has the number of each shard, and the file with its records.
+    fn write_shards(&self, record_files: Vec<(u64, PathBuf)>) -> Result<WrittenShards, Failure> {
+        let mut written = WrittenShards::default();
+        for (shard, record_file) in record_files {
+            let ShardItems { entries, left_out } = items_of_shard(self.from, shard, &record_file)?;
+            written.rejections_without_rows += left_out.items;
+
+            // The entries are read only while the shard is written, so the deleted ones are counted as they pass.
+            let kept_entries = entries.filter(|entry| {
+                let is_deleted = self.is_deleted(entry);
+                written.deleted_functions += u64::from(is_deleted);
+                !is_deleted
+            });
+            let summary = self.assembly_of(shard, left_out)?.run(kept_entries)?;
+            written.summaries.push(summary);
+        }
+        Ok(written)
+    }
+
+    fn assembly_of(&self, shard: u64, left_out: ShardSummary) -> anyhow::Result<Assembly> {
+        Ok(Assembly {
+            out: self.out.to_owned(),
+            shard,
+            file_number: shard,
+            first_item: 0,
+            keep_stages: true,
+            has_state: false,
+            assembler: new_assembler(self.settings, self.seed)?,
+            layout: self.layout,
+            screens: None,
+            left_out,
+        })
+    }
+
+    /// Whether this is an executed function whose samples the user has deleted.
+    fn is_deleted(&self, entry: &ItemEntry) -> bool {
+        let Some(remaining) = &self.remaining else { return false };
+        let Ok((_item, Entry::Outcome(record))) = entry else { return false };
+        let Ok(ItemOutcome::Executed(executed)) = ItemOutcome::read(record) else { return false };
+
+        !remaining.contains(&blake3::hash(executed.function.id.as_bytes()))
+    }
+
+    /// `named` is the folder of the run as the user has named it.
+    fn note_what_is_left_out(&self, written: &WrittenShards, named: &Path) {
+        if written.rejections_without_rows > 0 {
+            print_note!(
+                "{} has lost or changed the tables with {} rejections by the collector; they are counted, but get no rows",
+                named.join("rejected").display(),
+                written.rejections_without_rows
+            );
+        }
+        if self.remaining.is_some() {
+            print_note!(
+                "{} functions were deleted from {} and stay left out; the others get all their samples",
+                written.deleted_functions,
+                self.from.display()
+            );
+        }
+    }
+}
+
+/// The items of one shard.
+struct ShardItems {
+    entries: Box<dyn Iterator<Item = ItemEntry>>,
+    /// The counts of the collector's rejections, if their table is lost or changed and so they have no entries.
+    left_out: ShardSummary,
+}
+
+/// Reads the functions of a shard from `record_file`, and the collector's rejections from the shard's table. The manifest
+/// of the shard says in which order they come.
+fn items_of_shard(from: &Path, shard: u64, record_file: &Path) -> anyhow::Result<ShardItems> {
+    let records = stages::records(record_file)?.map(|record| assembly::entry_of(record?));
+    let Some(manifest) = Manifest::open(&shard_manifest::path(from, shard))? else {
+        // An older release wrote no manifests, and its records have all items.
+        return Ok(ShardItems { entries: Box::new(records), left_out: ShardSummary::default() });
     };
-    let files = SampleFiles::find(from)?.files;
-    let sample_ids = || files.iter().flat_map(|file| ids_in(&file.path));
-    let found = sample_ids().try_fold(0, |count, id| id.map(|_| count + 1))?;
+
+    // Both filters in this function let errors pass, so that these reach the reader of the entries.
+    let mut functions = records.filter(|entry| entry.as_ref().map_or(true, |(item, _)| item.key.is_function));
+    let (head, IgnoredAny, items) = manifest.body()?;
+
+    let table_name = head.files.keys().find(|name| name.starts_with("rejected/") && head.has_unchanged(from, name));
+    let listed_rejections = items.iter().filter(|item| !item.key.is_function).count() as u64;
+    let table = match table_name {
+        Some(name) if listed_rejections == head.notes.of_collector.items => from.join(name),
+        _ => return Ok(ShardItems { entries: Box::new(functions), left_out: head.notes.of_collector }),
+    };
+
+    let mut rejections = read::rows(&table).filter(|row| row.as_ref().map_or(true, RawRejection::is_of_collector));
+    let entries = items.into_iter().filter_map(move |item| {
+        if item.key.is_function {
+            return functions.next();
+        }
+        let rejection = rejections.next().with_context(|| format!("{} lacks rows", table.display())).flatten();
+        Some(rejection.map(|rejection| (item, Entry::Rejected(rejection))))
+    });
+    Ok(ShardItems { entries: Box::new(entries), left_out: ShardSummary::default() })
+}
+
+/// If the user has deleted some of the run's `samples`, returns the functions that still have a sample or were rejected.
+/// Returns `None` if all functions are to be kept, because no sample is deleted or all are.
+fn remaining_ids(from: &Path, samples: u64) -> Result<Option<FunctionIds>, Failure> {
+    let sample_files = SampleFiles::find(from)?.files;
+
+    let mut found = 0;
+    for file in &sample_files {
+        for_each_function_id(&file.path, |_| found += 1)?;
+    }
     if found == 0 && samples > 0 {
         print_note!("{} has none of its {samples} samples any more; all are made again", from.display());
     }
     if found == 0 || found >= samples {
         return Ok(None);
     }
-    let rejections = read::parts::<Rejection>(from)?;
-    sample_ids().chain(rejections.iter().flat_map(|part| ids_in(part))).collect::<Result<_, _>>().map(Some)
+
+    let rejection_files = read::parts::<Rejection>(from)?;
+    let mut remaining = FunctionIds::new();
+    for file in sample_files.iter().map(|file| &file.path).chain(&rejection_files) {
+        for_each_function_id(file, |id| {
+            remaining.insert(blake3::hash(id.as_bytes()));
+        })?;
+    }
+    Ok(Some(remaining))
+}
+
+/// Calls `visit` with the id of the function of each sample or rejection in a table. Skips the collector's rejections.
+fn for_each_function_id(table: &Path, mut visit: impl FnMut(&str)) -> Result<(), Failure> {
+    for row in input::rows(table, Some(&["id", "stage"])) {
+        let (_number, columns) = row?;
+        if columns.get("stage").is_some_and(|stage| stage == "collect") {
+            continue;
+        }
+
+        let id = columns.get("id").and_then(Value::as_str).unwrap_or_default();
+        visit(Sample::function_id_of(id));
+    }
+    Ok(())
 }

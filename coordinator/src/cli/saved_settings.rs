@@ -1,10 +1,11 @@
-//! The settings that a command takes from the run that it continues. So new defaults do not change a run.
+//! The settings that a command takes from the run that it continues, so that new defaults do not change a run.
+//!
+//! A run stores its input and settings as its *identity*. This module finds that identity, and turns it back into flags.
 
 use std::path::{Path, PathBuf};
 
 use assemble::ShownRange;
 use clap::{ArgMatches, FromArgMatches};
-use evaluate::prompt;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{
     error::Failure,
@@ -15,6 +16,7 @@ use runtime::{
 use serde_json::{Map, Value};
 
 use crate::{
+    compat,
     destination::local_folder,
     legacy::{
         self,
@@ -30,72 +32,109 @@ use crate::{
 /// # Errors
 /// The run has a newer format. Nothing in its folder has been touched yet.
 pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, Failure> {
-    let path = |name: &str| given.try_get_one::<PathBuf>(name).ok().flatten().map(PathBuf::as_path);
-    if let ("eval", Some(out)) = (command, path("out")) {
-        evaluate::format::check(out)?;
-        return Ok(of_evaluation(out, path("prompts_dir")));
-    }
-    let saved = match (command, path("out"), part_of(command, given)) {
-        ("show" | "report", Some(out), _) => saved_identity(out).map(|_| None),
-        ("run" | "sink", Some(out), Some((name, part))) => {
-            let command = if command == "run" { Command::Run } else { Command::Sink };
-            restart::own_identity(out, &local_folder(out, path("work_dir"), &name, part), part, command)
-        }
-        ("submit", _, Some((name, _))) => {
-            let state = state_folder(path("state"), &name);
-            Identity::in_file(&state.join(CURSOR_FILE), state.display())
-        }
-        _ => Ok(None),
-    };
-    let identity = match saved {
-        Ok(Some(identity)) if !identity.is_solved() && !identity.is_selection() && !identity.is_varied() => identity,
-        Err(newer @ Failure::Usage(_)) => return Err(newer),
-        _ => return Ok(Map::new()), // the command itself reports files that it cannot use
-    };
-    let mut settings: Map<_, _> = identity.settings().clone().into_iter().filter_map(as_setting).collect();
-    if settings.get("profile").is_some_and(|it| it == "strict")
-        && settings.get("answer").is_some_and(|it| it == "clean")
-        && settings.get("docstrings").is_some_and(|it| it == false)
+    if command == "eval"
+        && let Some(out) = path_of(given, "out")
     {
-        settings.remove("answer"); // the profile implies it
+        evaluate::format::check(out)?;
+        return Ok(compat::evaluation_prompt::settings(out, path_of(given, "prompts_dir")));
     }
-    if settings.remove(MAX_SHARD_SIZE).is_some() {
-        settings.remove("shard_size"); // the flag would fix the size
+
+    let identity = match identity_to_continue(command, given) {
+        Ok(Some(identity)) => identity,
+        Err(newer_format @ Failure::Usage(_)) => return Err(newer_format),
+        // The command itself reports files that it cannot use.
+        Ok(None) | Err(_) => return Ok(Map::new()),
+    };
+    if identity.is_solved() || identity.is_selection() || identity.is_varied() {
+        return Ok(Map::new());
     }
+
+    let mut settings: Map<_, _> = identity.settings().clone().into_iter().filter_map(as_setting).collect();
+    if is_answer_implied(&settings) {
+        settings.remove("answer");
+    }
+
+    // If the shards of the run grow, the flag `--shard-size` must not be given, because it would fix their size.
+    let shards_grow = settings.remove(MAX_SHARD_SIZE).is_some();
+    if shards_grow {
+        settings.remove("shard_size");
+    }
+
+    // The workers of a fleet choose their own sandboxes.
     if command == "run" && given.try_get_one("fleet").is_ok_and(|flag| flag == Some(&true)) {
-        settings.remove("sandbox"); // the workers have their own
+        settings.remove("sandbox");
     }
     Ok(settings)
 }
 
-/// The template `evaluate` was the default of 0.2.0. It stays so where it has begun, or where the user has replaced it.
-fn of_evaluation(out: &Path, prompts: Option<&Path>) -> Map<String, Value> {
-    let has = |name| prompts.is_some_and(|folder| folder.join(format!("{name}.jinja")).exists());
-    let is_published = match evaluate::format::generation_setting(out, "prompt") {
-        Ok(Some(name)) => name == prompt::PUBLISHED,
-        _ => has(prompt::PUBLISHED) && !has(prompt::DEFAULT),
-    };
-    is_published.then(|| ("prompt".to_owned(), prompt::PUBLISHED.into())).into_iter().collect()
-}
+/// The identity of the work that `command` continues, if there is any.
+fn identity_to_continue(command: &str, given: &ArgMatches) -> Result<Option<Identity>, Failure> {
+    let out = path_of(given, "out");
+    let named_part = part_of(command, given);
 
-/// The part of a `run`, a `submit` or a sink, and its name.
-pub fn part_of(command: &str, given: &ArgMatches) -> Option<(String, Part)> {
-    if command == "run" {
-        let part = PartArgs::from_arg_matches(given).ok()?.part().ok()?;
-        return Some((work_name(part), part));
+    match command {
+        // These commands take no settings. The identity is read only to refuse a newer format.
+        "show" | "report" if let Some(out) = out => saved_identity(out).map(|_| None),
+        "run" | "sink" => {
+            let Some(out) = out else { return Ok(None) };
+            let Some(NamedPart { name, part }) = named_part else { return Ok(None) };
+
+            let folder = local_folder(out, path_of(given, "work_dir"), &name, part);
+            let command = if command == "run" { Command::Run } else { Command::Sink };
+            restart::own_identity(out, &folder, part, command)
+        }
+        "submit" if let Some(NamedPart { name, .. }) = named_part => {
+            let state = state_folder(path_of(given, "state"), &name);
+            Identity::in_file(&state.join(CURSOR_FILE), state.display())
+        }
+        _ => Ok(None),
     }
-    let broker = matches!(command, "submit" | "sink").then(|| BrokerSettings::from_arg_matches(given).ok())??;
-    Some((broker.part_name().ok()?, legacy::part_of(&broker).ok()?))
 }
 
-/// The range of the run if the user gave only its maximum, as in `--shown 6`. The default minimum may have changed.
+fn path_of<'a>(given: &'a ArgMatches, id: &str) -> Option<&'a Path> {
+    given.try_get_one::<PathBuf>(id).ok().flatten().map(PathBuf::as_path)
+}
+
+/// Whether `--answer` has the value that the strict profile gives it anyway.
+fn is_answer_implied(settings: &Map<String, Value>) -> bool {
+    let has = |name: &str, value: Value| settings.get(name) == Some(&value);
+    has("profile", "strict".into()) && has("answer", "clean".into()) && has("docstrings", false.into())
+}
+
+/// The share of a run that one process works on, and its name. A run without `--parts` has a single part.
+pub struct NamedPart {
+    pub name: String,
+    part: Part,
+}
+
+/// The part that `run`, `submit` or `sink` works on. `None` for other commands, and if the flags are wrong.
+pub fn part_of(command: &str, given: &ArgMatches) -> Option<NamedPart> {
+    match command {
+        "run" => {
+            let part = PartArgs::from_arg_matches(given).ok()?.part().ok()?;
+            Some(NamedPart { name: work_name(part), part })
+        }
+        "submit" | "sink" => {
+            let broker = BrokerSettings::from_arg_matches(given).ok()?;
+            Some(NamedPart { name: broker.part_name().ok()?, part: legacy::part_of(&broker).ok()? })
+        }
+        _ => None,
+    }
+}
+
+/// The run's range of shown examples, if the user gave only its maximum, as in `--shown 6`. The default minimum may have
+/// changed since the run began, and must not count as another setting.
 pub fn shown_of_run(command: &str, given: &ArgMatches) -> Option<ShownRange> {
-    let maximum: usize = given.try_get_raw("shown").ok()??.next()?.to_str()?.parse().ok()?;
-    let saved: ShownRange = of_run(command, given).ok()?.get("shown")?.as_str()?.parse().ok()?;
-    (saved.max == maximum).then_some(saved)
+    let given_text = given.try_get_raw("shown").ok().flatten()?.next()?.to_str()?;
+    let maximum: usize = given_text.parse().ok()?;
+
+    let settings = of_run(command, given).ok()?;
+    let saved: ShownRange = settings.get("shown")?.as_str()?.parse().ok()?;
+    if saved.max == maximum { Some(saved) } else { None }
 }
 
-/// The flag and its value for an entry of an identity. Most entries have the name of their flag.
+/// Turns an entry of an identity into a flag and its value. Most entries have the name of their flag. Returns `None` for
+/// an entry that must not become a flag.
 fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
     let flag = match key.as_str() {
         "timeout_s" => "timeout",
@@ -104,9 +143,9 @@ fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
         "added_inputs" => "inputs",
         "wording_file" => "wording",
         "exclude" | "decontaminate" => return Some((key, value.get("arguments")?.clone())),
-        // These describe what a flag named, and are no values of it.
+        // These entries have the name of a flag, but describe what the flag has named. They are not valid values of it.
         "inputs" | "python" | "wording" | "version" | "reviewer" | "reader" => return None,
-        // They say where the run is.
+        // These entries say where the run is stored.
         "part" | "parts" | "shared_index" => return None,
         "model" if value == "builtin" => return None,
         // Only the user may choose less isolation, or the folder of a socket.

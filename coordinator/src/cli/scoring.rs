@@ -44,6 +44,7 @@ pub(super) async fn connect(
             "there are no answers to score: give --completions FILE, or the server of a model with --llm-url URL";
         return Err(Failure::Usage(message.into()));
     }
+
     let metrics = Metrics::unregistered()?;
     register(&context.telemetry.registry, metrics.collectors())?;
     unless_stopped(&context.stop, Model::connect(settings, template, seed, &metrics, budget)).await
@@ -63,13 +64,17 @@ pub(super) async fn start_runner(
 
 /// Writes the scores to the folder, and prints them.
 pub(super) async fn score(scorecard: Scorecard<'_>, folder: &OutputFolder) -> Result<(), Failure> {
-    print(&scorecard.write(folder).await?.to_string())?;
-    note_old_answers(scorecard.model.map_or(0, |(_, source)| source.old_answers()), folder);
+    let scores = scorecard.write(folder).await?;
+    print(&scores.to_string())?;
+
+    let old_answers = scorecard.model.map_or(0, |(_name, source)| source.old_answers());
+    note_old_answers(old_answers, folder);
     print_note!("report: {}", folder.path().join("report.html").display());
     Ok(())
 }
 
-/// A new checkpoint is often served under the name of the old one.
+/// Tells the user that stored answers were used again. They may be from another model, because a new checkpoint is often
+/// served under the name of the old one.
 pub(super) fn note_old_answers(count: u64, folder: &OutputFolder) {
     if count > 0 {
         let out = folder.path().display();

@@ -56,6 +56,34 @@ pub(crate) struct ServeArgs {
 impl ServeArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let token = self.token.as_deref().filter(|token| !token.is_empty());
+        self.check_flags(token)?;
+
+        let listener = TcpListener::bind(self.address).await;
+        let listener = listener.map_err(|error| Failure::Usage(format!("--address {}: {error}", self.address)))?;
+        let log = self.episode_log.as_deref().map(EpisodeLog::open).transpose()?;
+        let tasks = self.open_curriculum()?;
+        let metrics = ServeMetrics::unregistered()?;
+        register(&context.telemetry.registry, metrics.collectors())?;
+
+        let runner = match start_runner(&self.broker, &self.sandbox_settings(), context).await {
+            // The server was stopped before it had any request.
+            Err(Failure::Interrupted) => return Ok(()),
+            runner => runner?,
+        };
+        if self.broker.run.is_none() {
+            context.telemetry.ready_while(|| true);
+        }
+        if self.until_eof {
+            let stop = context.stop.clone();
+            std::thread::spawn(move || stop_at_end_of_stdin(&stop));
+        }
+
+        print(&format!("listening on http://{}\n", listener.local_addr()?))?;
+        let server = Server::new(runner, self.queue, token, self.float_tolerance, metrics, log, tasks);
+        Ok(server.run(listener, context.stop.clone()).await?)
+    }
+
+    fn check_flags(&self, token: Option<&str>) -> Result<(), Failure> {
         if token.is_none() && !self.address.ip().is_loopback() {
             let message = "other machines can reach it, so clients need a password: set CASE2CODE_TOKEN";
             return Err(Failure::Usage(format!("--address {}: {message}", self.address)));
@@ -63,41 +91,33 @@ impl ServeArgs {
         if !(1..=1_000_000).contains(&self.queue) {
             return Err(Failure::Usage(format!("--queue {}: must be from 1 to 1000000", self.queue)));
         }
-        let listener = TcpListener::bind(self.address).await;
-        let listener = listener.map_err(|error| Failure::Usage(format!("--address {}: {error}", self.address)))?;
-        let log = self.episode_log.as_deref().map(EpisodeLog::open).transpose()?;
-        let tasks = self.curriculum.as_deref().map(|file| Tasks::open(file, self.own_sources()?)).transpose()?;
-        let (telemetry, stop) = (&context.telemetry, &context.stop);
-        let metrics = ServeMetrics::unregistered()?;
-        register(&telemetry.registry, metrics.collectors())?;
-        let mut settings = self.exec.clone().with_imports(&self.imports.imports);
-        settings.slots = settings.slots.or(Some(settings.slots().max(MIN_DEFAULT_SLOTS)));
-        let runner = match start_runner(&self.broker, &settings, context).await {
-            // The server was stopped before it had any request.
-            Err(Failure::Interrupted) => return Ok(()),
-            runner => runner?,
-        };
-        if self.broker.run.is_none() {
-            telemetry.ready_while(|| true);
-        }
-        if self.until_eof {
-            std::thread::spawn({
-                let stop = stop.clone();
-                move || wait_for_eof(&stop)
-            });
-        }
-        print(&format!("listening on http://{}\n", listener.local_addr()?))?;
-        let server = Server::new(runner, self.queue, token, self.float_tolerance, metrics, log, tasks);
-        Ok(server.run(listener, stop.clone()).await?)
+        Ok(())
     }
 
-    fn own_sources(&self) -> Result<Option<Vec<Source>>, Failure> {
-        self.curriculum_from.as_ref().map(|path| Inputs::open(std::slice::from_ref(path))?.sources()).transpose()
+    /// The tasks of `--curriculum`, if it is given.
+    fn open_curriculum(&self) -> Result<Option<Tasks>, Failure> {
+        let Some(file) = &self.curriculum else { return Ok(None) };
+        Tasks::open(file, self.functions_of_user()?).map(Some)
+    }
+
+    /// The functions of `--curriculum-from`, if it is given.
+    fn functions_of_user(&self) -> Result<Option<Vec<Source>>, Failure> {
+        let Some(path) = &self.curriculum_from else { return Ok(None) };
+        Inputs::open(std::slice::from_ref(path))?.sources().map(Some)
+    }
+
+    fn sandbox_settings(&self) -> ExecSettings {
+        let mut settings = self.exec.clone().with_imports(&self.imports.imports);
+        if settings.slots.is_none() {
+            settings.slots = Some(settings.slots().max(MIN_DEFAULT_SLOTS));
+        }
+        settings
     }
 }
 
-fn wait_for_eof(stop: &CancellationToken) {
+/// Discards what comes on stdin, and cancels `stop` when stdin ends or fails.
+fn stop_at_end_of_stdin(stop: &CancellationToken) {
     let mut buffer = [0; 1024];
-    while matches!(std::io::stdin().read(&mut buffer), Ok(1..)) {}
+    while std::io::stdin().read(&mut buffer).is_ok_and(|bytes| bytes > 0) {}
     stop.cancel();
 }

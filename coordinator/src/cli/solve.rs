@@ -1,4 +1,7 @@
-//! `case2code solve`: lets a model answer the samples of a run.
+//! `case2code solve`: lets a model answer the samples of a run, and scores its answers.
+//!
+//! The crate `solve` does that work. This module checks the flags, and connects the crate to the source of the answers, to
+//! the sandboxes and to the output folder. A `Part` is one file of the input dataset.
 
 use std::{
     convert::Infallible,
@@ -13,7 +16,7 @@ use dataset::{
     input::Dataset,
     output::{Format, Layout},
 };
-use evaluate::{answer_index::AnswerFile, source::Source};
+use evaluate::{answer_index::AnswerFile, runner::ProgramRunner, source::Source};
 use llm::{budget::Budget, settings::Api};
 use queue::rabbitmq::BrokerSettings;
 use records::ExecutionEnvironment;
@@ -47,7 +50,9 @@ use crate::{
 
 /// Number of samples that are worked on at once, unless the model needs more.
 const MIN_CONCURRENCY: usize = 64;
-const NAMED_IDS: usize = 5;
+/// The summary names at most this many ids of answers that belong to no sample.
+const MAX_NAMED_IDS: usize = 5;
+/// The file that lists all such ids.
 const UNKNOWN_IDS: &str = "unknown_ids.txt";
 
 #[derive(Debug, Args)]
@@ -107,99 +112,189 @@ pub(crate) struct SolveArgs {
     imports: ImportsArg,
 }
 
+/// Parses the value of `--pass-rate`.
 fn share_range(text: &str) -> Result<RangeInclusive<f64>, String> {
-    let ends = text.split_once("..").map(|(min, max)| (min.trim(), max.trim_start_matches('=').trim()));
-    let end = |text: &str, open| if text.is_empty() { Some(open) } else { share(text).ok() };
-    let range = ends.and_then(|(min, max)| Some(end(min, 0.0)?..=end(max, 1.0)?)).filter(|range| !range.is_empty());
-    range.ok_or_else(|| "give two numbers from 0 to 1, the smaller first, such as 0.1..0.9".to_owned())
+    match parse_share_range(text) {
+        Some(range) if !range.is_empty() => Ok(range),
+        _ => Err("give two numbers from 0 to 1, the smaller first, such as 0.1..0.9".to_owned()),
+    }
+}
+
+/// Parses `MIN..MAX` or `MIN..=MAX`. Each end may be left out.
+fn parse_share_range(text: &str) -> Option<RangeInclusive<f64>> {
+    let (min_text, max_text) = text.split_once("..")?;
+    let min_text = min_text.trim();
+    let max_text = max_text.trim_start_matches('=').trim();
+
+    let min = if min_text.is_empty() { 0.0 } else { share(min_text).ok()? };
+    let max = if max_text.is_empty() { 1.0 } else { share(max_text).ok()? };
+    Some(min..=max)
+}
+
+/// The samples to solve.
+struct SolveInput {
+    dataset: Dataset,
+    parts: Vec<Part>,
+    sample_count: u64,
+}
+
+/// An output folder that has work left, and the answers for it.
+struct SolveSession<'a> {
+    out: &'a Path,
+    folder: OutputFolder,
+    identity: Identity,
+    source: Source,
+    /// The number of answers to each prompt.
+    attempts: u32,
+    budget: Budget,
 }
 
 impl SolveArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         self.model.llm.check()?;
-        download([&mut self.dataset].into_iter().chain(&mut self.completions), remote::Needed::Samples, context)
-            .await?;
-        let run = Dataset::open_finished(&self.dataset)?;
-        let (parts, samples) = input::parts(&run)?;
-        self.chat |= run.identity.chat && self.format != Format::Reference;
-        self.imports.imports.extend_from_slice(&run.identity.imports);
-        let problem = match &self.completions {
-            _ if self.chat && self.format == Format::Reference => "--chat: `--format reference` has no messages",
-            _ if run.has_episodes() && (self.revise > 0 || self.requests.is_some()) => {
-                "an episode has turns of its own, so it takes neither --revise nor --requests"
-            }
-            None if run.has_episodes() && self.model.llm.sampling.api != Api::Chat => {
-                "an episode needs --api chat, with tools"
-            }
-            Some(_) if self.revise > 0 => "--revise needs a model, not --completions",
-            Some(_) if self.requests.is_some() => "give --requests first, and --completions in a second command",
-            None if self.requests.is_some() && self.revise > 0 => "--revise needs a server, not --requests",
-            None if self.dry_run => {
-                if run.has_episodes() {
-                    runtime::print_note!(
-                        "this counts only first turns; an episode may take one for each call and check"
-                    );
-                }
-                return print(&estimate::describe(
-                    &parts,
-                    self.attempts.unwrap_or(DEFAULT_ATTEMPTS),
-                    &self.model.llm,
-                    &self.model.template()?,
-                )?);
-            }
-            None if let Some(file) = &self.requests => {
-                let (attempts, seed) = (self.attempts.unwrap_or(DEFAULT_ATTEMPTS), self.seed.seed.unwrap_or(0));
-                let written = batch::write(file, &parts, attempts, (&self.model.llm, &self.model.template()?), seed)?;
-                runtime::print_note!("{written}");
-                return Ok(());
-            }
-            None if self.model.llm.servers.llm_url.is_empty() => {
-                "give the server of a model with --llm-url URL, or --completions FILE"
-            }
-            Some(file) if self.dry_run => {
-                let unknown = AnswerFile::read(file, parts.iter().flat_map(Part::samples))?.unknown_ids().count();
-                return print(&format!("no model would be called; {unknown} answers have no sample\n"));
-            }
-            _ => return self.solve_all(&run, (&parts, samples), context).await,
-        };
-        Err(Failure::Usage(problem.into()))
+        let paths = [&mut self.dataset].into_iter().chain(&mut self.completions);
+        download(paths, remote::Needed::Samples, context).await?;
+
+        let dataset = Dataset::open_finished(&self.dataset)?;
+        let (parts, sample_count) = input::parts(&dataset)?;
+        self.chat |= dataset.identity.chat && self.format != Format::Reference;
+        self.imports.imports.extend_from_slice(&dataset.identity.imports);
+        if let Some(conflict) = self.conflict_of_flags(&dataset) {
+            return Err(Failure::Usage(conflict.into()));
+        }
+
+        let input = SolveInput { dataset, parts, sample_count };
+        if self.dry_run {
+            return self.print_estimate(&input);
+        }
+        if let Some(file) = &self.requests {
+            return self.write_requests(file, &input.parts);
+        }
+        if self.completions.is_none() && self.model.llm.servers.llm_url.is_empty() {
+            return Err(Failure::Usage("give the server of a model with --llm-url URL, or --completions FILE".into()));
+        }
+
+        let Some(session) = self.open_session(&input, context).await? else { return Ok(()) };
+        self.solve_all(session, &input, context).await
     }
 
-    async fn solve_all(
-        &self,
-        run: &Dataset,
-        (parts, samples): (&[Part], u64),
-        context: &Context,
-    ) -> Result<(), Failure> {
+    /// Says which flags contradict each other or the dataset, if any do.
+    fn conflict_of_flags(&self, dataset: &Dataset) -> Option<&'static str> {
+        let revises = self.revise > 0;
+        let writes_requests = self.requests.is_some();
+        let asks_model = self.completions.is_none();
+
+        if self.chat && self.format == Format::Reference {
+            Some("--chat: `--format reference` has no messages")
+        } else if dataset.has_episodes() && (revises || writes_requests) {
+            Some("an episode has turns of its own, so it takes neither --revise nor --requests")
+        } else if asks_model && dataset.has_episodes() && self.model.llm.sampling.api != Api::Chat {
+            Some("an episode needs --api chat, with tools")
+        } else if !asks_model && revises {
+            Some("--revise needs a model, not --completions")
+        } else if !asks_model && writes_requests {
+            Some("give --requests first, and --completions in a second command")
+        } else if writes_requests && revises {
+            Some("--revise needs a server, not --requests")
+        } else {
+            None
+        }
+    }
+
+    /// The number of answers that a model is asked for.
+    fn attempts_of_model(&self) -> u32 {
+        self.attempts.unwrap_or(DEFAULT_ATTEMPTS)
+    }
+
+    /// Carries out `--dry-run`.
+    fn print_estimate(&self, input: &SolveInput) -> Result<(), Failure> {
+        if let Some(file) = &self.completions {
+            let unknown = read_answers(file, &input.parts)?.unknown_ids().count();
+            return print(&format!("no model would be called; {unknown} answers have no sample\n"));
+        }
+
+        if input.dataset.has_episodes() {
+            runtime::print_note!("this counts only first turns; an episode may take one for each call and check");
+        }
+        let template = self.model.template()?;
+        print(&estimate::describe(&input.parts, self.attempts_of_model(), &self.model.llm, &template)?)
+    }
+
+    /// Carries out `--requests`.
+    fn write_requests(&self, file: &Path, parts: &[Part]) -> Result<(), Failure> {
+        let seed = self.seed.seed.unwrap_or(0);
+        let template = self.model.template()?;
+        let written = batch::write(file, parts, self.attempts_of_model(), (&self.model.llm, &template), seed)?;
+
+        runtime::print_note!("{written}");
+        Ok(())
+    }
+
+    /// Opens the output folder and the source of the answers. Returns `None` if the output is complete already.
+    async fn open_session(&self, input: &SolveInput, context: &Context) -> Result<Option<SolveSession<'_>>, Failure> {
         let out = self.out.as_ref().ok_or_else(|| Failure::Usage("give --out DIR".into()))?;
-        let tasks = parts.iter().flat_map(Part::samples);
-        let file = self.completions.as_ref().map(|file| AnswerFile::read(file, tasks)).transpose()?;
-        let attempts = match &file {
+        let answer_file = self.completions.as_ref().map(|file| read_answers(file, &input.parts)).transpose()?;
+        let attempts = match &answer_file {
             Some(file) => file.most_answers().min(self.attempts.unwrap_or(u32::MAX)),
-            None => self.attempts.unwrap_or(DEFAULT_ATTEMPTS),
+            None => self.attempts_of_model(),
         };
-        let mut identity =
-            self.identity(parts, file.as_ref())?.with(json!({ "first_format": run.identity.first_format }))?;
-        identity = identity.with(json!({ select::sources::KEY: select::sources::of(std::slice::from_ref(run)) }))?;
+
+        // The settings are compared here before a server is asked, and again below with those of the model.
+        let mut identity = self.identity(input, answer_file.as_ref())?;
         let folder = OutputFolder::open(out, Command::Solve)?;
         folder.ensure_continues(&identity)?;
+
         let budget = self.model.llm.budget(usage::saved(out)?)?;
         usage::note_prices(out, &budget)?;
-        let source = match file {
+        let source = match answer_file {
             Some(file) => Source::File(file),
             None => {
                 let seed = self.seed.seed.unwrap_or(0);
-                let model =
-                    scoring::connect(&self.model.llm, self.model.template()?, seed, budget.clone(), context).await?;
+                let template = self.model.template()?;
+                let model = scoring::connect(&self.model.llm, template, seed, budget.clone(), context).await?;
                 identity = identity.with(&model.identity)?;
                 Source::Model(Box::new(model))
             }
         };
-        let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
-        let assembler = input::assembler(&run.identity)?;
-        let exec = self.exec.clone().with_checks(self.checks).with_imports(&self.imports.imports);
-        let runner = scoring::start_runner(&self.broker, &exec, context).await?;
-        let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
+
+        let Some(folder) = folder.resume(&identity)? else { return Ok(None) };
+        Ok(Some(SolveSession { out, folder, identity, source, attempts, budget }))
+    }
+
+    /// The input and the settings that change the output, without the settings of a model that is asked.
+    fn identity(&self, input: &SolveInput, answer_file: Option<&AnswerFile>) -> Result<Identity, Failure> {
+        let absolute = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
+        let files: Vec<PathBuf> = input.parts.iter().map(|part| absolute(&part.file.path)).collect();
+        let attempts = if answer_file.is_some() { self.attempts } else { Some(self.attempts_of_model()) };
+
+        let mut identity = Identity::new(json!({
+            "command": "solve",
+            "inputs": InputIdentity { arguments: Vec::new(), ..InputIdentity::of_files(&files)? },
+            "completions": answer_file.map(|file| &file.hash),
+            "attempts": attempts,
+            "pass_rate": self.pass_rate.as_ref().map(|range| format!("{}..{}", range.start(), range.end())),
+            "revise": self.revise,
+            "reattempts": self.reattempts,
+            "no_improve": self.no_improve,
+            "format": self.format,
+            "chat": self.chat,
+            "imports": self.imports.imports,
+        }))?;
+        if answer_file.is_some() {
+            identity = identity.with(json!({ "model": self.model.llm.model.as_deref().unwrap_or("unknown") }))?;
+        }
+
+        identity = identity.with(json!({ "first_format": input.dataset.identity.first_format }))?;
+        let sources = select::sources::of(std::slice::from_ref(&input.dataset));
+        Ok(identity.with(json!({ select::sources::KEY: sources }))?)
+    }
+
+    /// Solves all samples, and finishes the output folder.
+    async fn solve_all(&self, session: SolveSession<'_>, input: &SolveInput, context: &Context) -> Result<(), Failure> {
+        let SolveSession { out, folder, mut identity, source, attempts, budget } = session;
+        let assembler = input::assembler(&input.dataset.identity)?;
+        let runner = self.start_runner(context).await?;
+
         let solver = Solver {
             runner: &runner,
             source: &source,
@@ -210,24 +305,13 @@ impl SolveArgs {
             reattempts: self.reattempts,
             revisions: self.revise,
         };
-        let layout = Layout {
-            format: self.format,
-            chat: self.chat,
-            legacy_columns: false,
-            has_difficulty: true,
-            first_format: run.identity.first_format,
-        };
-        let output = Output { folder: &folder, layout, pass_rate: self.pass_rate.clone() };
-        let attempts = attempts as usize;
-        let concurrency =
-            (2 * self.model.llm.max_in_flight() / attempts).max(runner.concurrency(attempts)).max(MIN_CONCURRENCY);
+        let output = Output { folder: &folder, layout: self.layout(&input.dataset), pass_rate: self.pass_rate.clone() };
+        let concurrency = self.concurrency(&runner, attempts as usize);
+
         let work = async {
-            let ExecutionEnvironment { sandbox, timeout_s, memory_limit_mib, .. } = runner.environment();
-            identity = identity.with(json!({ "python": sandbox.python }))?;
-            // The limits change verdicts, so all parts must have the same.
-            folder.begin(&identity.with(json!({ "timeout_s": timeout_s, "memory_limit_mib": memory_limit_mib }))?)?;
+            begin(&folder, &mut identity, &runner)?;
             context.telemetry.ready_while(|| true);
-            output.write_all(&solver, parts, samples, concurrency).await
+            output.write_all(&solver, &input.parts, input.sample_count, concurrency).await
         };
         let counts = tokio::select! {
             counts = unless_stopped(&context.stop, work) => counts,
@@ -235,35 +319,51 @@ impl SolveArgs {
         };
         runner.shutdown().await;
         usage::save(out, &budget);
-        // The answers that were on their way at the limit have cost something too.
-        let counts =
-            counts.map_err(|first| budget.failure().filter(|_| matches!(first, Failure::Limit(_))).unwrap_or(first))?;
+
+        let counts = counts.map_err(|failure| with_final_usage(failure, &budget))?;
         Ok(finish(folder, Manifest::new(identity, counts), &source, &budget)?)
     }
 
-    /// The settings that change the output, without those of the model.
-    fn identity(&self, parts: &[Part], file: Option<&AnswerFile>) -> Result<Identity, Failure> {
-        let whole = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
-        let files: Vec<PathBuf> = parts.iter().map(|part| whole(&part.file.path)).collect();
-        let identity = Identity::new(json!({
-            "command": "solve",
-            "inputs": InputIdentity { arguments: Vec::new(), ..InputIdentity::of_files(&files)? },
-            "completions": file.map(|file| &file.hash),
-            "attempts": self.attempts.or(file.is_none().then_some(DEFAULT_ATTEMPTS)),
-            "pass_rate": self.pass_rate.as_ref().map(|range| format!("{}..{}", range.start(), range.end())),
-            "revise": self.revise,
-            "reattempts": self.reattempts,
-            "no_improve": self.no_improve,
-            "format": self.format,
-            "chat": self.chat,
-            "imports": self.imports.imports,
-        }))?;
-        let model = json!({ "model": self.model.llm.model.as_deref().unwrap_or("unknown") });
-        Ok(if file.is_some() { identity.with(model)? } else { identity })
+    async fn start_runner(&self, context: &Context) -> Result<ProgramRunner, Failure> {
+        let exec = self.exec.clone().with_checks(self.checks).with_imports(&self.imports.imports);
+        let runner = scoring::start_runner(&self.broker, &exec, context).await?;
+        Ok(runner.with_max_in_flight(self.programs_in_flight as usize))
+    }
+
+    fn layout(&self, dataset: &Dataset) -> Layout {
+        Layout {
+            format: self.format,
+            chat: self.chat,
+            legacy_columns: false,
+            has_difficulty: true,
+            first_format: dataset.identity.first_format,
+        }
+    }
+
+    /// The number of samples to work on at once. It is enough to keep both the model and the sandboxes busy.
+    fn concurrency(&self, runner: &ProgramRunner, attempts: usize) -> usize {
+        let for_model = 2 * self.model.llm.max_in_flight() / attempts;
+        let for_sandboxes = runner.concurrency(attempts);
+        for_model.max(for_sandboxes).max(MIN_CONCURRENCY)
     }
 }
 
-/// Limits apply to all processes together.
+fn read_answers(file: &Path, parts: &[Part]) -> Result<AnswerFile, Failure> {
+    AnswerFile::read(file, parts.iter().flat_map(Part::samples))
+}
+
+/// Adds the runner's version of Python to the identity, and begins to write to the folder.
+fn begin(folder: &OutputFolder, identity: &mut Identity, runner: &ProgramRunner) -> Result<(), Failure> {
+    let ExecutionEnvironment { sandbox, timeout_s, memory_limit_mib, .. } = runner.environment();
+    *identity = identity.with(json!({ "python": sandbox.python }))?;
+
+    // The limits change verdicts, so they are saved in the state. A process that continues the work must have the same.
+    let limits = json!({ "timeout_s": timeout_s, "memory_limit_mib": memory_limit_mib });
+    folder.begin(&identity.with(limits)?)
+}
+
+/// Saves the usage every second. The limits for tokens and cost apply to all processes that work on the output together,
+/// so a process that is killed must leave its usage to the next one.
 async fn keep_saving_usage(out: &Path, budget: &Budget) -> Infallible {
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -271,28 +371,55 @@ async fn keep_saving_usage(out: &Path, budget: &Budget) -> Infallible {
     }
 }
 
+/// If the budget has ended the work, words that failure again with the final usage. The answers that were on their way
+/// when the limit was reached have cost something too.
+fn with_final_usage(failure: Failure, budget: &Budget) -> Failure {
+    match budget.failure() {
+        Some(final_failure) if matches!(failure, Failure::Limit(_)) => final_failure,
+        _ => failure,
+    }
+}
+
 /// Finishes the folder and prints a summary.
 fn finish(folder: OutputFolder, mut run: Manifest<Counts>, source: &Source, budget: &Budget) -> anyhow::Result<()> {
-    let (out, mut notes) = (folder.path().to_owned(), String::new());
-    match source {
-        Source::Model(_) => {
-            let (total, cost) = (budget.total(), budget.cost());
-            (notes, run.usage) = (usage::describe(&total, cost) + "\n", json!(SolveUsage { total, cost }));
-        }
-        Source::File(file) => {
-            let mut ids: Vec<String> = file.unknown_ids().collect::<Result<_, _>>()?;
-            let count = ids.len();
-            run.counts.unknown_ids = count as u64;
-            ids.dedup();
-            if !ids.is_empty() {
-                folder.write(UNKNOWN_IDS, &(ids.join("\n") + "\n"))?;
-                let (path, named) = (out.join(UNKNOWN_IDS), ids[..ids.len().min(NAMED_IDS)].join(", "));
-                notes = format!("answers with unknown ids: {count} ({named}; all are in {})\n", path.display());
-            }
-        }
-    }
+    let out = folder.path().to_owned();
+    let notes = match source {
+        Source::Model(_) => record_usage(&mut run, budget),
+        Source::File(file) => record_unknown_ids(&mut run, file, &folder)?,
+    };
     folder.finish(&run, &pages::report(&run, &out)?, &pages::card(&run, &out)?)?;
+
     runtime::print_note!("{}\n{notes}report: {}", run.counts, out.join("report.html").display());
-    run.counts.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
+    for warning in run.counts.warnings() {
+        tracing::warn!("{warning}");
+    }
     Ok(())
+}
+
+/// Puts the usage of the model into the manifest, and returns a line about it for the summary.
+fn record_usage(run: &mut Manifest<Counts>, budget: &Budget) -> String {
+    let total = budget.total();
+    let cost = budget.cost();
+    let line = usage::describe(&total, cost) + "\n";
+
+    run.usage = json!(SolveUsage { total, cost });
+    line
+}
+
+/// Counts the answers that belong to no sample, and lists their ids in a file. Returns a line about them for the summary,
+/// or an empty text if there are none.
+fn record_unknown_ids(run: &mut Manifest<Counts>, file: &AnswerFile, folder: &OutputFolder) -> anyhow::Result<String> {
+    let mut ids: Vec<String> = file.unknown_ids().collect::<Result<_, _>>()?;
+    let count = ids.len();
+    run.counts.unknown_ids = count as u64;
+    if ids.is_empty() {
+        return Ok(String::new());
+    }
+
+    ids.dedup();
+    folder.write(UNKNOWN_IDS, &(ids.join("\n") + "\n"))?;
+
+    let path = folder.path().join(UNKNOWN_IDS);
+    let named = ids[..ids.len().min(MAX_NAMED_IDS)].join(", ");
+    Ok(format!("answers with unknown ids: {count} ({named}; all are in {})\n", path.display()))
 }

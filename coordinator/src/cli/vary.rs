@@ -1,4 +1,7 @@
-//! `case2code vary`: variants of functions with switches, without a model.
+//! `case2code vary`: makes samples without a model, from functions with switches.
+//!
+//! Each switch of such a function turns one of its rules on or off. A *variant* is the function with one choice of rules.
+//! The *starter set* is a collection of such functions that is built into the program.
 
 use std::{ops::RangeInclusive, path::PathBuf};
 
@@ -73,55 +76,52 @@ pub(crate) struct VaryArgs {
     exec: ExecSettings,
 }
 
+/// Parses the value of `--rules`, which is `N`, `A-B` or `A..B`.
 pub(crate) fn rule_range(text: &str) -> Result<RangeInclusive<u32>, &'static str> {
+    const ADVICE: &str = "write a number such as 3, or a range such as 2-4";
+
     let (first, last) = text.split_once("..").or_else(|| text.split_once('-')).unwrap_or((text, text));
-    let range = first.trim().parse().ok().zip(last.trim().parse().ok()).map(|(first, last)| first..=last);
-    range.filter(|it: &RangeInclusive<u32>| !it.is_empty()).ok_or("write a number such as 3, or a range such as 2-4")
+    let first: u32 = first.trim().parse().map_err(|_| ADVICE)?;
+    let last: u32 = last.trim().parse().map_err(|_| ADVICE)?;
+    if first <= last { Ok(first..=last) } else { Err(ADVICE) }
 }
 
 impl VaryArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        let unfair = || Failure::Usage("--hide-rules: only tasks of --size small are fair without their list".into());
-        let form = Form::new(self.size, !self.hide_rules).ok_or_else(unfair)?;
+        let Some(form) = Form::new(self.size, !self.hide_rules) else {
+            return Err(Failure::Usage("--hide-rules: only tasks of --size small are fair without their list".into()));
+        };
+
         download(&mut self.inputs, remote::Needed::Samples, context).await?;
-        let (assembler, inputs) = (Assembler::new(&self.assemble, self.seed)?, Inputs::open(&self.inputs)?);
-        let (sources, functions) = tokio::task::block_in_place(|| self.sources(&inputs))?;
-        let imports = Vec::from_iter(inputs.datasets.iter().flat_map(|it| it.identity.imports.clone()));
-        // The card says then that a model has written functions.
-        let derive = u32::from(inputs.files.is_empty() || !inputs.datasets.is_empty());
-        let identity = Identity::new(json!({
-            "command": "vary", "functions": functions, "n": self.count, "start": self.start, "rules": self.rules,
-            "seed": self.seed, "derive": derive, "imports": imports,
-            "size": self.size, "hide_rules": self.hide_rules,
-        }))?;
+        let assembler = Assembler::new(&self.assemble, self.seed)?;
+        let inputs = Inputs::open(&self.inputs)?;
+        let (functions, function_identity) = tokio::task::block_in_place(|| self.functions(&inputs))?;
+        let imports = Vec::from_iter(inputs.datasets.iter().flat_map(|dataset| dataset.identity.imports.clone()));
+
+        let identity = self.identity(&inputs, function_identity, &imports)?;
         let folder = OutputFolder::open(&self.out, Command::Vary)?;
         let identity = identity.with(identity::of_samples(&self.assemble)?)?.continuing(folder.saved_identity())?;
-        let layout = Layout::of(&self.assemble).for_run(&identity);
         let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
+
         let runner = ProgramRunner::start_local(&self.exec.clone().with_imports(&imports), &context.telemetry).await?;
         let lab = Lab::default();
-        let sequence =
-            Sequence::new(Workshop { runner: &runner, lab: &lab }, &sources, self.rules.clone(), form, &assembler);
+        let workshop = Workshop { runner: &runner, lab: &lab };
+        let sequence = Sequence::new(workshop, &functions, self.rules.clone(), form, &assembler);
         let counts = unless_stopped(&context.stop, self.write(&sequence, &folder, &identity)).await;
         runner.shutdown().await;
-        let run = Manifest::new(identity, counts?);
-        folder.finish(&run, &pages::report(&run, &self.out)?, &pages::card(&run, layout, &self.out)?)?;
-        let (out, report) = (self.out.display(), self.out.join("report.html"));
-        print_note!("{}\nreport: {}\nto read them: case2code view {out}", run.counts, report.display());
-        Ok(())
+
+        self.finish(folder, &Manifest::new(identity, counts?))
     }
 
-    /// The functions, and what identifies them.
-    fn sources(&self, inputs: &Inputs) -> Result<(Vec<Source>, Value), Failure> {
-        let (split, name) = match (self.from_held_out, self.from_validation) {
-            (true, _) => (Split::HeldOut, "held_out"),
-            (_, true) => (Split::Validation, "validation"),
-            _ => (Split::Train, "starter_set"),
-        };
+    /// Returns the functions to vary, and a value that changes if they do.
+    fn functions(&self, inputs: &Inputs) -> Result<(Vec<Source>, Value), Failure> {
         if self.inputs.is_empty() {
+            let (split, name) = self.starter_split();
             return Ok((starter::functions(split, self.size), json!({ name: VERSION })));
         }
-        let tables = Vec::from_iter(inputs.datasets.iter().flat_map(|it| &it.files).map(|file| file.path.clone()));
+
+        let sample_files = inputs.datasets.iter().flat_map(|dataset| &dataset.files);
+        let tables = Vec::from_iter(sample_files.map(|file| file.path.clone()));
         let mut identity = if tables.is_empty() { json!({}) } else { json!(InputIdentity::of_files(&tables)?) };
         for file in &inputs.files {
             identity[format!("the text of {}", file.path)] = json!(blake3::hash(file.text.as_bytes()).to_hex()[..8]);
@@ -129,6 +129,39 @@ impl VaryArgs {
         Ok((inputs.sources()?, identity))
     }
 
+    /// The chosen split of the starter set, and its name in `run.json`.
+    fn starter_split(&self) -> (Split, &'static str) {
+        if self.from_held_out {
+            (Split::HeldOut, "held_out")
+        } else if self.from_validation {
+            (Split::Validation, "validation")
+        } else {
+            (Split::Train, "starter_set")
+        }
+    }
+
+    /// The input and the settings that decide which variants are made.
+    fn identity(&self, inputs: &Inputs, function_identity: Value, imports: &[String]) -> anyhow::Result<Identity> {
+        // With `derive`, the dataset card says that a model has written functions. That holds for the starter set and for
+        // the samples of `run --derive`, but not for the user's own Python files.
+        let has_only_python_files = !inputs.files.is_empty() && inputs.datasets.is_empty();
+        let derive = u32::from(!has_only_python_files);
+
+        Identity::new(json!({
+            "command": "vary",
+            "functions": function_identity,
+            "n": self.count,
+            "start": self.start,
+            "rules": self.rules,
+            "seed": self.seed,
+            "derive": derive,
+            "imports": imports,
+            "size": self.size,
+            "hide_rules": self.hide_rules,
+        }))
+    }
+
+    /// Makes the samples and writes them to the folder.
     async fn write(
         &self,
         sequence: &Sequence<'_>,
@@ -136,27 +169,47 @@ impl VaryArgs {
         identity: &Identity,
     ) -> Result<Counts, Failure> {
         sequence.check_files().await?;
-        let wanted = self.start.saturating_add(self.count);
-        let end = sequence.length_up_to(wanted).await?;
+        let end = self.end_of_variants(sequence).await?;
+
+        folder.begin(identity)?;
+        let layout = Layout::of(&self.assemble).for_run(identity);
+        let counts = output::write(sequence, self.start..end, folder, layout, print_first_sample).await?;
+        if counts.samples == 0 {
+            return Err(Failure::Usage(counts.to_string()));
+        }
+        Ok(counts)
+    }
+
+    /// The index after the last variant to make. Warns if there are fewer variants than `--n`, and fails if there are none.
+    async fn end_of_variants(&self, sequence: &Sequence<'_>) -> Result<u64, Failure> {
+        let wanted_end = self.start.saturating_add(self.count);
+        let end = sequence.length_up_to(wanted_end).await?;
         if end <= self.start {
             return Err(Failure::Usage(match end {
                 0 => "no function has a further variant with so many --rules".into(),
                 _ => format!("--start {}: the functions have only {end} variants with these --rules", self.start),
             }));
         }
-        if end < wanted {
-            let made = end - self.start;
-            tracing::warn!("the functions have only {made} further variants, not {}", self.count);
+
+        if end < wanted_end {
+            let available = end - self.start;
+            tracing::warn!("the functions have only {available} further variants, not {}", self.count);
         }
-        folder.begin(identity)?;
-        let show =
-            |it: &Sample| print(&format!("The first sample:\n\n{}\n{}\n\n", it.prompt, it.completion.trim_end()));
-        let counts =
-            output::write(sequence, self.start..end, folder, Layout::of(&self.assemble).for_run(identity), show)
-                .await?;
-        if counts.samples == 0 {
-            return Err(Failure::Usage(counts.to_string()));
-        }
-        Ok(counts)
+        Ok(end)
     }
+
+    /// Finishes the folder and prints a summary.
+    fn finish(&self, folder: OutputFolder, run: &Manifest<Counts>) -> Result<(), Failure> {
+        let layout = Layout::of(&self.assemble).for_run(&run.identity);
+        folder.finish(run, &pages::report(run, &self.out)?, &pages::card(run, layout, &self.out)?)?;
+
+        let out = self.out.display();
+        let report = self.out.join("report.html");
+        print_note!("{}\nreport: {}\nto read them: case2code view {out}", run.counts, report.display());
+        Ok(())
+    }
+}
+
+fn print_first_sample(sample: &Sample) -> Result<(), Failure> {
+    print(&format!("The first sample:\n\n{}\n{}\n\n", sample.prompt, sample.completion.trim_end()))
 }

@@ -1,31 +1,56 @@
-//! Warns of unknown placeholders and unused keys in a `--wording` file.
+//! Warns of unknown placeholders and unused keys in a `--wording` file. That file has the texts from which the prompts
+//! and answers of samples are put together.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
 use serde_json::Value;
 
+/// `is_for_reference` says whether the file is used with `--profile reference`.
 pub(super) fn warn(file: &Path, is_for_reference: bool) {
     let Some(wording) = read(file) else { return };
     for (key, value) in wording.as_object().into_iter().flatten() {
-        let known = placeholders_of(key);
-        let text = value.to_string();
-        let names = text.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
-        for name in BTreeSet::from_iter(names.filter(|name| is_word(name.trim()) && !known.contains(name))) {
-            tracing::warn!("--wording: {{{name}}} stays as it is; `{key}` takes {{{}}}", known.join("}, {"));
-        }
+        warn_of_unknown_placeholders(key, &value.to_string());
     }
-    if is_for_reference && !wording["order"]["positional"].is_null() && wording["formats"].is_null() {
+
+    let has_positional_order = !wording["order"]["positional"].is_null();
+    let has_own_formats = !wording["formats"].is_null();
+    if is_for_reference && has_positional_order && !has_own_formats {
         tracing::warn!("--wording: `order.positional` has no effect on this profile's formats, which have `arguments`");
     }
 }
 
-/// The assembler reports a file that is not valid. A pipe can be read only once.
+fn warn_of_unknown_placeholders(key: &str, text: &str) {
+    let known = placeholders_of(key);
+
+    let mut unknown = BTreeSet::new();
+    for after_brace in text.split('{').skip(1) {
+        if let Some((name, _rest)) = after_brace.split_once('}')
+            && is_word(name.trim())
+            && !known.contains(&name)
+        {
+            unknown.insert(name);
+        }
+    }
+
+    for name in unknown {
+        tracing::warn!("--wording: {{{name}}} stays as it is; `{key}` takes {{{}}}", known.join("}, {"));
+    }
+}
+
+/// Returns `None` for a file that is not valid, because the assembler reports that later.
 fn read(file: &Path) -> Option<Value> {
-    let text = file.is_file().then(|| fs::read_to_string(file))?.ok()?;
-    let source = config::File::from_str(text.trim_start_matches('\u{feff}'), config::FileFormat::Toml);
+    // A pipe can be read only once, so it is left to the assembler.
+    if !file.is_file() {
+        return None;
+    }
+
+    let text = fs::read_to_string(file).ok()?;
+    let without_byte_order_mark = text.trim_start_matches('\u{feff}');
+    let source = config::File::from_str(without_byte_order_mark, config::FileFormat::Toml);
     config::Config::builder().add_source(source).build().ok()?.try_deserialize().ok()
 }
 
+/// The placeholders that the texts under this key may have.
 fn placeholders_of(key: &str) -> &'static [&'static str] {
     match key {
         "answers" => &["fence", "code", "name", "signature"],

@@ -1,107 +1,199 @@
-//! Words records for the terminal.
+//! Words an executed function, a sample or a rejection for the terminal.
 
 use dataset::output::distributions::origin_name;
-use records::{ExecutedFunction, Execution, Measures, Mutant, Outcome, Rejection, Sample, Traits, derive::Lineage};
+use records::{ExecutedFunction, Execution, Measures, Mutant, Outcome, Rejection, Sample, derive::Lineage};
 
+/// Everything that a run has recorded about a function, in sections that begin with `---`.
 pub fn describe_executed(executed: &ExecutedFunction) -> String {
-    let ExecutedFunction { function, generation, executions, stable, sandbox, mutants, review, .. } = executed;
-    let (id, program, answer) = (&function.id, function.program(), generation.completion.trim_end());
-    let (method, model, prompt) = (&generation.method, &generation.model, &generation.prompt);
-    let mut text = format!("{id}\n\n");
-    if let Some(Lineage { parent, level, seed, intent, .. }) = function.lineage.as_deref() {
-        text += &format!("--- parent: {parent}\n{}\n\n--- derived at level {level}\n{intent}\n\n", seed.trim_end());
-    }
-    if let Some(reviewer) = &generation.reviewer {
-        let reader = generation.reader.as_ref().map(|name| format!(", blind reader {name}")).unwrap_or_default();
-        text += &format!("--- models: writer {model}, reviewer {reviewer}{reader}\n\n");
-    }
+    let mut text = format!("{}\n\n", executed.function.id);
+    text += &describe_parent(executed);
+    text += &describe_models(executed);
+
     if let Some(variants) = &executed.variants {
-        let (code, generator) = (variants.switched_code.trim_end(), variants.generator.trim_end());
-        return format!(
-            "{text}--- function with switches: {} variants\n{code}\n\n--- generator\n{generator}\n\n",
-            variants.all.len()
-        );
+        let count = variants.all.len();
+        text += &format!("--- function with switches: {count} variants\n{}\n\n", variants.switched_code.trim_end());
+        text += &format!("--- generator\n{}\n\n", variants.generator.trim_end());
+        return text;
     }
-    text += &format!("--- function\n{}\n\n", program.trim_end());
-    text += &format!("--- inputs: {method} by {model}, prompt {prompt}\n{answer}\n\n");
-    let stable = match stable {
+
+    text += &format!("--- function\n{}\n\n", executed.function.program().trim_end());
+    text += &describe_inputs(executed);
+    text += &describe_outcomes(executed);
+    text += &describe_mutants(executed);
+    text += &describe_review(executed);
+    text += &describe_original(executed);
+    text + "\n"
+}
+
+/// With `--derive`, a model has written the function after the example of a parent function.
+fn describe_parent(executed: &ExecutedFunction) -> String {
+    let Some(Lineage { parent, level, seed, intent, .. }) = executed.function.lineage.as_deref() else {
+        return String::new();
+    };
+    format!("--- parent: {parent}\n{}\n\n--- derived at level {level}\n{intent}\n\n", seed.trim_end())
+}
+
+fn describe_models(executed: &ExecutedFunction) -> String {
+    let generation = &executed.generation;
+    let Some(reviewer) = &generation.reviewer else { return String::new() };
+
+    let reader = generation.reader.as_ref().map(|name| format!(", blind reader {name}")).unwrap_or_default();
+    format!("--- models: writer {}, reviewer {reviewer}{reader}\n\n", generation.model)
+}
+
+fn describe_inputs(executed: &ExecutedFunction) -> String {
+    let generation = &executed.generation;
+    let heading = format!("--- inputs: {} by {}, prompt {}", generation.method, generation.model, generation.prompt);
+    format!("{heading}\n{}\n\n", generation.completion.trim_end())
+}
+
+fn describe_outcomes(executed: &ExecutedFunction) -> String {
+    let sandbox = &executed.sandbox;
+    let stability = match executed.stable {
         Some(true) => "stable",
         Some(false) => "unstable",
         None => "stability not checked",
     };
-    text += &format!("--- outcomes: Python {}, {}, {stable}\n", sandbox.python, sandbox.backend);
-    for Execution { input, outcome, lines, origin, mark, .. } in executions {
-        text += &match outcome {
-            Outcome::Return(repr) => format!("{input} -> {repr}"),
-            Outcome::Error(error) => format!("{input} raises {}: {}", error.class, error.message),
-            Outcome::Limit(limit) => format!("{input} hit the limit: {limit:?}"),
-        };
-        if origin.is_some() {
-            text += &format!("   from {}", origin_name(*origin));
-        }
-        text.extend(mark.map(|mark| format!("   {}", serde_json::json!(mark).as_str().unwrap_or_default())));
-        text += &lines.as_ref().map_or_else(|| "\n".to_owned(), |lines| format!("   lines {lines:?}\n"));
+
+    let mut text = format!("--- outcomes: Python {}, {}, {stability}\n", sandbox.python, sandbox.backend);
+    text.extend(executed.executions.iter().map(describe_call));
+    text
+}
+
+/// One line with a call and its outcome.
+fn describe_call(execution: &Execution) -> String {
+    let Execution { input, outcome, lines, origin, mark, .. } = execution;
+    let mut text = match outcome {
+        Outcome::Return(repr) => format!("{input} -> {repr}"),
+        Outcome::Error(error) => format!("{input} raises {}: {}", error.class, error.message),
+        Outcome::Limit(limit) => format!("{input} hit the limit: {limit:?}"),
+    };
+
+    if origin.is_some() {
+        text += &format!("   from {}", origin_name(*origin));
     }
-    if let Some(mutants) = mutants {
-        let is_killed =
-            |mutant| executions.iter().any(|execution| execution.is_in_use() && execution.killed.contains(&mutant));
-        let alive: Vec<&Mutant> = (0..).zip(mutants).filter(|(at, _)| !is_killed(*at)).map(|(_, it)| it).collect();
-        text += &format!("\n--- mutants: {} of {} have the same outcomes\n", alive.len(), mutants.len());
-        text.extend(alive.iter().map(|Mutant { line, code, .. }| format!("line {line}: {code}\n")));
+    if let Some(mark) = mark {
+        text += &format!("   {}", stored_name(mark));
     }
-    if let Some(review) = review {
-        text += &format!("\n--- review: {} calls dropped, {} added", review.dropped_calls, review.added_calls);
-        text += &format!("; blind attempt: {}\n", serde_json::json!(review.attempt).as_str().unwrap_or_default());
-        text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
-        text.extend(
-            review.refused_mending.iter().map(|problem| format!("the mended function was refused: {problem}\n")),
-        );
-        text.extend(review.refused_generator.iter().map(|problem| format!("a generator was refused: {problem}\n")));
-        text.extend(review.generator.iter().map(|source| format!("\n--- generator\n{source}")));
-    }
-    if let Some(original) = &executed.original {
-        let bug = original.review.iter().flat_map(|review| &review.fault).map(|fault| &*fault.sentence);
-        text += &format!(
-            "\n--- before the review has mended it: {}\n{}",
-            String::from_iter(bug),
-            original.function.program()
-        );
+    if let Some(lines) = lines {
+        text += &format!("   lines {lines:?}");
     }
     text + "\n"
 }
 
+/// Lists the mutants that survive. A mutant is the function with a small change. A call *kills* it if the mutant has
+/// another outcome on that call.
+fn describe_mutants(executed: &ExecutedFunction) -> String {
+    let Some(mutants) = &executed.mutants else { return String::new() };
+
+    let mut survivors = Vec::new();
+    for (index, mutant) in (0..).zip(mutants) {
+        let is_killed = executed.executions.iter().any(|call| call.is_in_use() && call.killed.contains(&index));
+        if !is_killed {
+            survivors.push(mutant);
+        }
+    }
+
+    let mut text = format!("\n--- mutants: {} of {} have the same outcomes\n", survivors.len(), mutants.len());
+    for Mutant { line, code, .. } in survivors {
+        text += &format!("line {line}: {code}\n");
+    }
+    text
+}
+
+fn describe_review(executed: &ExecutedFunction) -> String {
+    let Some(review) = &executed.review else { return String::new() };
+
+    let mut text = format!("\n--- review: {} calls dropped, {} added", review.dropped_calls, review.added_calls);
+    text += &format!("; blind attempt: {}\n", stored_name(review.attempt));
+
+    text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
+    text.extend(review.refused_mending.iter().map(|problem| format!("the mended function was refused: {problem}\n")));
+    text.extend(review.refused_generator.iter().map(|problem| format!("a generator was refused: {problem}\n")));
+    text.extend(review.generator.iter().map(|source| format!("\n--- generator\n{source}")));
+    text
+}
+
+/// If the review has mended a fault in the function, shows that fault and the code as it was.
+fn describe_original(executed: &ExecutedFunction) -> String {
+    let Some(original) = &executed.original else { return String::new() };
+
+    let faults = original.review.iter().flat_map(|review| &review.fault);
+    let sentence: String = faults.map(|fault| &*fault.sentence).collect();
+    format!("\n--- before the review has mended it: {sentence}\n{}", original.function.program())
+}
+
+/// The name under which a variant of an enum is stored.
+fn stored_name(variant: impl serde::Serialize) -> String {
+    serde_json::json!(variant).as_str().unwrap_or_default().to_owned()
+}
+
+/// A headline with facts about the sample, followed by its prompt and its completion.
 pub fn describe_sample(sample: &Sample) -> String {
-    let Sample { id, examples, shown, prompt, completion, .. } = sample;
-    let mut origins = String::new();
-    for (index, example) in examples.iter().enumerate().filter(|(_, example)| example.origin.is_some()) {
-        let side = if shown.contains(&index) { "shown" } else { "held out" };
-        origins += &format!("{side:8}  {:9}  {}\n", origin_name(example.origin), example.input);
+    let mut text = sample.id.clone();
+    text += &describe_counts(sample);
+    text += &describe_traits(sample);
+    if let Some(difficulty) = &sample.difficulty
+        && let Some(rate) = difficulty.pass_rate
+    {
+        text += &format!(", pass rate {rate:.2} in {} attempts of {}", difficulty.attempts, difficulty.model);
     }
-    if !origins.is_empty() {
-        origins = format!("--- origins\n{origins}\n");
+    text += "\n\n";
+
+    text += &describe_origins(sample);
+    text += &format!("--- prompt\n{}\n", sample.prompt.trim_end());
+    text += &format!("--- completion\n{}\n", sample.completion.trim_end());
+    text
+}
+
+fn describe_counts(sample: &Sample) -> String {
+    let mut text = String::new();
+    if !sample.examples.is_empty() {
+        text += &format!(": {} examples, {} shown", sample.examples.len(), sample.shown.len());
     }
-    let (examples, shown) = (examples.len(), shown.len());
-    let rate = sample.difficulty.as_ref().and_then(|it| Some((it.pass_rate?, it.attempts, &it.model)));
-    let rate = rate.map(|(rate, attempts, model)| format!(", pass rate {rate:.2} in {attempts} attempts of {model}"));
-    let rate = rate.unwrap_or_default();
-    let counts = if examples > 0 { format!(": {examples} examples, {shown} shown") } else { String::new() };
+
     let Measures { mutants, killed, .. } = sample.measures;
-    let kills =
-        if mutants > 0 { format!(", {killed} of {mutants} mutants of the answer killed") } else { String::new() };
-    let Traits { parent, level, episodes_only, .. } = &sample.traits;
-    let mut lineage = parent.as_ref().map(|it| format!(", level {level}, derived from {it}")).unwrap_or_default();
-    if let Some(switches) = &sample.traits.switches {
-        let on = switches.iter().filter(|(_, is_on)| **is_on == true).map(|(name, _)| name.as_str());
-        lineage += &format!(", the variant with {}", on.collect::<Vec<_>>().join(", "));
+    if mutants > 0 {
+        text += &format!(", {killed} of {mutants} mutants of the answer killed");
     }
-    lineage += if sample.traits.mended { ", mended by its review" } else { "" };
-    lineage += if sample.traits.masked { ", with a masked name" } else { "" };
-    lineage += if *episodes_only { ", fit only for episodes" } else { "" };
-    format!(
-        "{id}{counts}{kills}{lineage}{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
-        prompt.trim_end(),
-        completion.trim_end()
-    )
+    text
+}
+
+fn describe_traits(sample: &Sample) -> String {
+    let traits = &sample.traits;
+    let mut text = String::new();
+
+    if let Some(parent) = &traits.parent {
+        text += &format!(", level {}, derived from {parent}", traits.level);
+    }
+    if let Some(switches) = &traits.switches {
+        let switched_on = switches.iter().filter(|(_, value)| value.as_bool() == Some(true));
+        let names: Vec<&str> = switched_on.map(|(name, _)| name.as_str()).collect();
+        text += &format!(", the variant with {}", names.join(", "));
+    }
+    if traits.mended {
+        text += ", mended by its review";
+    }
+    if traits.masked {
+        text += ", with a masked name";
+    }
+    if traits.episodes_only {
+        text += ", fit only for episodes";
+    }
+    text
+}
+
+/// Lists the examples for which the sample says where they come from.
+fn describe_origins(sample: &Sample) -> String {
+    let mut lines = String::new();
+    for (index, example) in sample.examples.iter().enumerate() {
+        if example.origin.is_some() {
+            let side = if sample.shown.contains(&index) { "shown" } else { "held out" };
+            lines += &format!("{side:8}  {:9}  {}\n", origin_name(example.origin), example.input);
+        }
+    }
+
+    if lines.is_empty() { lines } else { format!("--- origins\n{lines}\n") }
 }
 
 pub fn describe_rejection(rejection: &Rejection) -> String {

@@ -19,7 +19,7 @@ use runtime::{
 
 use self::{
     describe::{describe_executed, describe_rejection, describe_sample},
-    find::Found,
+    find::MatchingRow,
 };
 use crate::{
     command::{Context, download, print},
@@ -41,66 +41,110 @@ impl ShowArgs {
         download([&mut self.out], remote::Needed::ToLookAt, context).await?;
         let readable = Readable::of(&self.out)?;
         let dataset = Dataset::open(&readable.path)?;
+
         let text = match &self.id {
-            None => dataset.samples().next().transpose()?.map(|(sample, _)| describe_sample(&sample)),
-            Some(query) => describe(&dataset, &find::find(&dataset, query)?)?,
+            None => describe_first_sample(&dataset)?,
+            Some(query) => describe_matches(&dataset, &find::find(&dataset, query)?)?,
         };
-        let problem = match (text, &self.id) {
-            (Some(text), _) => return print(&text),
-            _ if readable.is_unfinished() || is_unfinished(&self.out) => {
-                format!("nothing matches so far; {UNFINISHED}")
-            }
-            (None, Some(id)) => {
-                format!(
-                    "there is no function or sample with the id, name or file `{id}`; `case2code view` searches all text"
-                )
-            }
-            (None, None) => "the run has no samples".to_owned(),
+        match text {
+            Some(text) => print(&text),
+            None => Err(self.nothing_found(&readable)),
+        }
+    }
+
+    fn nothing_found(&self, readable: &Readable) -> Failure {
+        let problem = if readable.is_unfinished() || is_unfinished(&self.out) {
+            format!("nothing matches so far; {UNFINISHED}")
+        } else if let Some(id) = &self.id {
+            format!(
+                "there is no function or sample with the id, name or file `{id}`; `case2code view` searches all text"
+            )
+        } else {
+            "the run has no samples".to_owned()
         };
-        Err(Failure::Usage(format!("{}: {problem}", self.out.display())))
+        Failure::Usage(format!("{}: {problem}", self.out.display()))
     }
 }
 
-/// Everything about one function, or a line for each of several.
-fn describe(dataset: &Dataset, found: &[Found]) -> Result<Option<String>, Failure> {
+fn describe_first_sample(dataset: &Dataset) -> Result<Option<String>, Failure> {
+    let Some(row) = dataset.samples().next() else { return Ok(None) };
+    let (sample, _is_for_validation) = row?;
+    Ok(Some(describe_sample(&sample)))
+}
+
+/// If all rows belong to one function, returns everything about it. Otherwise, returns a line for each row.
+fn describe_matches(dataset: &Dataset, found: &[MatchingRow]) -> Result<Option<String>, Failure> {
     let Some(first) = found.first() else { return Ok(None) };
-    let function = Sample::function_id_of(&first.id);
-    if found.iter().any(|row| Sample::function_id_of(&row.id) != function) {
-        let line = |Found { id, name, reason, .. }: &Found| {
-            format!("{:20}  {name:24}  {id}\n", reason.as_deref().unwrap_or("sample"))
-        };
+    let function_id = Sample::function_id_of(&first.id);
+    if found.iter().any(|row| Sample::function_id_of(&row.id) != function_id) {
         runtime::print_note!("{} rows match; give an id from the last column to see one", found.len());
-        return Ok(Some(found.iter().map(line).collect()));
+        return Ok(Some(found.iter().map(line_in_list).collect()));
     }
+
     let mut text = String::new();
-    for rows in found.chunk_by(|a, b| a.file == b.file) {
-        let (file, is_found) = (&rows[0].file, |id: &str| rows.iter().any(|row| row.id == id));
-        if dataset.files.iter().any(|it| it.path == *file) {
-            let samples = dataset.files.iter().filter(|it| it.path == *file).flat_map(input::samples);
-            let samples = samples.filter(|row| row.as_ref().map_or(true, |it| is_found(&it.id)));
-            text += &samples
-                .take(rows.len())
-                .map(|row| row.map(|it| describe_sample(&it)))
-                .collect::<Result<String, _>>()?;
-        } else {
-            let mut rejections = read::rows::<Rejection>(file);
-            let rejection = rejections.find(|row| row.as_ref().map_or(true, |it| is_found(&it.id))).transpose()?;
-            text.extend(rejection.as_ref().map(describe_rejection));
-        }
+    for rows in found.chunk_by(|one, next| one.file == next.file) {
+        let file = &rows[0].file;
+        let has_samples = dataset.files.iter().any(|sample_file| sample_file.path == *file);
+        text +=
+            &if has_samples { describe_samples_in(dataset, file, rows)? } else { describe_rejection_in(file, rows)? };
     }
     if dataset.is_whole_folder && dataset.path.join("answers").is_dir() {
         runtime::print_note!("`case2code view` shows the model's answers");
     }
-    let executed = dataset.folder.as_deref().map(|out| find_executed(out, function, &first.file)).transpose()?;
-    Ok(Some(executed.flatten().as_ref().map(describe_executed).unwrap_or_default() + &text))
+
+    if let Some(out) = &dataset.folder
+        && let Some(executed) = find_executed(out, function_id, &first.file)?
+    {
+        text.insert_str(0, &describe_executed(&executed));
+    }
+    Ok(Some(text))
 }
 
-/// Finds the record of a function in `stages/`. `part` is the file with its row, so only that shard is searched.
-fn find_executed(out: &Path, id: &str, part: &Path) -> anyhow::Result<Option<ExecutedFunction>> {
+fn line_in_list(MatchingRow { id, name, reason, .. }: &MatchingRow) -> String {
+    format!("{:20}  {name:24}  {id}\n", reason.as_deref().unwrap_or("sample"))
+}
+
+/// Reads the whole samples of these `rows` from their `file`, and describes them.
+fn describe_samples_in(dataset: &Dataset, file: &Path, rows: &[MatchingRow]) -> Result<String, Failure> {
+    // A file with both splits is listed once for each.
+    let listings = dataset.files.iter().filter(|sample_file| sample_file.path == file);
+
+    let mut descriptions = Vec::new();
+    for sample in listings.flat_map(input::samples) {
+        let sample = sample?;
+        if rows.iter().any(|row| row.id == sample.id) {
+            descriptions.push(describe_sample(&sample));
+        }
+        if descriptions.len() == rows.len() {
+            break;
+        }
+    }
+    Ok(descriptions.concat())
+}
+
+/// Describes the first rejection in `file` that is one of these `rows`.
+fn describe_rejection_in(file: &Path, rows: &[MatchingRow]) -> Result<String, Failure> {
+    for rejection in read::rows::<Rejection>(file) {
+        let rejection = rejection?;
+        if rows.iter().any(|row| row.id == rejection.id) {
+            return Ok(describe_rejection(&rejection));
+        }
+    }
+    Ok(String::new())
+}
+
+/// Finds the record of a function in `stages/`. `table` is the file with its row. The records of a shard are in a file
+/// with the same number, so only that file is searched.
+fn find_executed(out: &Path, id: &str, table: &Path) -> anyhow::Result<Option<ExecutedFunction>> {
     let quoted = serde_json::to_string(id)?;
-    for (_, file) in stages::outcome_parts(out)?.iter().filter(|(_, file)| file.file_prefix() == part.file_prefix()) {
+    for (_shard, file) in &stages::outcome_parts(out)? {
+        if file.file_prefix() != table.file_prefix() {
+            continue;
+        }
+
         for record in stages::records(file)? {
             let record = record?;
+            // Searching the text first saves parsing most records.
             if record.contains(&quoted)
                 && let Ok(ItemOutcome::Executed(executed)) = ItemOutcome::read(&record)
                 && executed.function.id == id

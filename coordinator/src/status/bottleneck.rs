@@ -6,13 +6,15 @@ use serde::Serialize;
 
 use crate::progress::run_status::AdmissionState;
 
-/// A server limits the run if it refuses at least one of this many requests.
+/// A rate limit holds the run back if the servers refuse at least one of this many requests.
 const REFUSAL_RATIO: u64 = 20;
+/// The sink, which writes the outcomes to disk, always holds a few batches of them. That is no backlog yet.
+const MAX_SINK_BACKLOG: u64 = 2 * crate::sink::BATCH_SIZE as u64;
 
 /// What limits a run. Scripts read these names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Limit {
+pub enum LimitingFactor {
     Servers,
     Rate,
     Sandboxes,
@@ -23,8 +25,14 @@ pub enum Limit {
 
 #[derive(Debug, Serialize)]
 pub struct Bottleneck {
-    pub limit: Limit,
+    pub limit: LimitingFactor,
     pub explanation: String,
+}
+
+impl Bottleneck {
+    fn new(limit: LimitingFactor, explanation: impl Into<String>) -> Self {
+        Self { limit, explanation: explanation.into() }
+    }
 }
 
 /// The functions that wait for each stage, or are being worked on there.
@@ -35,60 +43,87 @@ pub struct Backlogs {
     pub sink: u64,
 }
 
-/// `None` while the run lacks a kind of worker, or has no function to work on.
+/// Finds what limits the run. `admission` says why its coordinator lets no further functions begin. Returns `None` while
+/// the run lacks a kind of worker, or has no function to work on.
 pub fn find(admission: AdmissionState, backlogs: Backlogs, processes: &[ProcessStatus]) -> Option<Bottleneck> {
-    let capacity_of = |program: &str| -> u64 {
-        let able = processes.iter().filter(|process| process.program == program);
-        able.map(|process| process.resources.capacity as u64).sum()
-    };
-    let (llm_capacity, exec_capacity) = (capacity_of("worker-llm"), capacity_of("worker-exec"));
+    let llm_capacity = capacity_of("worker-llm", processes);
+    let exec_capacity = capacity_of("worker-exec", processes);
     if llm_capacity == 0 || exec_capacity == 0 {
         return None;
     }
 
-    let servers = Vec::from_iter(processes.iter().flat_map(|process| &process.resources.servers));
-    let found = |limit, explanation: &str| Some(Bottleneck { limit, explanation: explanation.to_owned() });
-    let Backlogs { llm, exec, sink } = backlogs;
-    // A stage whose places are not all taken may still hold nearly all functions, because a sandbox takes a batch at once.
-    let waits_for_llm = llm * exec_capacity >= exec * llm_capacity;
-    let has_room = llm < llm_capacity / 2 + 1 && exec < exec_capacity / 2 + 1;
-    let rate_limit = rate_limit(&servers);
-    match admission {
-        AdmissionState::NearBudget => found(
-            Limit::Budget,
-            "the budget: its rest pays for few further functions. A higher --max-cost or --max-tokens-total would help",
-        ),
-        _ if sink > llm + exec + MAX_SINK_BACKLOG => found(
-            Limit::Writing,
-            "the coordinator, which writes samples more slowly than they come. More --parts or a faster disk would help",
-        ),
-        AdmissionState::Collecting if has_room => found(
-            Limit::Collector,
-            "the collector: the workers wait for functions. A faster input, or --parts with --shared-index, would help",
-        ),
-        _ if llm + exec == 0 => None,
-        _ if !waits_for_llm => found(Limit::Sandboxes, "the sandboxes. More worker-exec, or more --slots, would help"),
-        _ if let Some(explanation) = rate_limit => found(Limit::Rate, &explanation),
-        _ if servers.is_empty() => found(Limit::Servers, "the built-in writer. More worker-llm would help"),
-        _ if has_room => found(
-            Limit::Servers,
-            "the LLM servers' answers to a few functions, which are slow or are being retried. More servers would not help, \
-             but faster ones or a shorter --llm-timeout would",
-        ),
-        _ => found(
-            Limit::Servers,
-            "the LLM servers. More or faster ones would help, or a higher --concurrency if they have room",
-        ),
+    let workers_have_room = backlogs.llm <= llm_capacity / 2 && backlogs.exec <= exec_capacity / 2;
+    if let Some(bottleneck) = in_coordinator(admission, backlogs, workers_have_room) {
+        return Some(bottleneck);
     }
+    if backlogs.llm + backlogs.exec == 0 {
+        return None;
+    }
+
+    // The slower stage is the one with the larger backlog in proportion to its capacity. It need not be full: a sandbox
+    // takes a batch at once, so a stage with free places may still hold nearly all functions.
+    let sandboxes_are_slower = backlogs.exec * llm_capacity > backlogs.llm * exec_capacity;
+    if sandboxes_are_slower {
+        let explanation = "the sandboxes. More worker-exec, or more --slots, would help";
+        return Some(Bottleneck::new(LimitingFactor::Sandboxes, explanation));
+    }
+    Some(in_llm_stage(processes, workers_have_room))
 }
 
-/// The sink always holds a few batches of outcomes.
-const MAX_SINK_BACKLOG: u64 = 2 * crate::sink::BATCH_SIZE as u64;
+/// The number of functions that all workers of this program can work on at once.
+fn capacity_of(program: &str, processes: &[ProcessStatus]) -> u64 {
+    let workers = processes.iter().filter(|process| process.program == program);
+    workers.map(|worker| worker.resources.capacity as u64).sum()
+}
 
+/// The bottleneck, if it is the budget or a part of the coordinator.
+fn in_coordinator(admission: AdmissionState, backlogs: Backlogs, workers_have_room: bool) -> Option<Bottleneck> {
+    if admission == AdmissionState::NearBudget {
+        return Some(Bottleneck::new(
+            LimitingFactor::Budget,
+            "the budget: its rest pays for few further functions. A higher --max-cost or --max-tokens-total would help",
+        ));
+    }
+    if backlogs.sink > backlogs.llm + backlogs.exec + MAX_SINK_BACKLOG {
+        return Some(Bottleneck::new(
+            LimitingFactor::Writing,
+            "the coordinator, which writes samples more slowly than they come. More --parts or a faster disk would help",
+        ));
+    }
+    if admission == AdmissionState::Collecting && workers_have_room {
+        return Some(Bottleneck::new(
+            LimitingFactor::Collector,
+            "the collector: the workers wait for functions. A faster input, or --parts with --shared-index, would help",
+        ));
+    }
+    None
+}
+
+/// The bottleneck of a run whose functions mostly wait for `worker-llm`.
+fn in_llm_stage(processes: &[ProcessStatus], workers_have_room: bool) -> Bottleneck {
+    let servers = Vec::from_iter(processes.iter().flat_map(|process| &process.resources.servers));
+    if let Some(explanation) = rate_limit(&servers) {
+        return Bottleneck::new(LimitingFactor::Rate, explanation);
+    }
+
+    let explanation = if servers.is_empty() {
+        "the built-in writer. More worker-llm would help"
+    } else if workers_have_room {
+        "the LLM servers' answers to a few functions, which are slow or are being retried. More servers would not help, \
+         but faster ones or a shorter --llm-timeout would"
+    } else {
+        "the LLM servers. More or faster ones would help, or a higher --concurrency if they have room"
+    };
+    Bottleneck::new(LimitingFactor::Servers, explanation)
+}
+
+/// Explains the rate limit that holds the run back, if one does. It may be the provider's, or the workers' own.
 fn rate_limit(servers: &[&ServerLoad]) -> Option<String> {
-    let refused: u64 = servers.iter().map(|server| server.rate_limited).sum();
-    let all = refused + servers.iter().map(|server| server.answered).sum::<u64>();
     let worst = servers.iter().max_by_key(|server| server.rate_limited)?;
+    let refused: u64 = servers.iter().map(|server| server.rate_limited).sum();
+    let answered: u64 = servers.iter().map(|server| server.answered).sum();
+    let all = refused + answered;
+
     if refused > 0 && REFUSAL_RATIO * refused >= all {
         return Some(format!(
             "a rate limit: {refused} of {all} recent requests were refused, most by {}: {}. A higher limit at the provider \
@@ -99,7 +134,10 @@ fn rate_limit(servers: &[&ServerLoad]) -> Option<String> {
     }
 
     let throttled = servers.iter().filter(|server| server.is_throttled).count();
-    (2 * throttled >= servers.len()).then(|| {
-        "the rate limit of the workers. A higher --requests-per-minute or --tokens-per-minute would help".to_owned()
-    })
+    if 2 * throttled >= servers.len() {
+        let explanation =
+            "the rate limit of the workers. A higher --requests-per-minute or --tokens-per-minute would help";
+        return Some(explanation.to_owned());
+    }
+    None
 }

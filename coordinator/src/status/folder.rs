@@ -1,4 +1,5 @@
-//! `case2code status OUT`: how far a run in parts is, by its folder alone.
+//! `case2code status OUT`: says how far a run in parts is. Each part keeps a status file in the output, and nothing else
+//! is read.
 
 use std::{fmt, path::Path};
 
@@ -32,7 +33,7 @@ pub struct FolderStatus {
 #[derive(Serialize)]
 struct PartLine {
     part: u64,
-    /// `None` if no job has begun it.
+    /// `None` if no process has begun the part.
     stage: Option<Stage>,
     outcomes: u64,
     items: Option<u64>,
@@ -41,45 +42,66 @@ struct PartLine {
 
 impl FolderStatus {
     pub async fn read(out: &Path) -> Result<Self, Failure> {
-        let mut begun = board::read_checked(out).await?;
-        let complete = board::is_published(out).await? && begun.values().all(|status| status.stage != Stage::Stopped);
-        let count = begun.values().map(|status| status.identity.parts).max().unwrap_or(0);
-        if count == 0 && !complete {
+        let mut begun_parts = board::read_checked(out).await?;
+        let is_published = board::is_published(out).await?;
+        let complete = is_published && begun_parts.values().all(|status| status.stage != Stage::Stopped);
+
+        let part_count = begun_parts.values().map(|status| status.identity.parts).max().unwrap_or(0);
+        if part_count == 0 && !complete {
             let problem = if is_unfinished(out) { UNFINISHED } else { "no part of a run has begun here" };
             return Err(Failure::Unavailable(format!("{}: {problem}", out.display())));
         }
-        let usage = UsageStatus::sum(begun.values().filter_map(|status| status.usage));
-        let failed = begun.values().map(|status| status.failed).sum();
-        let reviews_off = begun.values().find_map(|status| status.reviews_off.clone());
-        let line = |part| match begun.remove(&part) {
-            Some(PartStatus { stage, outcomes, items, problem, .. }) if !complete => {
-                PartLine { part, stage: Some(stage), outcomes, items, problem }
-            }
-            Some(PartStatus { outcomes, items, .. }) => {
-                PartLine { part, stage: Some(Stage::Finished), outcomes, items, problem: None }
-            }
-            None => PartLine { part, stage: None, outcomes: 0, items: None, problem: None },
-        };
-        let parts: Vec<PartLine> = (0..count).map(line).collect();
-        let is_missing = |line: &&PartLine| matches!(line.stage, None | Some(Stage::Collected | Stage::Stopped));
-        let missing = parts.iter().filter(is_missing).map(|line| line.part).collect();
+
+        let usage = UsageStatus::sum(begun_parts.values().filter_map(|status| status.usage));
+        let failed = begun_parts.values().map(|status| status.failed).sum();
+        let reviews_off = begun_parts.values().find_map(|status| status.reviews_off.clone());
+
+        let mut parts = Vec::new();
+        for part in 0..part_count {
+            parts.push(match begun_parts.remove(&part) {
+                None => PartLine { part, stage: None, outcomes: 0, items: None, problem: None },
+                // In a complete dataset, every part is finished, whatever its status file said last.
+                Some(PartStatus { outcomes, items, .. }) if complete => {
+                    PartLine { part, stage: Some(Stage::Finished), outcomes, items, problem: None }
+                }
+                Some(PartStatus { stage, outcomes, items, problem, .. }) => {
+                    PartLine { part, stage: Some(stage), outcomes, items, problem }
+                }
+            });
+        }
+
+        let missing = parts.iter().filter(|line| line.is_missing()).map(|line| line.part).collect();
         Ok(Self { complete, parts, missing, failed, usage, reviews_off })
+    }
+}
+
+impl PartLine {
+    /// Whether the part is neither finished nor running.
+    fn is_missing(&self) -> bool {
+        matches!(self.stage, None | Some(Stage::Collected | Stage::Stopped))
+    }
+
+    fn text(&self) -> String {
+        let Self { part, stage, outcomes, items, problem } = self;
+        let stage = stage.map_or("not begun".into(), |stage| format!("{stage:?}").to_lowercase());
+        let progress = match items {
+            Some(items) => format!("{outcomes} of {items} items"),
+            None if *outcomes > 0 => format!("{outcomes} items so far"),
+            None => String::new(),
+        };
+        // An LLM server may have written a part of the problem, and control codes must not reach the terminal.
+        let problem = problem.as_deref().unwrap_or_default().replace(char::is_control, " ");
+
+        format!("part {part:<5}{stage:<12}{progress:<26}{problem}")
     }
 }
 
 impl fmt::Display for FolderStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for PartLine { part, stage, outcomes, items, problem } in &self.parts {
-            let stage = stage.map_or("not begun".into(), |stage| format!("{stage:?}").to_lowercase());
-            let progress = match items {
-                Some(items) => format!("{outcomes} of {items} items"),
-                None if *outcomes > 0 => format!("{outcomes} items so far"),
-                None => String::new(),
-            };
-            // An LLM server may have written a part of it, and control codes must not reach the terminal.
-            let problem = problem.as_deref().unwrap_or_default().replace(char::is_control, " ");
-            writeln!(f, "{}", format!("part {part:<5}{stage:<12}{progress:<26}{problem}").trim_end())?;
+        for line in &self.parts {
+            writeln!(f, "{}", line.text().trim_end())?;
         }
+
         if self.failed > 0 {
             writeln!(f, "failed functions: {}, which a later run can try again", self.failed)?;
         }
@@ -89,6 +111,7 @@ impl fmt::Display for FolderStatus {
         if let Some(reason) = &self.reviews_off {
             writeln!(f, "{}", reason.replace(char::is_control, " "))?;
         }
+
         let missing: Vec<String> = self.missing.iter().map(u64::to_string).collect();
         if self.complete {
             writeln!(f, "the dataset is complete")

@@ -1,20 +1,17 @@
 //! `case2code status` without a name: every run that has queues on the broker.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use queue::rabbitmq::{
     self, BrokerSettings, RabbitQueue,
-    announcements::{Announcements, LiveRuns},
     run_list::{self, ListedRun},
 };
 use runtime::error::Failure;
-use tokio::sync::watch;
 
 use super::fleet::FleetStatus;
+use crate::compat::unlisted_runs::announced_runs;
 
-/// A reader of announcements has those of the last seconds after this time.
-const LISTENING_TIME: Duration = Duration::from_secs(1);
 const READS_AT_ONCE: usize = 8;
 
 /// A run or one of its parts.
@@ -26,48 +23,66 @@ pub struct FoundRun {
     pub status: FleetStatus,
 }
 
-/// The parts of a run follow each other.
+/// The names of a [`FoundRun`], by which the runs are sorted.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RunNames {
+    run: String,
+    name: String,
+}
+
+/// Reads the status of each run, or of each of its parts. The parts of a run follow each other.
 pub async fn all_runs(broker: &BrokerSettings) -> Result<Vec<FoundRun>, Failure> {
     rabbitmq::reach(broker).await?;
-    let (listed, live) = tokio::join!(run_list::read(&broker.amqp_url), live_runs(broker));
-    let mut runs = BTreeMap::new();
-    // A running coordinator of 0.8.0 is not listed.
-    for run in live?.into_values().map(|run| run.announcement).filter(|run| run.plan.is_some()) {
-        runs.insert((run.run, run.name.clone()), ListedRun { run: run.name, parts: 1, part: 0 });
-    }
-    for run in listed? {
-        runs.insert((run.run.clone(), run.on(&broker.amqp_url).part_name()?), run);
-    }
-    let read = async |((run, name), listed): ((String, String), ListedRun)| {
+    let runs = find_runs(broker).await?;
+
+    let read = async |(RunNames { run, name }, listed): (RunNames, ListedRun)| {
         let status = status_of(&listed.on(&broker.amqp_url)).await?;
         Ok::<_, Failure>(status.map(|status| FoundRun { run, name, status }))
     };
-    let found: Vec<_> = stream::iter(runs).map(read).buffered(READS_AT_ONCE).try_collect().await?;
+    let found: Vec<Option<FoundRun>> = stream::iter(runs).map(read).buffered(READS_AT_ONCE).try_collect().await?;
     Ok(found.into_iter().flatten().collect())
 }
 
-async fn live_runs(broker: &BrokerSettings) -> Result<LiveRuns, Failure> {
-    let live = watch::Sender::new(LiveRuns::new());
-    let stream = Announcements::new(&broker.amqp_url, "status")?;
-    let _ = tokio::time::timeout(LISTENING_TIME, stream.keep_reading(&live)).await;
-    stream.close().await;
-    Ok(live.borrow().clone())
+/// The runs in the broker's list, and those of 0.8.0, which are only announced.
+async fn find_runs(broker: &BrokerSettings) -> Result<BTreeMap<RunNames, ListedRun>, Failure> {
+    let (listed, announced) = tokio::join!(run_list::read(&broker.amqp_url), announced_runs(broker));
+
+    let mut runs = BTreeMap::new();
+    for live_run in announced?.into_values() {
+        let announcement = live_run.announcement;
+        if announcement.plan.is_some() {
+            let names = RunNames { run: announcement.run, name: announcement.name.clone() };
+            runs.insert(names, ListedRun { run: announcement.name, parts: 1, part: 0 });
+        }
+    }
+
+    for listed_run in listed? {
+        let names = RunNames { run: listed_run.run.clone(), name: listed_run.on(&broker.amqp_url).part_name()? };
+        runs.insert(names, listed_run);
+    }
+    Ok(runs)
 }
 
-/// `None` if the run has no queues. It may just have finished.
+/// Returns `None` if the run has no queues. It may just have finished.
 async fn status_of(settings: &BrokerSettings) -> Result<Option<FleetStatus>, Failure> {
-    let read = async {
-        let queue = RabbitQueue::connect_to_existing(settings, "status").await?;
-        let status = FleetStatus::read(&queue).await;
-        queue.close().await;
-        Ok(Some(status?))
+    let failure = match read_status(settings).await {
+        Ok(status) => return Ok(Some(status)),
+        Err(failure) => failure,
     };
-    match read.await {
-        Err(failure) if rabbitmq::has_queues(settings).await? => Err(failure),
-        Err(_) if rabbitmq::is_half_deleted(settings).await? => {
-            Ok(Some(FleetStatus::half_deleted(&ListedRun::of(settings))))
-        }
-        Err(_) => Ok(None),
-        status => status,
+
+    // Reading fails if queues are missing. That is only an error if the queues turn out to be there.
+    if rabbitmq::has_queues(settings).await? {
+        return Err(failure);
     }
+    if rabbitmq::is_half_deleted(settings).await? {
+        return Ok(Some(FleetStatus::half_deleted(&ListedRun::of(settings))));
+    }
+    Ok(None)
+}
+
+async fn read_status(settings: &BrokerSettings) -> Result<FleetStatus, Failure> {
+    let queue = RabbitQueue::connect_to_existing(settings, "status").await?;
+    let status = FleetStatus::read(&queue).await;
+    queue.close().await;
+    Ok(status?)
 }

@@ -1,5 +1,10 @@
-//! `case2code status`. It reads a run from the broker (`fleet`), all its runs (`list`), or a run in parts from its output (`folder`).
-//! For a running run, it also shows its `workers` and its `bottleneck`.
+//! `case2code status`. It reads the status from one of three places:
+//!
+//! - `fleet`: one run, from the broker. For a running run, this includes its `workers` and its `bottleneck`
+//! - `list`: all runs on the broker
+//! - `folder`: a run in parts, from its output
+//!
+//! `queues` has the commands `dead` and `purge`.
 
 mod bottleneck;
 mod fleet;
@@ -8,7 +13,11 @@ mod list;
 pub mod queues;
 mod workers;
 
-use std::{io::IsTerminal, path::PathBuf, time::Duration};
+use std::{
+    io::IsTerminal,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use clap::Args;
 use futures_util::future::try_join_all;
@@ -49,101 +58,106 @@ pub(crate) struct StatusArgs {
 impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        let stop = &context.stop;
         if self.out.is_none() {
             self.out = self.folder_of_finished_run().await?;
         }
-        let is_of_one_run = self.out.is_none() && self.broker.run.is_some();
-        let queues = if is_of_one_run { connect(&self.broker, "status").await? } else { Vec::new() };
-        let alarm = AlarmWatch::new(&self.broker.amqp_url);
-        let is_blocked = async || match &alarm {
-            Ok(alarm) => alarm.is_blocked().await,
-            Err(_) => false, // reading the runs names the wrong URL
+
+        let subject = match &self.out {
+            Some(out) => StatusSubject::Folder(out),
+            None if self.broker.run.is_some() => StatusSubject::OneRun(connect(&self.broker, "status").await?),
+            None => StatusSubject::AllRuns,
         };
-        let read = async || {
-            if let Some(out) = &self.out {
-                let status = FolderStatus::read(out).await?;
-                return Ok(if self.json { self.json_text(&json!(status)) } else { status.to_string() });
-            }
-            if !is_of_one_run {
-                let runs = list::all_runs(&self.broker).await?;
-                return Ok(self.list_text(runs, is_blocked().await));
-            }
-            let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await.map_err(anyhow::Error::from)?;
-            parts[0].problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
-            if is_blocked().await {
-                parts[0].problems.insert(0, BLOCKED.into());
-            }
-            Ok::<_, Failure>(self.text(&parts))
-        };
+        // This fails only for a wrong URL, which is reported when the runs are read.
+        let alarm = AlarmWatch::new(&self.broker.amqp_url).ok();
+
         if !self.watch {
-            return print(&read().await?);
+            return print(&self.read(&subject, alarm.as_ref()).await?);
         }
+
         let clear_screen = if std::io::stdout().is_terminal() { "\x1b[H\x1b[2J" } else { "" };
-        while let Some(status) = stop.run_until_cancelled(read()).await {
+        while let Some(status) = context.stop.run_until_cancelled(self.read(&subject, alarm.as_ref())).await {
             match status {
                 Ok(text) => print(&format!("{clear_screen}{text}"))?,
                 Err(error) => tracing::warn!(%error, "cannot read the status; trying again"),
             }
-            stop.run_until_cancelled(tokio::time::sleep(WATCH_INTERVAL)).await;
+            context.stop.run_until_cancelled(tokio::time::sleep(WATCH_INTERVAL)).await;
         }
         Ok(())
     }
 
-    /// A finished run has no queues. With Compose, its output is the folder of its name in the working directory.
+    /// The output of the run that `--run` names, if that run is finished and so has no queues to ask. With Compose, the
+    /// output of a run is the folder of its name in the working directory.
     async fn folder_of_finished_run(&self) -> Result<Option<PathBuf>, Failure> {
-        let folder = self.broker.run.as_ref().map(PathBuf::from).filter(|folder| folder.join("run.json").is_file());
-        if folder.is_none() {
+        let Some(folder) = self.broker.run.as_ref().map(PathBuf::from) else { return Ok(None) };
+        if !folder.join("run.json").is_file() {
             return Ok(None);
         }
 
         let has_queues =
             retry_while_unavailable(self.broker.startup_wait, || queue::rabbitmq::has_queues(&self.broker)).await?;
-        Ok(folder.filter(|_| !has_queues))
+        Ok(if has_queues { None } else { Some(folder) })
     }
 
-    fn list_text(&self, mut runs: Vec<FoundRun>, is_blocked: bool) -> String {
-        if self.json {
-            if is_blocked {
-                tracing::warn!("{BLOCKED}");
-                runs.iter_mut().for_each(|run| run.status.problems.insert(0, BLOCKED.into()));
+    /// Reads the status once, and returns the text to print.
+    async fn read(&self, subject: &StatusSubject<'_>, alarm: Option<&AlarmWatch>) -> Result<String, Failure> {
+        match subject {
+            StatusSubject::Folder(out) => {
+                let status = FolderStatus::read(out).await?;
+                Ok(if self.json { self.json_text(&json!(status)) } else { status.to_string() })
             }
-            // The running runs come first, because 0.8.0 has listed no others.
-            runs.sort_by_key(|run| !run.status.is_running());
-            let json_of = |run: &FoundRun| {
-                let mut json = self.json_of(&run.status);
-                json["run"] = json!(run.name);
-                json
-            };
-            return self.json_text(&runs.iter().map(json_of).collect());
+            StatusSubject::AllRuns => {
+                let runs = list::all_runs(&self.broker).await?;
+                let is_blocked = is_blocked(alarm).await;
+                Ok(if self.json { self.json_of_runs(runs, is_blocked) } else { text_of_runs(&runs, is_blocked) })
+            }
+            StatusSubject::OneRun(queues) => {
+                let parts = self.read_parts(queues, alarm).await?;
+                Ok(if self.json { self.json_of_parts(&parts) } else { text_of_parts(&parts) })
+            }
         }
-        let mut text = if runs.is_empty() { "no run has queues on this broker\n".into() } else { String::new() };
-        for parts in runs.chunk_by(|one, other| one.run == other.run) {
-            text.extend(parts.iter().map(|part| format!("RUN {}\n{}\n", part.name, part.status.in_list())));
-            text.extend(total_usage(parts.iter().map(|part| &part.status)));
-        }
-        if !runs.is_empty() && !broker_hint().is_empty() {
-            text += &format!("run these commands{}\n", broker_hint());
-        }
-        text.extend(is_blocked.then(|| format!("PROBLEM: {BLOCKED}\n")));
-        text
     }
 
-    fn text(&self, parts: &[FleetStatus]) -> String {
-        let json = match (parts, self.json) {
-            ([only], false) => return only.to_string(),
-            (_, false) => {
-                let texts = parts.iter().enumerate().map(|(number, part)| format!("PART {number}\n{part}\n"));
-                return texts.chain(total_usage(parts.iter())).collect();
+    /// The status of each part of one run. Problems that concern the whole run are shown first in its first part.
+    async fn read_parts(
+        &self,
+        queues: &[RabbitQueue],
+        alarm: Option<&AlarmWatch>,
+    ) -> Result<Vec<FleetStatus>, Failure> {
+        let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await.map_err(anyhow::Error::from)?;
+
+        let problems = &mut parts[0].problems;
+        problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
+        if is_blocked(alarm).await {
+            problems.insert(0, BLOCKED.into());
+        }
+        Ok(parts)
+    }
+
+    fn json_of_runs(&self, mut runs: Vec<FoundRun>, is_blocked: bool) -> String {
+        if is_blocked {
+            tracing::warn!("{BLOCKED}");
+            for run in &mut runs {
+                run.status.problems.insert(0, BLOCKED.into());
             }
-            ([only], true) => self.json_of(only),
-            (_, true) => parts.iter().map(|part| self.json_of(part)).collect(),
+        }
+
+        // The running runs come first. So they keep the positions that they had in 0.8.0, which listed no others.
+        runs.sort_by_key(|run| !run.status.is_running());
+        let entries = runs.iter().map(|run| {
+            let mut json = self.json_of(&run.status);
+            json["run"] = json!(run.name);
+            json
+        });
+        self.json_text(&entries.collect())
+    }
+
+    /// An object for a run with a single part, and a list for several parts.
+    fn json_of_parts(&self, parts: &[FleetStatus]) -> String {
+        let json = match parts {
+            [only] => self.json_of(only),
+            _ => parts.iter().map(|part| self.json_of(part)).collect(),
         };
         self.json_text(&json)
-    }
-
-    fn json_text(&self, json: &Value) -> String {
-        if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
     }
 
     fn json_of(&self, status: &FleetStatus) -> Value {
@@ -156,25 +170,79 @@ impl StatusArgs {
         }
         json
     }
+
+    /// With `--watch`, each status is one line. Otherwise it is indented.
+    fn json_text(&self, json: &Value) -> String {
+        if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
+    }
 }
 
-/// A line with the usage of several parts together.
+/// What the status is about.
+enum StatusSubject<'a> {
+    /// The output of a run in parts.
+    Folder(&'a Path),
+    /// One run on the broker, with the queues of each of its parts.
+    OneRun(Vec<RabbitQueue>),
+    AllRuns,
+}
+
+async fn is_blocked(alarm: Option<&AlarmWatch>) -> bool {
+    match alarm {
+        Some(alarm) => alarm.is_blocked().await,
+        None => false,
+    }
+}
+
+fn text_of_runs(runs: &[FoundRun], is_blocked: bool) -> String {
+    let mut text = String::new();
+    for parts in runs.chunk_by(|one, next| one.run == next.run) {
+        text.extend(parts.iter().map(|part| format!("RUN {}\n{}\n", part.name, part.status.in_list())));
+        text.extend(total_usage(parts.iter().map(|part| &part.status)));
+    }
+
+    if runs.is_empty() {
+        text += "no run has queues on this broker\n";
+    } else if !broker_hint().is_empty() {
+        text += &format!("run these commands{}\n", broker_hint());
+    }
+    if is_blocked {
+        text += &format!("PROBLEM: {BLOCKED}\n");
+    }
+    text
+}
+
+fn text_of_parts(parts: &[FleetStatus]) -> String {
+    if let [only] = parts {
+        return only.to_string();
+    }
+
+    let texts = parts.iter().enumerate().map(|(number, part)| format!("PART {number}\n{part}\n"));
+    texts.chain(total_usage(parts.iter())).collect()
+}
+
+/// A line with the usage of several parts together. `None` for a single part, and if no part has a usage.
 fn total_usage<'a>(parts: impl ExactSizeIterator<Item = &'a FleetStatus>) -> Option<String> {
     let count = parts.len();
+    if count <= 1 {
+        return None;
+    }
+
     let total = UsageStatus::sum(parts.filter_map(|part| part.sink.as_ref()?.usage))?;
-    (count > 1).then(|| format!("these {count} parts have used {total}\n"))
+    Some(format!("these {count} parts have used {total}\n"))
 }
 
-/// The processes that differ from their run, and this one if it has another `--parts`.
+/// Describes the processes of the old fleet whose settings differ from those of their run. Each such process publishes
+/// its settings as a *statement*. This command is reported too if it has another `--parts`.
 async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
     // A run of an older release has no statements.
     let statements = statements(queue).await.unwrap_or_default();
-    let own = Statement { program: "status".into(), parts: broker.parts, ..Statement::default() };
-    let own = Statement { differences: own.compare(&statements, &[]), ..own };
-    statements.iter().chain([&own]).filter_map(Statement::problem).collect()
+
+    let mut this_command = Statement { program: "status".into(), parts: broker.parts, ..Statement::default() };
+    this_command.differences = this_command.compare(&statements, &[]);
+    statements.iter().chain([&this_command]).filter_map(Statement::problem).collect()
 }
 
-/// The queues of each part of the run.
+/// Connects to the queues of each part of the run. `role` names this command to the broker.
 async fn connect(broker: &BrokerSettings, role: &str) -> Result<Vec<RabbitQueue>, Failure> {
     try_join_all(broker.each_part().iter().map(|part| RabbitQueue::connect_to_existing(part, role))).await
 }

@@ -1,9 +1,10 @@
-//! `case2code dead` and `case2code purge`.
+//! The commands that work on the queues of a run. `case2code dead` lists the *dead letters*, which are messages that
+//! belong to no item of the run. `case2code purge` deletes the queues.
 
 use clap::Args;
 use futures_util::future::try_join_all;
 use queue::{
-    QueueName,
+    QueueError, QueueName,
     legacy::once::forget_review_test,
     rabbitmq::{self, BrokerSettings, RabbitQueue},
 };
@@ -30,17 +31,20 @@ impl DeadArgs {
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let mut letters = Vec::new();
         for queue in connect(&self.broker, "dead").await? {
-            letters.extend(queue.dead(self.limit - letters.len()).await.map_err(anyhow::Error::from)?);
+            let room = self.limit - letters.len();
+            letters.extend(queue.dead(room).await.map_err(anyhow::Error::from)?);
         }
+
+        // The letters may come from anybody, so control codes are replaced before they reach the terminal.
         if self.json {
-            let is_control_code = |c: char| c.is_control() && c != '\n';
+            let is_control_code = |character: char| character.is_control() && character != '\n';
             return print(&format!("{:#}\n", json!(letters)).replace(is_control_code, "\u{fffd}"));
         }
+
         if letters.is_empty() {
             runtime::print_note!("there are no dead letters");
         }
         for letter in letters {
-            // These texts may come from anybody, so control codes must not reach the terminal.
             print(&(json!(letter).to_string().replace(char::is_control, "\u{fffd}") + "\n"))?;
         }
         Ok(())
@@ -63,24 +67,10 @@ impl PurgeArgs {
     /// Deletes the queues of a run and all messages in them.
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let broker = self.broker;
-        let queues = match connect(&broker, "purge").await {
-            Err(_) if restore_half_deleted(&broker).await => connect(&broker, "purge").await?,
-            queues => queues?,
-        };
+        let queues = connect_for_purge(&broker).await?;
         let run = if broker.part.is_some() { broker.part_name()? } else { broker.run_name()?.to_owned() };
-        let (mut messages, mut users) = (0, 0);
-        for queue in &queues {
-            for name in QueueName::ALL {
-                let depth = queue.depth(name).await.map_err(anyhow::Error::from)?;
-                if name.holds_work() {
-                    messages += depth.ready;
-                }
-                users += depth.consumers;
-            }
-            for role in ["submit", "sink"] {
-                users += u32::from(queue.is_locked(role).await.map_err(anyhow::Error::from)?);
-            }
-        }
+
+        let QueueActivity { messages, users } = activity_of(&queues).await.map_err(anyhow::Error::from)?;
         if users > 0 && !self.force {
             let message = format!(
                 "processes still work on run {run}; stop its coordinator and wait for the requests under way, or use --force"
@@ -91,12 +81,52 @@ impl PurgeArgs {
             let message = format!("run {run} has {messages} messages in its queues; use --yes to delete them");
             return Err(Failure::Usage(message));
         }
+
+        // All parts share the result of the test whether the model can review, so it goes only with the whole run.
         if broker.part.is_none() {
             forget_review_test(&queues[0], &run).await?;
         }
         try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
         print(&format!("deleted run {run} with {messages} messages\n"))
     }
+}
+
+/// Connects to the queues of each part, even if an earlier deletion was interrupted.
+async fn connect_for_purge(broker: &BrokerSettings) -> Result<Vec<RabbitQueue>, Failure> {
+    let failure = match connect(broker, "purge").await {
+        Ok(queues) => return Ok(queues),
+        Err(failure) => failure,
+    };
+
+    let has_restored = restore_half_deleted(broker).await;
+    if has_restored { connect(broker, "purge").await } else { Err(failure) }
+}
+
+/// What deleting the queues would disturb.
+#[derive(Default)]
+struct QueueActivity {
+    /// The messages with work that would be lost.
+    messages: u32,
+    /// The consumers of the queues, and the processes that hold a lock on the run.
+    users: u32,
+}
+
+async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError> {
+    let mut activity = QueueActivity::default();
+    for queue in queues {
+        for name in QueueName::ALL {
+            let depth = queue.depth(name).await?;
+            if name.holds_work() {
+                activity.messages += depth.ready;
+            }
+            activity.users += depth.consumers;
+        }
+
+        for role in ["submit", "sink"] {
+            activity.users += u32::from(queue.is_locked(role).await?);
+        }
+    }
+    Ok(activity)
 }
 
 /// Declares the queues that an interrupted deletion has removed, so that the run can be deleted as a whole. Returns whether

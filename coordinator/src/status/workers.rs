@@ -1,9 +1,10 @@
-//! The line of each standing worker in `case2code status`.
+//! Describes each worker of a fleet in one line, for `case2code status`.
 
 use queue::rabbitmq::processes::ProcessStatus;
 use records::fleet::ServerLoad;
 
-/// A line for each worker among these processes: its host, roles, load, servers and recent errors.
+/// For each worker among these processes, returns the name of its program and a description. The description has its
+/// host, roles, load, servers and recent errors.
 pub fn lines(processes: &[ProcessStatus]) -> impl Iterator<Item = (&str, String)> {
     let workers = processes.iter().filter(|process| process.program.starts_with("worker-"));
     workers.map(|worker| (worker.program.as_str(), describe(worker)))
@@ -32,6 +33,8 @@ fn describe_server(server: &ServerLoad) -> String {
     if *rate_limited > 0 {
         text += &format!(" and refused {rate_limited} (HTTP 429)");
     }
-    text.extend(server.error.as_ref().map(|error| format!(", last error: {error}")));
+    if let Some(error) = &server.error {
+        text += &format!(", last error: {error}");
+    }
     text
 }

@@ -1,0 +1,198 @@
+//! Reads the status of a run, or of one of its parts, from the broker. `problems` finds what keeps the run from going on,
+//! and `text` words the status for the terminal.
+//!
+//! The *sink* is the process that saves the results of a run and publishes its progress. That is the coordinator of
+//! `run --fleet`, or `case2code sink` in the old fleet, where `case2code submit` sends the functions. A *guest* is an
+//! `eval`, `solve` or `serve` that only has its programs run by the workers.
+
+mod problems;
+mod text;
+
+use std::collections::BTreeSet;
+
+use queue::{
+    QueueError, QueueName,
+    legacy::claim,
+    rabbitmq::{Depth, RabbitQueue, guest, processes::ProcessStatus, run_list::ListedRun},
+};
+use records::message::RunId;
+use serde::Serialize;
+
+use super::bottleneck::{self, Backlogs, Bottleneck};
+use crate::progress::run_status::{RunPhase, RunStatus};
+
+/// `status` reads at most this many dead letters. These are messages that no process could use.
+const MAX_DEAD_LETTERS: usize = 1000;
+
+/// The status of a run or its part on a fleet.
+#[derive(Debug, Serialize)]
+pub struct FleetStatus {
+    state: RunPhase,
+    /// The command that deletes the queues.
+    purge_command: String,
+    queues: Vec<QueueStatus>,
+    /// What the sink has published last, if anything.
+    pub sink: Option<RunStatus>,
+    /// When the sink published it, in seconds since 1970.
+    #[serde(skip)]
+    pub told_unix_s: Option<u64>,
+    /// The shards of an unfinished run that have an item among the dead letters.
+    shards_waiting_on_dead: BTreeSet<u64>,
+    processes: Vec<ProcessStatus>,
+    /// Only a `run --fleet` that is running has a bottleneck.
+    bottleneck: Option<Bottleneck>,
+    /// What keeps the run from going on, in full sentences.
+    pub problems: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct QueueStatus {
+    queue: &'static str,
+    #[serde(flatten)]
+    depth: Depth,
+    /// Messages that processes have received and not yet acknowledged, as they said some seconds ago.
+    unacknowledged: u64,
+}
+
+/// Which of the processes that drive a run are connected to the broker.
+#[derive(Clone, Copy)]
+struct ConnectedProcesses {
+    has_submit: bool,
+    has_sink: bool,
+    /// A guest is connected, and no sink has published a status. Such a run needs no `submit` and no sink.
+    has_only_guest: bool,
+}
+
+impl FleetStatus {
+    /// The status of a run that has only some of its queues left.
+    pub fn half_deleted(run: &ListedRun) -> Self {
+        Self {
+            state: RunPhase::Stopped,
+            purge_command: run.purge_command(),
+            queues: Vec::new(),
+            sink: None,
+            told_unix_s: None,
+            shards_waiting_on_dead: BTreeSet::new(),
+            processes: Vec::new(),
+            bottleneck: None,
+            problems: vec!["some of its queues are deleted".into()],
+        }
+    }
+
+    pub async fn read(queue: &RabbitQueue) -> Result<Self, QueueError> {
+        let processes = queue.processes().await?;
+        let queues = read_queues(queue, &processes).await?;
+
+        // A sink of another version may publish something else. That is ignored.
+        let (message, told_unix_s) = queue.run_status().await?.unwrap_or_default();
+        let published: Option<RunStatus> = serde_json::from_slice(&message).ok();
+        let is_outdated = is_of_earlier_run(queue, published.as_ref()).await?;
+        let sink = if is_outdated { None } else { published };
+
+        let shards_waiting_on_dead = shards_waiting_on_dead(queue, sink.as_ref()).await?;
+        let connected = connected_processes(queue, &processes, sink.as_ref()).await?;
+        let mut status = Self {
+            state: phase(connected, sink.as_ref()),
+            purge_command: queue.listed().purge_command(),
+            queues,
+            sink,
+            told_unix_s,
+            shards_waiting_on_dead,
+            processes,
+            bottleneck: None,
+            problems: Vec::new(),
+        };
+
+        status.bottleneck = status.find_bottleneck();
+        status.problems = status.find_problems(connected);
+        if is_outdated && !connected.has_sink {
+            let problem =
+                "the last sink has finished an earlier run of this name; the new one needs a sink with another --out";
+            status.problems.insert(0, problem.into());
+        }
+        Ok(status)
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.state == RunPhase::Running
+    }
+
+    fn find_bottleneck(&self) -> Option<Bottleneck> {
+        if !self.is_running() {
+            return None;
+        }
+        let admission = self.sink.as_ref()?.fleet.as_ref()?.admission?;
+
+        let mut backlogs = Backlogs::default();
+        for (name, queue) in work_queues().zip(&self.queues) {
+            let backlog = match name {
+                QueueName::Dead => continue,
+                QueueName::Outcomes => &mut backlogs.sink,
+                QueueName::Inputs | QueueName::InputsRetry | QueueName::InputsIsolated => &mut backlogs.exec,
+                _ => &mut backlogs.llm,
+            };
+            *backlog += u64::from(queue.depth.ready) + queue.unacknowledged;
+        }
+        bottleneck::find(admission, backlogs, &self.processes)
+    }
+}
+
+/// The queues that the status shows, in its order.
+fn work_queues() -> impl Iterator<Item = QueueName> {
+    QueueName::ALL.into_iter().filter(|name| name.holds_work())
+}
+
+async fn read_queues(queue: &RabbitQueue, processes: &[ProcessStatus]) -> Result<Vec<QueueStatus>, QueueError> {
+    let mut queues = Vec::new();
+    for name in work_queues() {
+        let unacknowledged = processes.iter().filter_map(|process| process.unacknowledged.get(name.as_str())).sum();
+        queues.push(QueueStatus { queue: name.as_str(), depth: queue.depth(name).await?, unacknowledged });
+    }
+    Ok(queues)
+}
+
+/// Whether the `published` status is that of a finished run, whose name another run has taken since.
+async fn is_of_earlier_run(queue: &RabbitQueue, published: Option<&RunStatus>) -> Result<bool, QueueError> {
+    let Some(finished) = published.filter(|status| status.is_finished()) else { return Ok(false) };
+
+    let current_run = claim::holder(queue).await?;
+    Ok(current_run.is_some_and(|run| Some(run.run_id) != finished.run_id))
+}
+
+async fn shards_waiting_on_dead(queue: &RabbitQueue, sink: Option<&RunStatus>) -> Result<BTreeSet<u64>, QueueError> {
+    let unfinished = sink.filter(|sink| !sink.is_finished());
+    let Some(RunId(run_id)) = unfinished.and_then(|sink| sink.run_id.as_ref()) else { return Ok(BTreeSet::new()) };
+
+    let letters = queue.dead(MAX_DEAD_LETTERS).await?;
+    let letters_of_run = letters.into_iter().filter(|letter| letter.run_id.as_ref() == Some(run_id));
+    Ok(letters_of_run.filter_map(|letter| letter.shard).collect())
+}
+
+async fn connected_processes(
+    queue: &RabbitQueue,
+    processes: &[ProcessStatus],
+    sink: Option<&RunStatus>,
+) -> Result<ConnectedProcesses, QueueError> {
+    let has_submit = queue.is_locked("submit").await?;
+    let has_sink = queue.has_owner().await? || queue.is_locked("sink").await?;
+
+    let has_guest = processes.iter().any(|process| process.program == guest::PROGRAM);
+    let has_only_guest = has_guest && sink.is_none();
+    Ok(ConnectedProcesses { has_submit, has_sink, has_only_guest })
+}
+
+fn phase(connected: ConnectedProcesses, sink: Option<&RunStatus>) -> RunPhase {
+    if connected.has_sink || connected.has_submit || connected.has_only_guest {
+        return RunPhase::Running;
+    }
+    let Some(sink) = sink else { return RunPhase::Stopped };
+
+    match &sink.fleet {
+        // The coordinator last said that it runs, but it is no longer connected.
+        Some(run) if run.state == RunPhase::Running => RunPhase::Silent,
+        Some(run) => run.state,
+        // The sink of the old fleet publishes no phase.
+        None if sink.is_finished() => RunPhase::Finished,
+        None => RunPhase::Stopped,
+    }
+}
