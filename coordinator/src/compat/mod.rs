@@ -1,9 +1,11 @@
 //! Reads what older releases have stored, so that this release can continue their runs.
 
+pub mod evaluation_prompt;
 pub mod first_format;
 pub mod fleet_name;
 pub mod input_listing;
 pub mod run_settings;
 pub mod shard_files;
 pub mod stored_keys;
+pub mod unlisted_runs;
 pub mod uploaded_shards;
