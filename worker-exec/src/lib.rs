@@ -1,17 +1,39 @@
-//! Carries out the steps that run code. The crate `review` decides them, and `sandbox` has the sandboxes.
+//! worker-exec drives the review of each function, and runs all code that the review needs in sandboxes.
 //!
-//! - [`task`]: the records that a worker receives, and its answers
-//! - [`plan`]: its part of a run's plan, and how a standing worker follows that
-//! - [`samples`]: the settings of the samples that reviews are about
-//! - [`metrics`]: what the checks of reviews have found
-//! - [`process`]: the program `worker-exec`. With `--run`, it is part of the `legacy` fleet
-//! - [`stage`]: the filter `execute`
+//! The crate `review` has a pure *machine* that says which step comes next for a function. This crate asks that machine
+//! again and again, and carries out each step that runs code. It stops when the next step is a question for a model, which
+//! goes to worker-llm, or when the function has its outcome, which goes to the sink. The model's answer comes back here
+//! as a new message, and the review goes on.
+//!
+//! The review, in the order in which to read it:
+//!
+//! - [`fleet_stage`]: **the stage of the fleet**, which `case2code run` also uses in its own process
+//! - [`messages`]: the records that this stage receives and returns
+//! - `review_driver`: **the loop that drives the review** of one function
+//! - `sandbox_steps`: carries out one step of a review in the sandboxes
+//! - [`review_machine`]: builds the machine for the settings of a run
+//! - [`metrics`]: counts what the reviews have found
+//!
+//! The program around that stage:
+//!
+//! - [`process`]: the program `worker-exec`
+//! - [`plan`]: the settings that a run prescribes for this worker
+//! - `standing`: without `--run`, the worker follows the plan of every run on its broker
+//! - `legacy`: with `--run`, the worker serves one run of the old fleet
+//!
+//! Apart from all that, [`execute_filter`] **only serves the filter command** `case2code execute`, which has no review.
 
-mod failures;
+pub mod execute_filter;
+pub mod fleet_stage;
 mod legacy;
+pub mod messages;
 pub mod metrics;
 pub mod plan;
 pub mod process;
-pub mod samples;
-pub mod stage;
-pub mod task;
+mod review_driver;
+pub mod review_machine;
+mod sandbox_steps;
+mod standing;
+
+// Other crates use these modules under the names on the right.
+pub use self::{execute_filter as stage, fleet_stage as task, review_machine as samples};

@@ -1,6 +1,7 @@
 //! `worker-exec`, as a program of its own.
 
-/// Samples are many small strings, made on all cores. With this allocator, that takes a third less time than with glibc's.
+/// Making samples allocates many small strings on all cores. With this allocator, it takes a third less time than with
+/// that of glibc.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,12 +1,24 @@
-//! Counts what the interpreter has found out about the model's answers.
+//! Counts the answers of a model that were checked in a sandbox during a review, by what the check has found.
 
-use prometheus::{IntCounterVec, Opts};
+use prometheus::{IntCounter, IntCounterVec, Opts};
 use records::review::{Attempt, Review};
 use runtime::telemetry::Collectors;
 
-/// The checks of finished reviews.
+/// Each kind of check with its possible outcomes. These are the values of the labels `check` and `outcome`.
+const OUTCOMES_BY_CHECK: [(&str, &[&str]); 6] = [
+    ("derive", &["taken", "refused"]),
+    ("rewrite", &["equal", "refused"]),
+    ("generator", &["taken", "repaired", "refused"]),
+    ("questions", &["shown"]),
+    ("variants", &["made"]),
+    ("attempt", &["passed", "differed", "failed", "unknown"]),
+];
+
+/// Counts the checks of reviews. Clones share the counters.
 #[derive(Clone)]
-pub struct CheckMetrics(IntCounterVec);
+pub struct CheckMetrics {
+    checks: IntCounterVec,
+}
 
 impl CheckMetrics {
     /// Creates the metrics without a registry.
@@ -19,45 +31,56 @@ impl CheckMetrics {
                     `generator` is `taken`, `repaired` or `refused`. The `questions` of a blind reader are `shown`. Its \
                     `attempt` has `passed`, `differed` or `failed`, or is `unknown`. `variants` are `made`. If most rewrites are refused, the model is too weak.";
         let checks = IntCounterVec::new(Opts::new("case2code_review_checks_total", help), &["check", "outcome"])?;
-        for (check, outcomes) in [
-            ("derive", "taken refused"),
-            ("rewrite", "equal refused"),
-            ("generator", "taken repaired refused"),
-            ("questions", "shown"),
-            ("variants", "made"),
-            ("attempt", "passed differed failed unknown"),
-        ] {
-            outcomes.split(' ').for_each(|outcome| drop(checks.with_label_values(&[check, outcome])));
+
+        // Each counter is created with the value 0. Without a first value, Prometheus cannot compute a rate.
+        for (check, outcomes) in OUTCOMES_BY_CHECK {
+            for outcome in outcomes {
+                checks.with_label_values(&[check, outcome]);
+            }
         }
-        Ok(Self(checks))
+        Ok(Self { checks })
     }
 
-    /// All metrics, for a registry.
+    /// Returns all metrics, so that the caller can register them.
     pub fn collectors(&self) -> Collectors {
-        vec![Box::new(self.0.clone())]
+        vec![Box::new(self.checks.clone())]
     }
 
+    /// Counts a function that a model has derived from another one.
     pub(crate) fn count_derivation(&self, is_taken: bool) {
-        self.0.with_label_values(&["derive", if is_taken { "taken" } else { "refused" }]).inc();
+        self.counter("derive", if is_taken { "taken" } else { "refused" }).inc();
     }
 
     pub(crate) fn count_variants(&self, count: usize) {
-        self.0.with_label_values(&["variants", "made"]).inc_by(count as u64);
+        self.counter("variants", "made").inc_by(count as u64);
     }
 
-    pub(crate) fn count(&self, review: &Review) {
-        let attempt = serde_json::json!(review.attempt);
-        let outcomes = [
-            ("rewrite", "equal", review.rewrite.is_some()),
-            ("rewrite", "refused", review.refused_rewrite.is_some()),
-            ("generator", "taken", review.generator.is_some() && review.refused_generator.is_none()),
-            ("generator", "repaired", review.generator.is_some() && review.refused_generator.is_some()),
-            ("generator", "refused", review.generator.is_none() && review.refused_generator.is_some()),
-            ("attempt", attempt.as_str().unwrap_or_default(), review.attempt != Attempt::None),
-        ];
-        self.0.with_label_values(&["questions", "shown"]).inc_by(review.questions.into());
-        for (check, outcome, _) in outcomes.into_iter().filter(|(.., applies)| *applies) {
-            self.0.with_label_values(&[check, outcome]).inc();
+    /// Counts all checks of a finished review.
+    pub(crate) fn count_review(&self, review: &Review) {
+        self.counter("questions", "shown").inc_by(review.questions.into());
+
+        if review.rewrite.is_some() {
+            self.counter("rewrite", "equal").inc();
         }
+        if review.refused_rewrite.is_some() {
+            self.counter("rewrite", "refused").inc();
+        }
+
+        if review.generator.is_some() {
+            let is_repaired = review.refused_generator.is_some();
+            self.counter("generator", if is_repaired { "repaired" } else { "taken" }).inc();
+        } else if review.refused_generator.is_some() {
+            self.counter("generator", "refused").inc();
+        }
+
+        if review.attempt != Attempt::None {
+            // The label is the name that the variant has in JSON.
+            let outcome = serde_json::json!(review.attempt);
+            self.counter("attempt", outcome.as_str().unwrap_or_default()).inc();
+        }
+    }
+
+    fn counter(&self, check: &str, outcome: &str) -> IntCounter {
+        self.checks.with_label_values(&[check, outcome])
     }
 }

@@ -1,36 +1,29 @@
-//! The part of a run's plan for worker-exec, and how a standing worker follows it.
-
-use std::sync::Arc;
+//! The part of a run's *plan* that is for worker-exec. A plan has all settings that change the output of a run. The
+//! coordinator announces it, and the standing workers follow it.
 
 use assemble::AssembleSettings;
-use prometheus::Registry;
-use queue::{
-    consume::Route,
-    standing::{Follower, Resources, WorkOrder},
-};
-use records::RecordType;
 use runtime::{error::Failure, manifest::minor_version};
-use sandbox::{ExecSettings, Executor, settings::ExecOutput};
+use sandbox::{ExecSettings, settings::ExecOutput};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
-use crate::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
-
-/// All that changes the results of worker-exec. It cannot name a sandbox, an image or an interpreter.
+/// All settings that change the results of worker-exec. A plan cannot name a sandbox, an image or an interpreter.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExecutionPlan {
-    /// The minor version of Python, such as `3.11`. `None` until a worker has offered one. 0.8.0 has stored the exact one.
+    /// The minor version of Python, such as `3.11`. `None` until a worker has offered a version. In a plan of release
+    /// 0.8.0, this is the exact version.
     python: Option<String>,
-    /// The exact version with which the run began. Each sample names its own.
+    /// The exact version of Python with which the run began. Other workers may have another patch release, so each
+    /// sample also names the version that ran it.
     #[serde(default)]
     first_python: Option<String>,
     #[serde(flatten)]
-    output: ExecOutput,
-    samples: AssembleSettings,
+    pub(crate) output: ExecOutput,
+    /// The settings of the samples, which the review needs.
+    pub(crate) samples: AssembleSettings,
 }
 
 impl ExecutionPlan {
-    /// The plan of a run with these settings.
+    /// Creates the plan of a run with these settings. It has no version of Python yet.
     ///
     /// # Errors
     /// [`Failure::Usage`] for a wrong setting.
@@ -39,76 +32,37 @@ impl ExecutionPlan {
         Ok(Self { python: None, first_python: None, output: exec.output.clone(), samples: samples.portable()? })
     }
 
-    /// The exact version of Python with which the run began, once it is known.
+    /// Returns the exact version of Python with which the run began, once it is known.
     pub fn python(&self) -> Option<&str> {
         self.first_python.as_deref().or(self.python.as_deref())
     }
 
-    /// Takes this exact version, unless the plan has one.
+    /// Makes this exact version of Python that of the run, unless the plan has a version already.
     pub fn adopt_python(&mut self, version: Option<&str>) {
         self.first_python = self.python().or(version).map(str::to_owned);
         self.python = self.first_python.as_deref().map(|version| minor_version(version).to_owned());
     }
 
-    /// Why a worker with these settings and this Python cannot follow the plan.
-    fn objection(&self, own: &ExecOutput, python: &str) -> Option<String> {
-        if let Some(wanted) = self.python().map(minor_version).filter(|wanted| *wanted != minor_version(python)) {
-            return Some(format!("it has Python {python}, but the run needs {wanted}"));
+    /// Returns why a worker with these limits and this version of Python cannot follow the plan. `None` if it can.
+    pub(crate) fn objection(&self, allowed: &ExecOutput, worker_python: &str) -> Option<String> {
+        if let Some(needed_python) = self.python().map(minor_version)
+            && needed_python != minor_version(worker_python)
+        {
+            return Some(format!("it has Python {worker_python}, but the run needs {needed_python}"));
         }
-        if self.output.timeout > own.timeout {
-            return Some(format!("it allows --timeout {}, but the run needs {}", own.timeout, self.output.timeout));
+
+        let needed = &self.output;
+        if needed.timeout > allowed.timeout {
+            return Some(format!("it allows --timeout {}, but the run needs {}", allowed.timeout, needed.timeout));
         }
-        if self.output.memory_limit > own.memory_limit {
+        if needed.memory_limit > allowed.memory_limit {
             return Some(format!(
                 "it allows --memory-limit {}, but the run needs {}",
-                own.memory_limit, self.output.memory_limit
+                allowed.memory_limit, needed.memory_limit
             ));
         }
-        let missing = self.output.imports.iter().find(|module| !own.imports.contains(module))?;
-        Some(format!("its --imports lack {missing}, which the run needs"))
-    }
-}
 
-/// The resources of a standing worker-exec. The limits of its settings are the highest that it allows.
-pub(crate) struct Sandboxes {
-    pub executor: Arc<Executor>,
-    pub settings: ExecSettings,
-}
-
-impl Resources for Sandboxes {
-    type Stage = ExecWorker;
-    type Metrics = CheckMetrics;
-    type Account = ();
-    const PROGRAM: &str = "worker-exec";
-    const REPORT: RecordType = RecordType::ExecReport;
-    const ANSWERS_REQUESTS: bool = true;
-
-    fn run_metrics(&self, registry: &Registry) -> prometheus::Result<CheckMetrics> {
-        let metrics = CheckMetrics::unregistered()?;
-        runtime::telemetry::register(registry, metrics.collectors())?;
-        Ok(metrics)
-    }
-
-    async fn follow(
-        &self,
-        job: &WorkOrder<'_>,
-        metrics: &CheckMetrics,
-        (): &(),
-    ) -> Result<Follower<ExecWorker>, Failure> {
-        let plan = match &job.run.plan {
-            Some(plan) => ExecutionPlan::deserialize(&plan.execution)?,
-            None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,
-        };
-        let python = self.executor.info().python;
-        if let Some(objection) = plan.objection(&self.settings.output, &python) {
-            return Err(Failure::Usage(objection));
-        }
-        let settings = ExecSettings { output: plan.output, ..self.settings.clone() }.under(plan.samples.profile);
-        settings.check()?;
-        let executor = Arc::new(self.executor.narrowed(&settings));
-        // A plan must not name a file of this machine.
-        let samples = SampleSettings::Own(Box::new(AssembleSettings { wording: None, ..plan.samples }));
-        let stage = Arc::new(ExecWorker::new(&executor, samples, metrics.clone()));
-        Ok(Follower { stage, route: Route::EXECUTE, concurrency: executor.max_concurrency(), offer: json!(python) })
+        let missing_import = needed.imports.iter().find(|module| !allowed.imports.contains(module));
+        missing_import.map(|module| format!("its --imports lack {module}, which the run needs"))
     }
 }

@@ -1,7 +1,7 @@
-//! The program `worker-exec`. It takes functions and their inputs from a run's queue, runs them in sandboxes and
-//! publishes the outcomes.
+//! The program `worker-exec`. It reads its settings, starts the sandboxes, and runs the stage of [`crate::fleet_stage`] on
+//! the queues of a broker.
 
-use std::{path::Path, process::ExitCode, sync::Arc};
+use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
 use clap::{Args, Command};
 use queue::worker_process::WorkerProcess;
@@ -11,34 +11,63 @@ use sandbox::{
     settings::{CheckArgs, ExecSettings, ImportsArg},
 };
 
-use crate::{legacy, plan::Sandboxes};
+use crate::{legacy, standing::WorkerSandboxes};
 
 /// Runs the program.
 #[tokio::main]
 pub async fn main() -> ExitCode {
-    // The entry point of the containers that `--sandbox socket:DIR` uses.
-    let arguments: Vec<_> = std::env::args_os().skip(1).collect();
-    if let [command, folder] = &arguments[..]
-        && command == "sandbox"
-    {
-        return runtime::error::exit(Err(backends::listen(Path::new(folder))));
+    if let Some(socket_folder) = folder_of_sandbox_command() {
+        // `listen` returns only if it fails.
+        let failure = backends::listen(&socket_folder);
+        return runtime::error::exit(Err(failure));
     }
-    let command = Command::new("worker-exec").about("Fleet worker: runs functions in sandboxes");
-    let command = ImportsArg::augment_args(ProfileArg::augment_args(command));
-    WorkerProcess::run(CheckArgs::augment_args(ExecSettings::augment_args(command)), work).await
+
+    WorkerProcess::run(command(), work).await
 }
 
-async fn work(worker: WorkerProcess) -> Result<(), Failure> {
-    let settings = worker.settings::<ExecSettings>()?.with_checks(worker.settings()?);
-    let settings = settings.under(worker.settings::<ProfileArg>()?.profile);
-    let settings = settings.with_imports(&worker.settings::<ImportsArg>()?.imports);
-    if worker.own_run().is_some() {
-        return legacy::serve(&worker, settings).await;
+/// Returns `DIR` if the program was called as `worker-exec sandbox DIR`. That call is not a worker, but the entry point of
+/// the containers that a worker with `--sandbox socket:DIR` uses.
+fn folder_of_sandbox_command() -> Option<PathBuf> {
+    let arguments: Vec<_> = std::env::args_os().skip(1).collect();
+    match &arguments[..] {
+        [command, folder] if command == "sandbox" => Some(PathBuf::from(folder)),
+        _ => None,
     }
-    let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
-    worker.register(executor.metrics().collectors())?;
-    let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings };
-    let worked = worker.stand(sandboxes, flags_of::<CheckArgs>()).await;
+}
+
+/// Returns the command with the flags that only this worker has.
+fn command() -> Command {
+    let command = Command::new("worker-exec").about("Fleet worker: runs functions in sandboxes");
+    let command = ProfileArg::augment_args(command);
+    let command = ImportsArg::augment_args(command);
+    let command = ExecSettings::augment_args(command);
+    CheckArgs::augment_args(command)
+}
+
+async fn work(process: WorkerProcess) -> Result<(), Failure> {
+    let settings = read_settings(&process)?;
+
+    if process.own_run().is_some() {
+        legacy::serve(&process, settings).await
+    } else {
+        serve_all_runs(&process, settings).await
+    }
+}
+
+fn read_settings(process: &WorkerProcess) -> Result<ExecSettings, Failure> {
+    let settings = process.settings::<ExecSettings>()?.with_checks(process.settings()?);
+    let settings = settings.under(process.settings::<ProfileArg>()?.profile);
+    Ok(settings.with_imports(&process.settings::<ImportsArg>()?.imports))
+}
+
+async fn serve_all_runs(process: &WorkerProcess, settings: ExecSettings) -> Result<(), Failure> {
+    let executor = Arc::new(process.start(|| Executor::start(&settings)).await?);
+    process.register(executor.metrics().collectors())?;
+
+    let sandboxes = WorkerSandboxes { executor: Arc::clone(&executor), settings };
+    let planned_flags = flags_of::<CheckArgs>();
+    let result = process.stand(sandboxes, planned_flags).await;
+
     executor.shutdown().await;
-    worked
+    result
 }

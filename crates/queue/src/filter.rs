@@ -2,19 +2,19 @@
 
 use std::{io::Write, path::Path, pin::pin, sync::Arc, time::Duration};
 
-use futures_util::{StreamExt, stream};
-use records::{Counts, Record, Rejection, line};
+use futures_util::{Stream, StreamExt, stream};
+use records::{Counts, Record, Rejection};
 use runtime::{attempt::MAX_ATTEMPTS, error::Failure, log_throttle::LogThrottle, shutdown::CancellationToken};
 use tokio::{
-    io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader},
-    sync::Semaphore,
+    io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader, BufWriter},
+    sync::{OwnedSemaphorePermit, Semaphore},
     time::Instant,
 };
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     RETRY_PAUSE,
-    consume::{attempt, poison, unanswered},
+    consume::{poison_rejection, run_attempt, unanswered_rejection},
     stage::{Input, Stage, StageDecision, StageError},
 };
 
@@ -22,8 +22,12 @@ use crate::{
 /// earlier.
 const OUTAGE_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-/// How many records may be started before the first one is written, as a multiple of the concurrency.
+/// The results are written in order, so finished records wait for a slow one before them. This limits the records that
+/// are started and not yet written, as a multiple of the concurrency.
 const STARTED_AHEAD: usize = 8;
+
+const INPUT_BUFFER_BYTES: usize = 1 << 20;
+const OUTPUT_BUFFER_BYTES: usize = 1 << 16;
 
 /// Opens an input file. Opens stdin if the path is `-` or missing.
 ///
@@ -31,12 +35,12 @@ const STARTED_AHEAD: usize = 8;
 /// [`Failure::Unavailable`] if the file cannot be opened.
 pub async fn open_input(path: Option<&Path>) -> Result<Box<dyn AsyncBufRead + Send + Unpin>, Failure> {
     match path.filter(|path| *path != Path::new("-")) {
-        None => Ok(Box::new(BufReader::with_capacity(1 << 20, tokio::io::stdin()))),
+        None => Ok(Box::new(BufReader::with_capacity(INPUT_BUFFER_BYTES, tokio::io::stdin()))),
         Some(path) => {
             let file = tokio::fs::File::open(path)
                 .await
                 .map_err(|error| Failure::Unavailable(format!("cannot open input {}: {error}", path.display())))?;
-            Ok(Box::new(BufReader::with_capacity(1 << 20, file)))
+            Ok(Box::new(BufReader::with_capacity(INPUT_BUFFER_BYTES, file)))
         }
     }
 }
@@ -56,6 +60,22 @@ pub struct Reading<'a, T> {
     pub stop: CancellationToken,
 }
 
+/// A line of the input whose record may start.
+struct InputLine {
+    /// The number of the line, from 1.
+    number: u64,
+    bytes: Vec<u8>,
+    /// Counts the record towards the concurrency until it is processed.
+    slot: OwnedSemaphorePermit,
+}
+
+/// What has become of a line of the input.
+enum LineOutcome<T> {
+    Blank,
+    Passed(T),
+    Rejected(Box<Rejection>),
+}
+
 /// Runs `stage` on the lines of `input`, `concurrency` records at a time. Writes the resulting records to `output` in
 /// the order of the input. A line that cannot be read becomes a rejection.
 ///
@@ -65,71 +85,120 @@ pub struct Reading<'a, T> {
 pub async fn run<S: Stage<Output: Record>>(
     stage: Arc<S>,
     input: impl AsyncBufRead + Send + Unpin,
-    Reading { source, seed, read, stop }: Reading<'_, S::Input>,
+    reading: Reading<'_, S::Input>,
     concurrency: usize,
     output: impl AsyncWrite + Send + Unpin,
-    mut rejected: Option<&mut (dyn Write + Send)>,
+    rejected: Option<&mut (dyn Write + Send)>,
 ) -> Result<Counts, Failure> {
-    let slots = &Arc::new(Semaphore::new(concurrency.max(1)));
-    // Cancelled by the caller, or by the first record for which a service stays unavailable.
-    let (stop_reading, log_throttle) = (stop.child_token(), Arc::new(LogThrottle::default()));
-    // A line is read only when its record can start. So after `stop` there are none that were read but not started.
-    let lines = stream::try_unfold((input, 0), |(mut input, number)| async move {
+    let concurrency = concurrency.max(1);
+    // The first failure also stops the reading. With a child token, that does not cancel the token of the caller.
+    let reading = Reading { stop: reading.stop.child_token(), ..reading };
+    let log_throttle = Arc::new(LogThrottle::default());
+
+    let slots = Arc::new(Semaphore::new(concurrency));
+    let outcomes = read_lines(input, &slots)
+        .take_until(reading.stop.cancelled())
+        .map(|line| process_line(line, &stage, &reading, &log_throttle))
+        .buffered(concurrency.saturating_mul(STARTED_AHEAD));
+
+    write_outcomes(outcomes, output, rejected, &reading.stop).await
+}
+
+/// Reads a line only once one of the `slots` is free for its record. So when the reading stops, there is no line that
+/// was read but not started.
+fn read_lines(
+    input: impl AsyncBufRead + Send + Unpin,
+    slots: &Arc<Semaphore>,
+) -> impl Stream<Item = Result<InputLine, Failure>> {
+    stream::try_unfold((input, 1), move |(mut input, number)| async move {
         let slot = Arc::clone(slots).acquire_owned().await.map_err(anyhow::Error::from)?;
-        let mut line = Vec::new();
-        let read = input.read_until(b'\n', &mut line).await?;
-        Ok::<_, Failure>((read > 0).then_some(((number + 1, line, slot), (input, number + 1))))
+
+        let mut bytes = Vec::new();
+        let bytes_read = input.read_until(b'\n', &mut bytes).await?;
+        if bytes_read == 0 {
+            return Ok(None);
+        }
+
+        let next_state = (input, number + 1);
+        Ok(Some((InputLine { number, bytes, slot }, next_state)))
+    })
+}
+
+/// Reads the record of a line, and runs the stage on it.
+async fn process_line<S: Stage>(
+    line: Result<InputLine, Failure>,
+    stage: &Arc<S>,
+    reading: &Reading<'_, S::Input>,
+    log_throttle: &Arc<LogThrottle>,
+) -> Result<LineOutcome<S::Output>, Failure> {
+    let InputLine { number, bytes, slot } = line?;
+    if bytes.trim_ascii().is_empty() {
+        return Ok(LineOutcome::Blank);
+    }
+    let record = match (reading.read)(reading.source, number, &bytes) {
+        Ok(record) => record,
+        Err(rejection) => return Ok(LineOutcome::Rejected(rejection)),
+    };
+
+    // In a task of its own, the record can use any core, and goes on while the output is written.
+    let stage = Arc::clone(stage);
+    let seed = reading.seed;
+    let stop = reading.stop.clone();
+    let log_throttle = Arc::clone(log_throttle);
+    let task = tokio::spawn(async move {
+        let decision = process_with_retries(&*stage, record, seed, &stop, &log_throttle).await;
+        drop(slot);
+        decision
     });
-    let verdicts = lines
-        .take_until(stop_reading.cancelled())
-        .map(async |line| {
-            let (number, line, slot) = line?;
-            if line.trim_ascii().is_empty() {
-                return Ok(None);
-            }
-            let record = match read(source, number, &line) {
-                Ok(record) => record,
-                Err(rejection) => return Ok(Some(Err(rejection))),
-            };
-            // In a task of its own, a record uses any core and goes on while the output is written.
-            let (stage, stop, log_throttle) = (Arc::clone(&stage), stop_reading.clone(), Arc::clone(&log_throttle));
-            let process = async move {
-                let verdict = process_with_retries(&*stage, record, seed, &stop, &log_throttle).await;
-                drop(slot);
-                verdict
-            };
-            let verdict = AbortOnDropHandle::new(tokio::spawn(process)).await??;
-            Ok(Some(verdict.into_result()))
-        })
-        .buffered(concurrency.max(1).saturating_mul(STARTED_AHEAD));
-    let mut verdicts = pin!(verdicts);
-    let (mut output, mut counts) = (tokio::io::BufWriter::with_capacity(1 << 16, output), Counts::default());
-    let mut result = Ok(());
-    while let Some(verdict) = verdicts.next().await {
-        match verdict {
-            Ok(Some(Ok(record))) => {
-                output.write_all(&line(&record)?).await?;
+
+    let decision = AbortOnDropHandle::new(task).await??;
+    Ok(match decision.into_result() {
+        Ok(record) => LineOutcome::Passed(record),
+        Err(rejection) => LineOutcome::Rejected(rejection),
+    })
+}
+
+/// Writes and counts the outcomes. After a failure, it cancels `stop_reading` and still writes the outcomes of all records
+/// that have started, because they may have cost money. Then it returns the first failure.
+async fn write_outcomes<T: Record>(
+    outcomes: impl Stream<Item = Result<LineOutcome<T>, Failure>>,
+    output: impl AsyncWrite + Send + Unpin,
+    mut rejected: Option<&mut (dyn Write + Send)>,
+    stop_reading: &CancellationToken,
+) -> Result<Counts, Failure> {
+    let mut outcomes = pin!(outcomes);
+    let mut output = BufWriter::with_capacity(OUTPUT_BUFFER_BYTES, output);
+    let mut counts = Counts::default();
+    let mut first_failure = None;
+
+    while let Some(outcome) = outcomes.next().await {
+        match outcome {
+            Ok(LineOutcome::Blank) => {}
+            Ok(LineOutcome::Passed(record)) => {
+                output.write_all(&records::line(&record)?).await?;
                 counts.passed += 1;
             }
-            Ok(Some(Err(rejection))) => {
+            Ok(LineOutcome::Rejected(rejection)) => {
                 if let Some(rejected) = &mut rejected {
-                    rejected.write_all(&line(&rejection)?)?;
+                    rejected.write_all(&records::line(&rejection)?)?;
                 }
                 counts.rejected += 1;
             }
-            Ok(None) => {} // a blank line
-            // The other started records may have cost money, so they are still finished and written.
             Err(failure) => {
                 stop_reading.cancel();
-                result = result.and(Err(failure));
+                first_failure.get_or_insert(failure);
             }
         }
     }
+
     output.flush().await?;
     if let Some(rejected) = &mut rejected {
         rejected.flush()?;
     }
-    result.map(|()| counts)
+    match first_failure {
+        Some(failure) => Err(failure),
+        None => Ok(counts),
+    }
 }
 
 /// Processes one record with the same number of attempts as [`crate::consume`]. If all of them fail, the record is
@@ -141,34 +210,54 @@ async fn process_with_retries<S: Stage>(
     stop: &CancellationToken,
     log_throttle: &LogThrottle,
 ) -> Result<StageDecision<S::Output>, Failure> {
-    let (mut failed_attempts, mut down_since) = (0, None);
+    let mut failed_attempts = 0;
+    let mut outage_start = None;
+
     while failed_attempts < MAX_ATTEMPTS {
-        match attempt(stage, record.clone(), seed).await {
-            Err(error @ StageError::Refused(_)) => return Ok(unanswered(record.function(), &error).into()),
-            Err(error @ StageError::Unanswered(_)) if failed_attempts + 1 == MAX_ATTEMPTS => {
-                return Ok(unanswered(record.function(), &error).into());
-            }
-            Err(StageError::Failed(reason) | StageError::Unanswered(reason)) => {
-                tracing::warn!(stage = %S::NAME, reason, "an attempt failed");
-                (failed_attempts, down_since) = (failed_attempts + 1, None);
-            }
-            Err(error) => {
-                let reason = error.to_string();
-                let since = *down_since.get_or_insert_with(Instant::now);
-                if stop.is_cancelled() || since.elapsed() > OUTAGE_TIMEOUT {
-                    return Err(Failure::Unavailable(reason));
-                }
-                if log_throttle.allows(&reason) {
-                    tracing::warn!(stage = %S::NAME, reason, "waiting for a service");
-                }
-                let _ = tokio::time::timeout(RETRY_PAUSE, stop.cancelled()).await;
-            }
-            Ok(verdict) => {
+        let error = match run_attempt(stage, record.clone(), seed).await {
+            Ok(decision) => {
                 log_throttle.reset();
-                return Ok(verdict);
+                return Ok(decision);
+            }
+            Err(error) => error,
+        };
+
+        let is_last_attempt = failed_attempts + 1 == MAX_ATTEMPTS;
+        match error {
+            StageError::Refused(_) => return Ok(unanswered_rejection(record.function(), &error).into()),
+            StageError::Unanswered(_) if is_last_attempt => {
+                return Ok(unanswered_rejection(record.function(), &error).into());
+            }
+            StageError::Failed(reason) | StageError::Unanswered(reason) => {
+                tracing::warn!(stage = %S::NAME, reason, "an attempt failed");
+                failed_attempts += 1;
+                outage_start = None;
+            }
+            StageError::Unavailable(_) | StageError::Deferred => {
+                let outage_start = *outage_start.get_or_insert_with(Instant::now);
+                pause_during_outage::<S>(error.to_string(), outage_start, stop, log_throttle).await?;
             }
         }
     }
+
     let function = records::Function { is_mendable: false, ..record.function().clone() };
-    Ok(poison(S::NAME, &function.id, &function).into())
+    Ok(poison_rejection(S::NAME, &function.id, &function).into())
+}
+
+/// Waits a moment before the next try. Fails if the outage has lasted too long, or if the filter is stopping.
+async fn pause_during_outage<S: Stage>(
+    reason: String,
+    outage_start: Instant,
+    stop: &CancellationToken,
+    log_throttle: &LogThrottle,
+) -> Result<(), Failure> {
+    if stop.is_cancelled() || outage_start.elapsed() > OUTAGE_TIMEOUT {
+        return Err(Failure::Unavailable(reason));
+    }
+
+    if log_throttle.allows(&reason) {
+        tracing::warn!(stage = %S::NAME, reason, "waiting for a service");
+    }
+    let _ = tokio::time::timeout(RETRY_PAUSE, stop.cancelled()).await;
+    Ok(())
 }

@@ -1,24 +1,25 @@
 //! The queues between the stages, and the two ways to run a stage.
 //!
 //! - [`Queue`], [`Consumer`], [`Receipt`]: what a queue can do
+//! - [`QueueName`]: the queues that each run has
 //! - [`memory`], [`rabbitmq`]: queues within one process and between machines
 //! - [`stage`]: what a stage is
 //! - [`consume`], [`filter`]: run a stage on the messages of a queue or on the lines of a file
-//! - [`standing`]: workers that serve every run, and what they and the coordinators tell each other
+//! - [`standing`]: the *standing* workers, which serve every run on their broker
 //! - [`worker_process`]: what the worker programs of a fleet have in common
-//! - [`legacy`]: what only `submit`, `sink` and workers with `--run` need
+//! - [`legacy`]: the old fleet, which consists of `submit`, `sink` and workers with `--run`
 
 pub mod consume;
 pub mod filter;
 pub mod legacy;
 pub mod memory;
+mod queue_name;
 pub mod rabbitmq;
 pub mod stage;
 pub mod standing;
 pub mod worker_process;
 
 use std::{
-    fmt,
     hash::{BuildHasher as _, RandomState},
     pin::Pin,
     time::{Duration, SystemTime},
@@ -27,111 +28,7 @@ use std::{
 use records::message::Message;
 use tokio_util::sync::CancellationToken;
 
-/// The queues of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum QueueName {
-    /// Functions that need example inputs.
-    Functions,
-    /// Example inputs that need to be executed.
-    Inputs,
-    /// Executed functions, rejections and control messages for the sink.
-    Outcomes,
-    /// Records that come back to the model. Workers process them before new functions.
-    Repairs,
-    /// Questions for the reviewer that a worker with another role has passed on.
-    Reviews,
-    /// Prompts for the blind reader that a worker with another role has passed on.
-    Attempts,
-    /// Records that wait for a batch. Only `run` has this queue.
-    Deferred,
-    /// Functions that wait for another attempt. Only workers of 0.8.0 and older use it.
-    FunctionsRetry,
-    /// Example inputs that wait for another attempt.
-    InputsRetry,
-    /// Functions that may crash workers. They are processed one at a time.
-    FunctionsIsolated,
-    /// Example inputs that may crash workers. They are processed one at a time.
-    InputsIsolated,
-    /// Dead letters: messages that belong to no item, and messages that the broker gave up on.
-    Dead,
-    /// A single message with the identity of the run that uses these queues.
-    Run,
-    /// A single message with the latest run status of the sink.
-    Progress,
-    /// What each process has said about itself in the last seconds.
-    Processes,
-    /// What standing workers tell the coordinator.
-    Reports,
-    /// The pings that show which coordinator owns the run.
-    Owner,
-}
-
-impl QueueName {
-    /// All queues of a fleet.
-    pub const ALL: [Self; 16] = [
-        Self::Functions,
-        Self::Inputs,
-        Self::Outcomes,
-        Self::Repairs,
-        Self::Reviews,
-        Self::Attempts,
-        Self::FunctionsRetry,
-        Self::InputsRetry,
-        Self::FunctionsIsolated,
-        Self::InputsIsolated,
-        Self::Dead,
-        Self::Run,
-        Self::Progress,
-        Self::Processes,
-        Self::Reports,
-        Self::Owner,
-    ];
-
-    /// The name without the prefix of the run.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Functions => "functions",
-            Self::Inputs => "inputs",
-            Self::Outcomes => "outcomes",
-            Self::Repairs => "repairs",
-            Self::Reviews => "reviews",
-            Self::Attempts => "attempts",
-            Self::Deferred => "deferred",
-            Self::FunctionsRetry => "functions.retry",
-            Self::InputsRetry => "inputs.retry",
-            // The broker's user for worker-exec may read all queues whose names end in `.inputs`.
-            Self::FunctionsIsolated => "isolated.functions",
-            Self::InputsIsolated => "isolated.inputs",
-            Self::Dead => "dead",
-            Self::Run => "run",
-            Self::Progress => "progress",
-            Self::Processes => "processes",
-            Self::Reports => "reports",
-            Self::Owner => "owner",
-        }
-    }
-
-    /// Whether it is the queue of a role.
-    pub fn is_of_role(self) -> bool {
-        matches!(self, Self::Reviews | Self::Attempts)
-    }
-
-    /// Whether the runs of some older release lack it.
-    pub fn may_be_missing(self) -> bool {
-        self.is_of_role() || matches!(self, Self::Reports | Self::Owner)
-    }
-
-    /// Whether the queue contains records. The others only say something about the run.
-    pub fn holds_work(self) -> bool {
-        !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports | Self::Owner)
-    }
-}
-
-impl fmt::Display for QueueName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
-    }
-}
+pub use self::queue_name::QueueName;
 
 /// Why an operation on a queue failed.
 #[derive(Debug, thiserror::Error)]
@@ -156,13 +53,14 @@ pub enum QueueError {
         /// The virtual host that it is in.
         virtual_host: String,
     },
-    /// The run does not exist, or one of its queues.
+    /// The run or one of its queues does not exist.
     #[error("{0}")]
     Unknown(String),
 }
 
-/// A text that no other call in any process returns.
+/// Returns a random id, which in practice no other call in any process returns.
 pub fn unique_id() -> String {
+    // Each `RandomState` has other random keys, so the hash of a constant is a random number.
     format!("{:016x}", RandomState::new().hash_one(0))
 }
 
@@ -189,7 +87,8 @@ pub trait Queue: Clone + Send + Sync + 'static {
         stop: &CancellationToken,
     ) -> impl Future<Output = Result<(), QueueError>> + Send;
 
-    /// Starts to receive messages. At most `prefetch` of them are neither acknowledged nor requeued at a time.
+    /// Starts to receive messages. The consumer holds at most `prefetch` messages that are not yet acknowledged or
+    /// requeued.
     fn consume(&self, from: QueueName, prefetch: u16) -> Self::Consumer;
 }
 
@@ -199,8 +98,8 @@ pub trait Consumer: Send + 'static {
     /// lost connection. Cancelling the call loses nothing.
     fn next(&mut self) -> impl Future<Output = Option<Delivery>> + Send;
 
-    /// Stops receiving. Requeues messages that have arrived but were not returned by [`Self::next`]. Deliveries that it
-    /// has returned can still be acknowledged.
+    /// Stops receiving. Requeues messages that have arrived but were not returned by [`Self::next`]. Deliveries that
+    /// were returned can still be acknowledged.
     fn retire(self) -> impl Future<Output = ()> + Send;
 }
 

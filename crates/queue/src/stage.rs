@@ -37,12 +37,12 @@ pub trait Output: Send + 'static {
     /// Creates the message for the next stage.
     fn message(&self, address: Address) -> Message;
 
-    /// Whether the record goes back to the stage before.
+    /// Whether the record goes back to the previous stage.
     fn goes_back(&self) -> bool {
         false
     }
 
-    /// What the metrics count it as: one of [`Stage::OUTCOMES`].
+    /// The label under which the metrics count the record. It is one of [`Stage::OUTCOMES`].
     fn outcome(&self) -> &'static str {
         "pass"
     }
@@ -54,22 +54,26 @@ impl<T: Record> Output for T {
     }
 }
 
-/// The LLM servers that could answer a record. Each id stands for a [`records::fleet::ServerGroup`].
+/// The LLM servers that could answer a record. The servers of one worker form a
+/// [`records::fleet::ServerGroup`], which is named here by its id.
 #[derive(Clone, Debug, Default)]
 pub struct ServerChoice {
-    /// The servers of this worker.
+    /// The id of this worker's server group.
     pub own: String,
-    /// Whether they have lately timed out on all records of this kind.
+    /// Whether this worker's servers have lately timed out on all records of this kind.
     pub is_too_slow: bool,
-    /// The servers of all workers. `None` while they are not known yet.
+    /// The ids of the server groups of all workers. `None` while they are not known yet.
     pub of_fleet: Option<BTreeSet<String>>,
 }
 
 impl ServerChoice {
     /// Whether another worker may have servers that are not among the `tried` ones.
     pub fn has_others(&self, tried: &BTreeSet<String>) -> bool {
-        let is_untried = |id: &String| *id != self.own && !tried.contains(id);
-        self.of_fleet.as_ref().is_none_or(|ids| ids.iter().any(is_untried))
+        match &self.of_fleet {
+            Some(group_ids) => group_ids.iter().any(|id| *id != self.own && !tried.contains(id)),
+            // While the groups of the fleet are not known, there may be others.
+            None => true,
+        }
     }
 }
 
@@ -84,7 +88,7 @@ pub trait Stage: Send + Sync + 'static {
     /// The values of [`Output::outcome`].
     const OUTCOMES: &[&str] = &["pass"];
 
-    /// Processes one record. The same record, settings and `seed` always give the same verdict. Many calls run at the
+    /// Processes one record. The same record, settings and `seed` always give the same decision. Many calls run at the
     /// same time.
     ///
     /// A bad program or a bad answer of a model leads to a [`StageDecision`]. Only a failing service is an [`Err`].
@@ -114,13 +118,14 @@ pub trait Stage: Send + Sync + 'static {
         usize::MAX
     }
 
-    /// How many records the stage can use at once now. A worker asks for about as many, so that others can have the rest.
-    /// By default, only the concurrency limits this.
+    /// How many records the stage can use at this moment. A worker takes about that many from its queues, and leaves the
+    /// rest to other workers. The default is [`Self::concurrency`].
     fn capacity(&self) -> usize {
         self.concurrency()
     }
 
-    /// Says which service is down if no record can be processed for that reason. `case2code status` shows it.
+    /// If no record can be processed because a service is down, returns a text that names the service. `case2code status`
+    /// shows that text.
     fn outage(&self) -> Option<String> {
         None
     }
@@ -140,7 +145,8 @@ pub trait Stage: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Whether the worker should leave all records to others for now. The stage must find out by itself when that ends.
+    /// Whether the worker should leave all records to other workers for now. The stage gets no records meanwhile, so it
+    /// must find out by itself when it works again.
     fn is_down(&self) -> bool {
         false
     }

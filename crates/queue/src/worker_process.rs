@@ -1,4 +1,7 @@
-//! What the worker programs of a fleet have in common.
+//! The start that worker-llm and worker-exec have in common: logs, flags, metrics and signals.
+//!
+//! Without `--run`, a worker is a *standing* worker, which serves every run on its broker. With `--run`, it is part of
+//! the old fleet and serves only that run.
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
 
@@ -35,6 +38,7 @@ pub(crate) struct WorkerArgs {
 
 /// A worker that has read its flags.
 pub struct WorkerProcess {
+    /// The name of the program, such as `worker-llm`.
     pub(crate) name: String,
     matches: ArgMatches,
     pub(crate) args: WorkerArgs,
@@ -44,7 +48,7 @@ pub struct WorkerProcess {
 }
 
 impl WorkerProcess {
-    /// The `main` function of a worker. `command` has the flags of its stage.
+    /// The `main` function of a worker. `command` has the flags of its stage, and `work` is called once they are read.
     pub async fn run<F>(command: Command, work: impl FnOnce(Self) -> F) -> ExitCode
     where
         F: Future<Output = Result<(), Failure>>,
@@ -52,45 +56,61 @@ impl WorkerProcess {
         if let Some(exit_code) = telemetry::probe() {
             return exit_code;
         }
+
         telemetry::init_logs();
         runtime::descriptors::raise_limit();
-        let result = async { work(Self::prepare(command).await?).await };
-        runtime::error::exit(ignore_interrupted(result.await))
+
+        let result = match Self::prepare(command).await {
+            Ok(process) => work(process).await,
+            Err(failure) => Err(failure),
+        };
+        runtime::error::exit(ignore_interrupted(result))
     }
 
+    /// Reads the settings, begins to listen for signals, and serves the metrics.
     async fn prepare(command: Command) -> Result<Self, Failure> {
         let name = command.get_name().to_owned();
         let command = WorkerArgs::augment_args(command).version(env!("CARGO_PKG_VERSION")).max_term_width(100);
         let matches = settings::read(command)?;
         let args = parse::<WorkerArgs>(&matches)?;
         if args.broker.run.is_some() {
+            // The name is not needed yet. The call fails early if `--run` or `--part` is invalid.
             args.broker.part_name()?;
         }
-        let telemetry = Telemetry::of(&name, Some(args.broker.run.as_deref().unwrap_or(standing::RUN_LABEL)))?;
+
+        let run_label = args.broker.run.as_deref().unwrap_or(standing::RUN_LABEL);
+        let telemetry = Telemetry::of(&name, Some(run_label))?;
         let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
         telemetry.serve(args.metrics_addr)?;
+
         Ok(Self { name, matches, args, telemetry, stop })
     }
 
-    /// A group of settings, from the flags, the environment and the settings file.
+    /// Reads a group of settings from the flags, the environment and the settings file.
     pub fn settings<T: FromArgMatches>(&self) -> Result<T, Failure> {
         parse(&self.matches)
     }
 
-    /// The run that `--run` names. `None` for a standing worker.
+    /// Returns the settings of the run that `--run` names. `None` for a standing worker.
     pub fn own_run(&self) -> Option<&BrokerSettings> {
-        Some(&self.args.broker).filter(|broker| broker.run.is_some())
+        let broker = &self.args.broker;
+        if broker.run.is_some() { Some(broker) } else { None }
     }
 
-    /// Serves every run on the broker until the process is stopped. `planned` are the flags that a run decides.
-    pub async fn stand(&self, resources: impl Resources, planned: Vec<String>) -> Result<(), Failure> {
-        let unread = planned.iter().map(String::as_str).chain(["profile", "parts", "part"]);
-        settings::warn_of(unread, "without --run; give it to `case2code run --fleet`");
+    /// Serves every run on the broker until the process is stopped.
+    ///
+    /// `planned_flags` names the flags whose values come from the plan of each run. If the user has given one of them to
+    /// the worker, it is ignored with a warning.
+    pub async fn stand(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
+        let ignored_flags = planned_flags.iter().map(String::as_str).chain(["profile", "parts", "part"]);
+        settings::warn_of(ignored_flags, "without --run; give it to `case2code run --fleet`");
         settings::warn_of(["same-settings"], "without --run, because the worker follows each run's plan");
+
         standing::serve(resources, &self.args.broker, &self.telemetry, &self.stop).await
     }
 
-    /// Starts the stage. Tries again for up to `--startup-wait` seconds while a service is not available.
+    /// Calls `start`, which starts what the stage needs. Tries again for up to `--startup-wait` seconds while a
+    /// service is not available.
     pub async fn start<T, F>(&self, start: impl FnMut() -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,

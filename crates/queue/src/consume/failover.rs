@@ -5,34 +5,47 @@ use runtime::attempt::MAX_ATTEMPTS;
 
 use crate::stage::ServerChoice;
 
-/// Each timeout takes minutes, and later shards wait for the function. So a large fleet does not try all its servers.
+/// A function fails after this many timeouts or errors of servers, even if a large fleet has servers that are untried.
+/// Each timeout takes minutes, and later shards wait for the function.
 const MAX_SERVER_FAILURES: u32 = 8;
 
-/// After this many passes, a record is tried even on slow servers. All others may be just as slow.
+/// After a record was passed on this often, it is tried even on slow servers, because all others may be just as slow.
 const MAX_PASSES_OF_SLOW_SERVERS: u32 = 120;
 
-/// Whether a worker should leave the record to others, without trying it.
+/// Whether a worker should leave the record to workers with other servers, without trying it.
 pub(super) fn passes_on(history: &RetryHistory, servers: &ServerChoice) -> bool {
     let has_failed_here = history.failed_on.contains(&servers.own);
     let is_too_slow = servers.is_too_slow && history.passes < MAX_PASSES_OF_SLOW_SERVERS;
-    (has_failed_here || is_too_slow) && servers.has_others(&history.failed_on)
+    let is_unpromising_here = has_failed_here || is_too_slow;
+
+    is_unpromising_here && servers.has_others(&history.failed_on)
 }
 
-/// The history of a record on which this worker's servers have just failed. `None` if the function has failed.
+/// Adds to the history of a record that this worker's servers have just failed on it. Returns the new history, or `None`
+/// if the record gets no further attempt.
 pub(super) fn after_failure(
     history: &RetryHistory,
     servers: Option<&ServerChoice>,
     is_refusal: bool,
 ) -> Option<RetryHistory> {
     let mut history = history.clone();
-    history.failed_on.extend(servers.map(|servers| servers.own.clone()));
-    history.server_failures = history.server_failures.saturating_add((!is_refusal).into());
+    if let Some(servers) = servers {
+        history.failed_on.insert(servers.own.clone());
+    }
+    // A refusal takes no time, so it does not count towards the limit.
+    if !is_refusal {
+        history.server_failures = history.server_failures.saturating_add(1);
+    }
 
     let is_hopeless = history.server_failures >= MAX_SERVER_FAILURES || history.failed_on.len() >= MAX_TRIED_GROUPS;
-    let has_other_servers = servers.is_some_and(|servers| servers.has_others(&history.failed_on));
-    // A timeout or a crash may not happen again. A refusal will.
-    let may_be_chance = !is_refusal && history.server_failures < MAX_ATTEMPTS;
-    (!is_hopeless && (has_other_servers || may_be_chance)).then_some(history)
+    if is_hopeless {
+        return None;
+    }
+
+    let has_untried_servers = servers.is_some_and(|servers| servers.has_others(&history.failed_on));
+    // A timeout or a crash may not happen again on the same servers, but a refusal will.
+    let same_servers_may_succeed = !is_refusal && history.server_failures < MAX_ATTEMPTS;
+    if has_untried_servers || same_servers_may_succeed { Some(history) } else { None }
 }
 
 #[cfg(test)]

@@ -1,115 +1,137 @@
-//! The consumers of one loop: one for the suspects of crashes, and as many for other records as its capacity needs.
+//! Takes the messages of one loop from its queues.
+//!
+//! One consumer receives *suspects*, which are records that may crash the worker. The other consumers receive ordinary
+//! records. A consumer's *prefetch* is the most messages that it holds at once. The prefetch cannot change, so consumers
+//! are added and retired as the capacity of the loop changes.
 
 use std::time::Duration;
 
 use futures_util::future::{join_all, select_all};
-use runtime::attempt::MAX_ATTEMPTS;
 
-use super::route::Route;
+use super::{route::Route, suspects};
 use crate::{Consumer, Delivery, Queue};
 
-/// How long a worker must have lasted to take a suspect, by the number of workers that have died on that suspect.
-/// A worker that dies soon after each start, whatever it holds, thus makes no function `poison`.
-const MIN_UPTIMES: [Duration; MAX_ATTEMPTS as usize] =
-    [Duration::from_secs(5), Duration::from_secs(20), Duration::from_secs(60)];
-
-/// How many workers have died on an isolated record.
-pub(super) fn crashes_of(delivery: &Delivery) -> u32 {
-    let since_published = u32::try_from(delivery.delivery_count).unwrap_or(u32::MAX);
-    delivery.message.history.crashes.saturating_add(since_published)
+/// A message that the loop has received.
+pub(super) struct ReceivedMessage {
+    pub delivery: Delivery,
+    /// Whether it came from the isolated queue.
+    pub is_suspect: bool,
 }
 
-/// How long a worker must have lasted to take an isolated record. Any worker can reject one that has no attempt left.
-pub(super) fn min_uptime_for(delivery: &Delivery) -> Duration {
-    MIN_UPTIMES.get(crashes_of(delivery) as usize).copied().unwrap_or_default()
-}
-
+/// The consumers of one loop.
 pub(super) struct Intake<Q: Queue> {
     queue: Q,
     route: Route,
-    suspects: Option<Q::Consumer>,
-    /// The worker takes no suspect before it has lasted this long.
-    min_uptime: Duration,
-    /// The consumers of a more urgent queue stand before the others.
-    others: Vec<Q::Consumer>,
-    /// How many messages they take from each queue.
-    prefetch: u16,
-    /// If a suspect crashes the worker, all its messages count as delivered once more. So it takes no others until no
-    /// suspect comes.
-    takes_others: bool,
+    suspect_consumer: Option<Q::Consumer>,
+    /// The worker takes no suspect before it has been running for this long.
+    min_uptime_for_suspects: Duration,
+    /// The consumers of ordinary records, grouped by queue. The group of the most urgent queue comes first.
+    ordinary_consumers: Vec<Q::Consumer>,
+    /// The sum of the prefetches in each of these groups.
+    prefetch_per_queue: u16,
+    /// False while suspects may be waiting. If a suspect crashed the worker, each ordinary message that the worker holds
+    /// would count as delivered once more.
+    takes_ordinary_records: bool,
 }
 
 impl<Q: Queue> Intake<Q> {
+    /// Creates an intake without consumers. [`Self::resize`] starts them.
     pub fn new(queue: Q, route: Route) -> Self {
-        let min_uptime = MIN_UPTIMES[0];
-        Self { queue, route, suspects: None, min_uptime, others: Vec::new(), prefetch: 0, takes_others: false }
-    }
-
-    /// Starts and retires consumers, so that they hold about `capacity` messages, and never more than `concurrency`.
-    pub async fn resize(&mut self, capacity: u16, concurrency: u16, uptime: Duration) {
-        if self.suspects.is_none() && uptime >= self.min_uptime {
-            self.suspects = Some(self.queue.consume(self.route.isolated, 1));
-        }
-        self.takes_others |= self.suspects.is_none();
-        if !self.takes_others {
-            return;
-        }
-
-        if capacity < self.prefetch / 3 {
-            self.retire_others().await;
-        }
-        if capacity > self.prefetch {
-            // The prefetch of a consumer is fixed, so further ones take the rest. Small steps would need many of them.
-            self.add_others((capacity - self.prefetch).max(self.prefetch / 8).min(concurrency - self.prefetch));
+        Self {
+            queue,
+            route,
+            suspect_consumer: None,
+            min_uptime_for_suspects: suspects::SHORTEST_MIN_UPTIME,
+            ordinary_consumers: Vec::new(),
+            prefetch_per_queue: 0,
+            takes_ordinary_records: false,
         }
     }
 
-    fn add_others(&mut self, prefetch: u16) {
-        let consumers_of_each = self.others.len() / self.route.from.len() + 1;
-        for (position, name) in self.route.from.iter().enumerate() {
-            self.others.insert(position * consumers_of_each, self.queue.consume(*name, prefetch));
+    /// Starts and retires consumers, so that they hold about `capacity` messages of each queue, and never more than
+    /// `concurrency`.
+    pub async fn resize(&mut self, capacity: u16, concurrency: u16, worker_uptime: Duration) {
+        if self.suspect_consumer.is_none() {
+            if worker_uptime >= self.min_uptime_for_suspects {
+                self.suspect_consumer = Some(self.queue.consume(self.route.isolated, 1));
+            } else {
+                // No suspect can come yet, so ordinary records need not wait for one.
+                self.takes_ordinary_records = true;
+            }
         }
-        self.prefetch += prefetch;
+
+        if self.takes_ordinary_records {
+            self.resize_ordinary_consumers(capacity, concurrency).await;
+        }
     }
 
-    async fn retire_others(&mut self) {
-        join_all(self.others.drain(..).map(Consumer::retire)).await;
-        self.prefetch = 0;
+    async fn resize_ordinary_consumers(&mut self, capacity: u16, concurrency: u16) {
+        let holds_far_too_many = capacity < self.prefetch_per_queue / 3;
+        if holds_far_too_many {
+            self.retire_ordinary_consumers().await;
+        }
+
+        if capacity > self.prefetch_per_queue {
+            let missing = capacity - self.prefetch_per_queue;
+            // Each step adds consumers, so small steps would lead to very many of them.
+            let smallest_step = self.prefetch_per_queue / 8;
+            let largest_step = concurrency - self.prefetch_per_queue;
+            self.add_ordinary_consumers(missing.max(smallest_step).min(largest_step));
+        }
     }
 
-    /// Takes other records than suspects from now on.
-    pub fn widen(&mut self) {
-        self.takes_others = true;
+    /// Adds one consumer for each queue, at the start of that queue's group.
+    fn add_ordinary_consumers(&mut self, prefetch: u16) {
+        let new_group_size = self.ordinary_consumers.len() / self.route.from.len() + 1;
+        for (group, name) in self.route.from.iter().enumerate() {
+            self.ordinary_consumers.insert(group * new_group_size, self.queue.consume(*name, prefetch));
+        }
+        self.prefetch_per_queue += prefetch;
     }
 
-    /// Requeues the waiting messages, and takes only suspects until [`Self::widen`].
-    pub async fn narrow(&mut self) {
-        self.retire_others().await;
-        self.takes_others = false;
+    async fn retire_ordinary_consumers(&mut self) {
+        join_all(self.ordinary_consumers.drain(..).map(Consumer::retire)).await;
+        self.prefetch_per_queue = 0;
     }
 
-    /// Takes no suspect until the worker has lasted this long.
+    /// Takes ordinary records as well as suspects, from the next [`Self::resize`] on.
+    pub fn take_all_records(&mut self) {
+        self.takes_ordinary_records = true;
+    }
+
+    /// Requeues the ordinary messages that are waiting, and takes only suspects until [`Self::take_all_records`].
+    pub async fn take_only_suspects(&mut self) {
+        self.retire_ordinary_consumers().await;
+        self.takes_ordinary_records = false;
+    }
+
+    /// Takes no suspect until the worker has been running for `min_uptime`.
     pub async fn postpone_suspects(&mut self, min_uptime: Duration) {
-        self.min_uptime = min_uptime;
-        join_all(self.suspects.take().map(Consumer::retire)).await;
+        self.min_uptime_for_suspects = min_uptime;
+        if let Some(consumer) = self.suspect_consumer.take() {
+            consumer.retire().await;
+        }
     }
 
     /// Requeues all waiting messages, and takes none until the next [`Self::resize`].
-    pub async fn retire(&mut self) {
-        join_all(self.others.drain(..).chain(self.suspects.take()).map(Consumer::retire)).await;
-        self.prefetch = 0;
-        self.takes_others = false;
+    pub async fn retire_all(&mut self) {
+        let consumers = self.ordinary_consumers.drain(..).chain(self.suspect_consumer.take());
+        join_all(consumers.map(Consumer::retire)).await;
+
+        self.prefetch_per_queue = 0;
+        self.takes_ordinary_records = false;
     }
 
-    /// Waits for a delivery, and says whether it is a suspect. The most urgent queue wins. `None` if a queue is closed.
-    pub async fn next(&mut self) -> Option<(Delivery, bool)> {
-        let has_suspects = self.suspects.is_some();
+    /// Waits for a message. If several are ready, a suspect comes first, and then the message of the most urgent queue.
+    /// Returns `None` if a queue is closed and empty.
+    pub async fn next(&mut self) -> Option<ReceivedMessage> {
+        let has_suspect_consumer = self.suspect_consumer.is_some();
         let mut deliveries = Vec::new();
-        for consumer in self.suspects.iter_mut().chain(&mut self.others) {
+        for consumer in self.suspect_consumer.iter_mut().chain(&mut self.ordinary_consumers) {
             deliveries.push(Box::pin(consumer.next()));
         }
 
         let (delivery, position, _) = select_all(deliveries).await;
-        Some((delivery?, has_suspects && position == 0))
+        Some(ReceivedMessage { delivery: delivery?, is_suspect: has_suspect_consumer && position == 0 })
     }
 }

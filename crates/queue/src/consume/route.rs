@@ -5,15 +5,17 @@ use crate::QueueName;
 /// The queues that a stage reads from and writes to.
 #[derive(Clone, Copy, Debug)]
 pub struct Route {
-    /// The queue whose records are processed one at a time and before all others, because they may crash the worker.
+    /// The queue for records that may crash the worker. They are taken one at a time, and before all other records.
     pub isolated: QueueName,
-    /// The queues that other records come from, the most urgent first.
+    /// The queues that ordinary records come from, the most urgent first.
     pub from: &'static [QueueName],
     /// The queue for the results.
     pub to: QueueName,
-    /// The queue for results that go back to the stage before. The first stage has none, and names its own.
+    /// The queue for results that go back to the previous stage. The first stage has no such results, and names one of
+    /// its own queues here.
     pub back: QueueName,
-    /// The queue for records that need another attempt. If it is `back`, they go before new work, and wait in the worker.
+    /// The queue for records that need another attempt. If this is the same queue as `back`, the records wait in the
+    /// worker before they are published, and are then taken before new work.
     pub retry: QueueName,
 }
 
@@ -26,6 +28,7 @@ impl Route {
         back: QueueName::Repairs,
         retry: QueueName::Repairs,
     };
+
     /// The route of worker-exec: example inputs become outcomes.
     pub const EXECUTE: Self = Self {
         isolated: QueueName::InputsIsolated,
@@ -35,9 +38,16 @@ impl Route {
         retry: QueueName::InputsRetry,
     };
 
-    /// Whether the worker repeats failed attempts itself. A worker with one role may not read `retry`, and whoever does
-    /// would pass the record on to the end of the role's queue.
+    /// Whether `retry` is a queue of its own, which holds each record back for a while.
+    pub(super) fn has_delaying_retry_queue(&self) -> bool {
+        self.retry != self.back
+    }
+
+    /// Whether the worker repeats failed attempts itself, instead of publishing them to `retry`.
+    ///
+    /// A worker-llm that serves a single role, such as the reviewer, may not be reading `retry`. The worker that does
+    /// read it would forward the record to the end of the role's queue, where it would wait behind all other records.
     pub(super) fn retries_in_worker(&self) -> bool {
-        self.retry == self.back && !self.from.contains(&self.retry)
+        !self.has_delaying_retry_queue() && !self.from.contains(&self.retry)
     }
 }

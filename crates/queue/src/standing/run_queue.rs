@@ -1,5 +1,7 @@
-//! The queues of one run, as a standing worker uses them. It takes only messages of its plan, and reports what a result
-//! has cost before it publishes that result.
+//! The queues of one run, as a standing worker uses them. They differ from the plain queues in two ways:
+//!
+//! - The worker receives only the messages of the plan that it follows, and requests that expect a reply.
+//! - Before a result is published, a report tells the coordinator the *usage*, which is what the results have cost.
 
 use std::sync::{
     Arc,
@@ -9,7 +11,7 @@ use std::sync::{
 use records::{
     RecordType,
     fleet::{Announcement, Report},
-    message::Message,
+    message::{Message, RunId},
 };
 use serde_json::Value;
 use tokio::sync::Mutex;
@@ -20,22 +22,26 @@ use crate::{
     rabbitmq::{RabbitQueue, consumer::RabbitConsumer},
 };
 
+/// The queues of one run. Clones share them.
 #[derive(Clone)]
 pub(super) struct RunQueue {
     queue: RabbitQueue,
-    /// `None` without a plan. Nobody reads reports then.
+    /// `None` for an announcement without a plan. Nobody reads reports then.
     plan_id: Option<String>,
-    record_type: RecordType,
+    report_type: RecordType,
     make_report: Arc<dyn Fn() -> Report + Send + Sync>,
-    /// It is locked while a report is published, so results that come together share the next report.
-    reported_usage: Arc<Mutex<Reported>>,
+    /// Locked while a report is being published. So the results that finish meanwhile share the next report.
+    confirmed_report: Arc<Mutex<ConfirmedReport>>,
+    /// How many reports [`Self::report_usage`] has begun. This count gives each of them its number.
     begun_reports: Arc<AtomicU64>,
 }
 
-/// The last report that the broker has confirmed.
+/// What the broker has confirmed so far.
 #[derive(Default)]
-struct Reported {
+struct ConfirmedReport {
+    /// The number of the last report that [`RunQueue::report_usage`] has finished.
     number: u64,
+    /// The usage in the last confirmed report.
     usage: Value,
 }
 
@@ -43,54 +49,71 @@ impl RunQueue {
     pub fn new(
         queue: RabbitQueue,
         run: &Announcement,
-        record_type: RecordType,
+        report_type: RecordType,
         make_report: impl Fn() -> Report + Send + Sync + 'static,
     ) -> Self {
-        let plan_id = run.plan.is_some().then(|| run.plan_id.clone());
+        let plan_id = if run.plan.is_some() { Some(run.plan_id.clone()) } else { None };
+
         Self {
             queue,
             plan_id,
-            record_type,
+            report_type,
             make_report: Arc::new(make_report),
-            reported_usage: Arc::default(),
+            confirmed_report: Arc::default(),
             begun_reports: Arc::default(),
         }
     }
 
-    /// A failure does no harm, because the next report has all of this one.
-    pub async fn report(&self) -> Result<(), QueueError> {
-        let mut reported = self.reported_usage.lock().await;
+    /// Tries once to publish a report. A failure does no harm, because the next report repeats all that this one says.
+    pub async fn publish_report(&self) -> Result<(), QueueError> {
+        let mut confirmed = self.confirmed_report.lock().await;
         let report = self.current_report();
+
         if self.plan_id.is_some() {
-            self.queue.publish(QueueName::Reports, &report.message(self.record_type)).await?;
-            reported.usage = report.usage;
+            self.queue.publish(QueueName::Reports, &report.message(self.report_type)).await?;
+            confirmed.usage = report.usage;
         }
         Ok(())
     }
 
     fn current_report(&self) -> Report {
-        Report { is_busy: !self.queue.held().is_empty(), ..(self.make_report)() }
+        let holds_messages = !self.queue.held().is_empty();
+        Report { is_busy: holds_messages, ..(self.make_report)() }
     }
 
     /// Returns once the broker has a report with all the usage up to this call.
     async fn report_usage(&self, stop: &CancellationToken) -> Result<(), QueueError> {
-        let begun_before = self.begun_reports.load(Ordering::SeqCst);
-        let mut reported = self.reported_usage.lock().await;
-        if reported.number > begun_before {
+        let begun_before_this_call = self.begun_reports.load(Ordering::SeqCst);
+        let mut confirmed = self.confirmed_report.lock().await;
+        if confirmed.number > begun_before_this_call {
+            // While this call waited for the lock, another call made a report. That report includes our usage.
             return Ok(());
         }
+
         let number = self.begun_reports.fetch_add(1, Ordering::SeqCst) + 1;
         let report = self.current_report();
-        if report.usage != reported.usage {
-            self.queue.publish_with_retry(QueueName::Reports, &report.message(self.record_type), stop).await?;
+        if report.usage != confirmed.usage {
+            self.queue.publish_with_retry(QueueName::Reports, &report.message(self.report_type), stop).await?;
         }
-        *reported = Reported { number, usage: report.usage };
+
+        *confirmed = ConfirmedReport { number, usage: report.usage };
         Ok(())
     }
 
-    /// A message of an earlier plan is dropped, because the coordinator publishes its item again. Without a plan, the
-    /// message waits for a worker that has one.
-    async fn pass_over(self, delivery: Delivery) -> Result<(), QueueError> {
+    /// Whether this worker should process the message.
+    fn is_for_this_worker(&self, message: &Message) -> bool {
+        let is_request = message.address.reply_to.is_some();
+        // In a run with a plan, each message has the id of its plan in place of the id of the run.
+        let RunId(plan_id_of_message) = &message.address.run_id;
+
+        is_request || self.plan_id.as_ref() == Some(plan_id_of_message)
+    }
+
+    /// Gets rid of a message that is not for this worker.
+    ///
+    /// If the worker has a plan, the message belongs to an earlier plan. It is dropped, because the coordinator publishes
+    /// its item again. If the worker has no plan, the message is requeued for a worker that has one.
+    async fn skip(self, delivery: Delivery) -> Result<(), QueueError> {
         if self.plan_id.is_none() {
             self.queue.publish(QueueName::InputsRetry, &delivery.message).await?;
         }
@@ -102,7 +125,7 @@ impl Queue for RunQueue {
     type Consumer = PlanConsumer;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
-        let _ = self.report().await;
+        let _ = self.publish_report().await;
         self.queue.publish(to, message).await
     }
 
@@ -117,29 +140,28 @@ impl Queue for RunQueue {
     }
 
     fn consume(&self, from: QueueName, prefetch: u16) -> PlanConsumer {
-        PlanConsumer { all: self.queue.consume(from, prefetch), run: self.clone() }
+        PlanConsumer { unfiltered: self.queue.consume(from, prefetch), run_queue: self.clone() }
     }
 }
 
 /// Receives requests, and the messages of one plan.
 pub(super) struct PlanConsumer {
-    all: RabbitConsumer,
-    run: RunQueue,
+    unfiltered: RabbitConsumer,
+    run_queue: RunQueue,
 }
 
 impl Consumer for PlanConsumer {
     async fn next(&mut self) -> Option<Delivery> {
         loop {
-            let delivery = self.all.next().await?;
-            let address = &delivery.message.address;
-            if address.reply_to.is_some() || self.run.plan_id.as_ref() == Some(&address.run_id.0) {
+            let delivery = self.unfiltered.next().await?;
+            if self.run_queue.is_for_this_worker(&delivery.message) {
                 return Some(delivery);
             }
-            tokio::spawn(self.run.clone().pass_over(delivery));
+            tokio::spawn(self.run_queue.clone().skip(delivery));
         }
     }
 
     async fn retire(self) {
-        self.all.retire().await;
+        self.unfiltered.retire().await;
     }
 }

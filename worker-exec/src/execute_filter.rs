@@ -1,4 +1,6 @@
-//! The filter `execute`. It runs a function on its example inputs, without repairs and reviews.
+//! Serves only the filter command `case2code execute`, which runs each function once on its example inputs.
+//!
+//! There are no repairs and no review here. Runs and fleets use the stage in [`crate::fleet_stage`] instead.
 
 use std::sync::Arc;
 
@@ -6,7 +8,7 @@ use queue::stage::{Stage, StageDecision, StageError};
 use records::{ExecutedFunction, GeneratedInputs, reason::StageName};
 use sandbox::Executor;
 
-/// Executes functions in these sandboxes.
+/// The stage of the filter command. It executes functions in the sandboxes of this executor.
 pub struct Execute(pub Arc<Executor>);
 
 impl Stage for Execute {
@@ -16,6 +18,7 @@ impl Stage for Execute {
     const NAME: StageName = StageName::Execute;
 
     async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<StageDecision<ExecutedFunction>, StageError> {
-        self.0.execute(&input, review::extent_for(&input)).await
+        let Self(executor) = self;
+        executor.execute(&input, review::extent_for(&input)).await
     }
 }

@@ -1,0 +1,110 @@
+//! The names of the queues that each run has, and what each queue holds.
+
+use std::fmt;
+
+/// One of the queues of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum QueueName {
+    /// Functions that need example inputs.
+    Functions,
+    /// Example inputs that need to be executed.
+    Inputs,
+    /// Executed functions, rejections and control messages for the sink.
+    Outcomes,
+    /// Records that come back to the model. Workers process them before new functions.
+    Repairs,
+    /// Questions for the reviewer that a worker with another role has passed on.
+    Reviews,
+    /// Prompts that a worker with another role has passed on to the blind reader, which is the model that tries to solve
+    /// a sample without seeing its function.
+    Attempts,
+    /// Records that wait for a batch of LLM requests. Only the queues in memory include this one.
+    Deferred,
+    /// Functions that wait for another attempt. Only workers of 0.8.0 and older use it.
+    FunctionsRetry,
+    /// Example inputs that wait for another attempt.
+    InputsRetry,
+    /// Functions that may crash workers. They are processed one at a time.
+    FunctionsIsolated,
+    /// Example inputs that may crash workers. They are processed one at a time.
+    InputsIsolated,
+    /// Dead letters: messages that belong to no item, and messages that the broker gave up on.
+    Dead,
+    /// A single message with the identity of the run that uses these queues.
+    Run,
+    /// A single message with the latest run status of the sink.
+    Progress,
+    /// The statuses that the processes of the run have published in the last seconds.
+    Processes,
+    /// The reports of standing workers to the coordinator.
+    Reports,
+    /// The pings that show which coordinator owns the run.
+    Owner,
+}
+
+impl QueueName {
+    /// All queues of a fleet.
+    pub const ALL: [Self; 16] = [
+        Self::Functions,
+        Self::Inputs,
+        Self::Outcomes,
+        Self::Repairs,
+        Self::Reviews,
+        Self::Attempts,
+        Self::FunctionsRetry,
+        Self::InputsRetry,
+        Self::FunctionsIsolated,
+        Self::InputsIsolated,
+        Self::Dead,
+        Self::Run,
+        Self::Progress,
+        Self::Processes,
+        Self::Reports,
+        Self::Owner,
+    ];
+
+    /// The name without the prefix of the run.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Functions => "functions",
+            Self::Inputs => "inputs",
+            Self::Outcomes => "outcomes",
+            Self::Repairs => "repairs",
+            Self::Reviews => "reviews",
+            Self::Attempts => "attempts",
+            Self::Deferred => "deferred",
+            Self::FunctionsRetry => "functions.retry",
+            Self::InputsRetry => "inputs.retry",
+            // `isolated` comes first, because worker-exec has the permission to read queues whose names end in `.inputs`.
+            Self::FunctionsIsolated => "isolated.functions",
+            Self::InputsIsolated => "isolated.inputs",
+            Self::Dead => "dead",
+            Self::Run => "run",
+            Self::Progress => "progress",
+            Self::Processes => "processes",
+            Self::Reports => "reports",
+            Self::Owner => "owner",
+        }
+    }
+
+    /// Whether the queue is for the workers that serve one role: the reviewer or the blind reader.
+    pub fn is_of_role(self) -> bool {
+        matches!(self, Self::Reviews | Self::Attempts)
+    }
+
+    /// Whether a run may lack this queue, because an older release has declared its queues.
+    pub fn may_be_missing(self) -> bool {
+        self.is_of_role() || matches!(self, Self::Reports | Self::Owner)
+    }
+
+    /// Whether the queue contains records. The other queues only hold information about the run.
+    pub fn holds_work(self) -> bool {
+        !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports | Self::Owner)
+    }
+}
+
+impl fmt::Display for QueueName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.as_str())
+    }
+}

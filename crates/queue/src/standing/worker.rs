@@ -1,0 +1,178 @@
+//! Carries out an *assignment*, which is the work of one standing worker for one announced run.
+//!
+//! The worker connects to the queues of the run, and tells the coordinator whether it can follow the plan. Once the
+//! coordinator has fixed the plan, the worker processes the records of the run until the assignment ends.
+
+use std::{convert::Infallible, sync::Arc, time::Duration};
+
+use records::fleet::WorkerState;
+use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken};
+use tokio::time::{sleep, timeout};
+
+use super::{
+    assignment::Assignment,
+    resources::{Follower, Resources, WorkOrder},
+    run_metrics::RunMetrics,
+    run_queue::RunQueue,
+    status::{AssignmentStatus, REPORT_INTERVAL},
+};
+use crate::{
+    RETRY_PAUSE,
+    consume::{Shares, consume_share},
+    rabbitmq::{BrokerSettings, RabbitQueue, metrics::BrokerMetrics, topology::Topology},
+    stage::Stage,
+};
+
+/// A refused plan is tried again after this time, because a server may have another model by then.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(30);
+
+/// How often a worker that is stopping checks whether its paid requests are answered.
+const DRAIN_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A standing worker. All assignments of the process share it.
+pub(super) struct StandingWorker<R> {
+    pub resources: R,
+    /// Names the worker in its reports.
+    pub id: String,
+    pub amqp_url: String,
+    /// Divides the capacity of the worker among the assignments.
+    pub shares: Shares,
+    /// Cancelled when the process is told to stop.
+    pub stop: CancellationToken,
+    pub broker_metrics: BrokerMetrics,
+}
+
+impl<R: Resources> StandingWorker<R> {
+    /// Serves a run until the assignment has ended, and its last results are published.
+    pub async fn serve(self: Arc<Self>, assignment: Arc<Assignment>, metrics: Arc<RunMetrics<R::Metrics>>) {
+        let Assignment { run, ending, .. } = &*assignment;
+        let Some(broker) = ending.finish.run_until_cancelled(self.connect(&run.name)).await else { return };
+
+        let status = Arc::new(AssignmentStatus::<R>::new(&self.id, &assignment, metrics));
+        let reported_status = Arc::clone(&status);
+        let run_queue = RunQueue::new(broker.clone(), run, R::REPORT, move || reported_status.report());
+        let publishing_process_status = broker.keep_reporting_servers(
+            R::PROGRAM,
+            || status.problem(),
+            || status.failing_servers(),
+            || status.resources(),
+        );
+
+        // Only the work can end. The other three run beside it until then.
+        tokio::select! {
+            () = self.work(&assignment, &status, &run_queue) => {}
+            never = status.keep_reporting(&run_queue, ending) => match never {},
+            never = publishing_process_status => match never {},
+            never = self.hurry_after_stop(&assignment, &status.account) => match never {},
+        }
+
+        self.sign_off(&status, &run_queue, &broker).await;
+        tokio::spawn(Arc::clone(&status.metrics).linger());
+    }
+
+    /// Connects to the queues that begin with `name`, and tries again until that succeeds.
+    async fn connect(&self, name: &str) -> RabbitQueue {
+        let settings = BrokerSettings::new(self.amqp_url.clone(), name, 0);
+        // No queues are declared for an announced run. So no worker brings back the queues of a finished run.
+        let mut topology = Topology::new(name);
+        topology.is_announced = true;
+
+        let log_throttle = LogThrottle::default();
+        loop {
+            let metrics = self.broker_metrics.clone();
+            match RabbitQueue::connect_with(&settings, R::PROGRAM, topology.clone(), None, metrics).await {
+                Ok(queue) => return queue,
+                Err(error) => {
+                    if log_throttle.allows(name) {
+                        tracing::warn!(%error, "cannot reach the queues of a run");
+                    }
+                }
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    /// Makes a stage for the plan, offers it to the coordinator, and runs it if the plan is fixed.
+    async fn work(&self, assignment: &Assignment, status: &AssignmentStatus<R>, queue: &RunQueue) {
+        let Assignment { run, ending, .. } = assignment;
+        let order = assignment.work_order(&self.id);
+
+        // The examiner takes the review test while it makes its stage. Those requests are paid for like all others, so
+        // they are finished and counted unless the worker must hurry.
+        let give_up = if order.is_examiner { &ending.hurry } else { &ending.finish };
+        let follower = give_up.run_until_cancelled(self.wait_until_able_to_follow(&order, status)).await.flatten();
+        let Some(follower) = follower else { return };
+
+        let Follower { stage, route, concurrency, offer } = status.follower.get_or_init(|| follower);
+        status.state.send_replace(WorkerState::Offers(offer.clone()));
+
+        let only_collects_offers = run.plan.is_some() && !run.is_fixed;
+        if only_collects_offers {
+            // When the coordinator announces the fixed plan, this assignment ends and a new one begins.
+            return ending.finish.cancelled().await;
+        }
+
+        tracing::info!(run = run.name, concurrency = stage.concurrency().min(*concurrency), "working");
+        let share = self.shares.add(&run.run);
+        let metrics = status.metrics.stage.clone();
+        consume_share(Arc::clone(stage), queue.clone(), *route, *concurrency, metrics, share, ending.clone()).await;
+    }
+
+    /// Tries again and again to make a stage that follows the plan. Meanwhile, the reports say why the worker refuses.
+    /// Returns `None` if the assignment ends first.
+    async fn wait_until_able_to_follow(
+        &self,
+        order: &WorkOrder<'_>,
+        status: &AssignmentStatus<R>,
+    ) -> Option<Follower<R::Stage>> {
+        let log_throttle = LogThrottle::default();
+        let mut outage_pause = RETRY_PAUSE;
+        loop {
+            let failure = match &order.run.plan {
+                Some(plan) if plan.version != VERSION => {
+                    Failure::Usage(format!("it has version {VERSION}, but the run needs {}", plan.version))
+                }
+                _ => match self.resources.follow(order, &status.metrics.program_specific, &status.account).await {
+                    Ok(follower) => return Some(follower),
+                    Err(_) if order.permit.is_revoked() => return None,
+                    Err(failure) => failure,
+                },
+            };
+
+            let reason = failure.to_string();
+            if log_throttle.allows(&reason) {
+                tracing::info!(run = order.run.name, reason, "this worker cannot serve a run");
+            }
+            status.state.send_replace(WorkerState::Refuses(reason));
+
+            let is_plan_unsuitable = matches!(failure, Failure::Usage(_));
+            sleep(if is_plan_unsuitable { REFUSAL_PAUSE } else { outage_pause }).await;
+            outage_pause = (2 * outage_pause).min(REPORT_INTERVAL);
+        }
+    }
+
+    /// Ends the assignment when the process is told to stop. Once all paid requests are answered, it tells the work to
+    /// hurry, which leaves the unfinished records only a short time.
+    async fn hurry_after_stop(&self, assignment: &Assignment, account: &R::Account) -> Infallible {
+        self.stop.cancelled().await;
+        assignment.end();
+
+        while R::has_paid_requests(account) {
+            sleep(DRAIN_INTERVAL).await;
+        }
+
+        assignment.ending.hurry.cancel();
+        std::future::pending().await
+    }
+
+    /// Publishes the last report of an assignment, and closes its connections.
+    async fn sign_off(&self, status: &AssignmentStatus<R>, run_queue: &RunQueue, broker: &RabbitQueue) {
+        status.state.send_replace(WorkerState::Gone);
+        let _ = timeout(REPORT_INTERVAL, run_queue.publish_report()).await;
+
+        if self.stop.is_cancelled() {
+            let _ = timeout(REPORT_INTERVAL, broker.report_end(R::PROGRAM)).await;
+        }
+        broker.close().await;
+    }
+}
