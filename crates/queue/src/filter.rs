@@ -240,6 +240,7 @@ async fn process_with_retries<S: Stage>(
         }
     }
 
+    // The flag `is_mendable` is only for messages, and is not part of any outcome.
     let function = records::Function { is_mendable: false, ..record.function().clone() };
     Ok(poison_rejection(S::NAME, &function.id, &function).into())
 }

@@ -92,11 +92,6 @@ impl QueueName {
         matches!(self, Self::Reviews | Self::Attempts)
     }
 
-    /// Whether a run may lack this queue, because an older release has declared its queues.
-    pub fn may_be_missing(self) -> bool {
-        self.is_of_role() || matches!(self, Self::Reports | Self::Owner)
-    }
-
     /// Whether the queue contains records. The other queues only hold information about the run.
     pub fn holds_work(self) -> bool {
         !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports | Self::Owner)

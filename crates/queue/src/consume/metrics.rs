@@ -128,7 +128,7 @@ fn done_counter() -> prometheus::Result<IntCounterVec> {
     let options = Opts::new(
         "case2code_stage_done_total",
         "Records processed, by outcome: pass, repair, review (a step of one), or the reason of the rejection. If \
-             one reason dominates, read some of its rows in rejected/.",
+         one reason dominates, read some of its rows in rejected/.",
     );
     IntCounterVec::new(options, &["stage", "outcome"])
 }
@@ -137,7 +137,7 @@ fn failed_counter() -> prometheus::Result<IntCounterVec> {
     let options = Opts::new(
         "case2code_stage_failed_total",
         "Failed attempts, which are retried later. `unavailable`: a service is down, look at it. `failed`: the \
-             service works but fails for some records, which are rejected as poison in the end.",
+         service works but fails for some records, which are rejected as poison in the end.",
     );
     IntCounterVec::new(options, &["stage", "reason"])
 }
@@ -146,7 +146,7 @@ fn duration_histogram() -> prometheus::Result<HistogramVec> {
     let options = HistogramOpts::new(
         "case2code_stage_duration_seconds",
         "Time to process one record, without waiting in queues. If it grows while the load does not, the service \
-             behind the stage is slow.",
+         behind the stage is slow.",
     );
     let buckets = vec![0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0];
     HistogramVec::new(options.buckets(buckets), &["stage"])
@@ -156,7 +156,7 @@ fn received_counter() -> prometheus::Result<IntCounterVec> {
     let options = Opts::new(
         "case2code_stage_received_total",
         "Records taken from the queue, redeliveries included. If it is far above done + failed, look for workers \
-             that crash.",
+         that crash.",
     );
     IntCounterVec::new(options, &["stage"])
 }
@@ -165,7 +165,7 @@ fn queue_wait_histogram() -> prometheus::Result<HistogramVec> {
     let options = HistogramOpts::new(
         "case2code_stage_queue_wait_seconds",
         "Time from publishing a record in a fleet until its work begins, by the clocks of two machines. If it \
-             grows, add workers to this stage.",
+         grows, add workers to this stage.",
     );
     let buckets = vec![0.1, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0, 3_600.0, 14_400.0, 86_400.0];
     HistogramVec::new(options.buckets(buckets), &["stage"])

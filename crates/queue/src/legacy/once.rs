@@ -1,7 +1,10 @@
-//! Lets one of the workers with the same `--run` take the review test. The others read its result.
+//! Lets only one of the workers with the same `--run` take the *review test*, which checks the reviewing model. The worker
+//! stores its result in a queue, and the other workers read it there.
+
+use std::sync::Arc;
 
 use lapin::{
-    BasicProperties,
+    BasicProperties, Channel, Connection,
     options::{QueueDeclareOptions, QueueDeleteOptions},
     types::{AMQPValue, FieldTable},
 };
@@ -15,31 +18,36 @@ use crate::{
         BrokerSettings, RabbitQueue,
         connection::{BrokerConnection, with_timeout},
         inspect::read_and_close,
-        publisher::Publisher,
+        publisher::{IfUnroutable, Publisher},
         wire,
     },
 };
 
-/// A run has one result for each reviewer that it has tried.
+/// The most results that are read. A run has one result for each reviewer that it has tried.
 const MAX_RESULTS: usize = 1_000;
 
 fn queue_name(run: &str) -> String {
     format!("{run}.review-test")
 }
 
-/// The results of a run. Only the holder of a lock reads them, so no reader hides them from another.
+/// The stored results of a run.
+///
+/// A worker reads them only while it holds a lock. Without the lock, the broker would hide the results that one worker is
+/// reading from the others.
 pub struct OncePerRun {
     queue: String,
+    /// Its connection holds the lock while it is open.
     publisher: Publisher,
 }
 
 impl OncePerRun {
-    /// Does not connect yet.
+    /// Prepares the connection. It does not connect yet.
     pub fn new(broker: &BrokerSettings) -> Result<Self, Failure> {
         let queue = queue_name(broker.run_name()?);
         let lock = Some(format!("{queue}.lock"));
         let connection = BrokerConnection::new(&broker.amqp_url, "review test".into(), None, lock)?;
-        Ok(Self { queue, publisher: Publisher::new(connection, "".into()) })
+
+        Ok(Self { queue, publisher: Publisher::on_default_exchange(connection) })
     }
 
     /// Returns the result that is stored under `key`. If there is none, computes and stores it while the others wait.
@@ -48,40 +56,70 @@ impl OncePerRun {
         key: &Value,
         compute: impl Future<Output = Result<T, StageError>>,
     ) -> Result<T, StageError> {
-        let unavailable = |error: QueueError| StageError::Unavailable(error.to_string());
-        let result = async {
-            if let Some(stored) = self.read(key).await.map_err(unavailable)? {
-                return Ok(stored);
-            }
-            let body = json!([key, compute.await?]).to_string();
-            let properties = BasicProperties::default().with_delivery_mode(wire::PERSISTENT);
-            let publishing = self.publisher.publish(self.queue.as_str().into(), false, body.as_bytes(), properties);
-            publishing.await.map_err(unavailable)?;
-            // If the connection broke meanwhile, another worker may have stored its result first.
-            let first = self.read(key).await.map_err(unavailable)?;
-            first.ok_or_else(|| StageError::Unavailable("the broker has lost the result of the review test".into()))
-        };
-        let result = result.await;
-        let _ = self.publisher.connection().close().await; // a broken connection releases the lock too
+        let result = self.lock_and_get_or_compute(key, compute).await;
+
+        // Closing the connection releases the lock. If closing fails, the connection is broken, which releases it too.
+        self.publisher.connection().close_unchecked().await;
         result
     }
 
+    async fn lock_and_get_or_compute<T: Serialize + DeserializeOwned>(
+        &self,
+        key: &Value,
+        compute: impl Future<Output = Result<T, StageError>>,
+    ) -> Result<T, StageError> {
+        let unavailable = |error: QueueError| StageError::Unavailable(error.to_string());
+        if let Some(stored) = self.read(key).await.map_err(unavailable)? {
+            return Ok(stored);
+        }
+
+        let entry = json!([key, compute.await?]).to_string();
+        self.store(entry.as_bytes()).await.map_err(unavailable)?;
+
+        // If the connection broke meanwhile, another worker may have stored its result first. All workers use the first one.
+        let first_stored = self.read(key).await.map_err(unavailable)?;
+        first_stored.ok_or_else(|| StageError::Unavailable("the broker has lost the result of the review test".into()))
+    }
+
+    async fn store(&self, entry: &[u8]) -> Result<(), QueueError> {
+        let properties = BasicProperties::default().with_delivery_mode(wire::PERSISTENT);
+        self.publisher.publish(self.queue.as_str().into(), IfUnroutable::Drop, entry, properties).await
+    }
+
+    /// Waits for the lock, and returns the first result that is stored under `key`.
     async fn read<T: DeserializeOwned>(&self, key: &Value) -> Result<Option<T>, QueueError> {
-        let connection = loop {
+        let connection = self.wait_for_lock().await?;
+        let channel = with_timeout(connection.create_channel()).await?;
+        self.declare_queue(&channel).await?;
+
+        for message in read_and_close(channel, self.queue.as_str().into(), MAX_RESULTS).await? {
+            if let Ok((stored_key, result)) = serde_json::from_slice::<(Value, T)>(&message.data)
+                && stored_key == *key
+            {
+                return Ok(Some(result));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn wait_for_lock(&self) -> Result<Arc<Connection>, QueueError> {
+        loop {
             match self.publisher.connection().get().await {
                 Err(QueueError::Taken(_)) => tokio::time::sleep(RETRY_PAUSE).await,
-                connection => break connection?,
+                result => return result,
             }
-        };
-        let channel = with_timeout(connection.create_channel()).await?;
+        }
+    }
+
+    async fn declare_queue(&self, channel: &Channel) -> Result<(), QueueError> {
         let mut arguments = FieldTable::default();
         arguments.insert("x-queue-type".into(), AMQPValue::LongString("quorum".into()));
+        // Each read counts as a delivery, so the number of deliveries must not be limited.
         arguments.insert("x-delivery-limit".into(), AMQPValue::LongInt(i32::MAX));
+
         let durable = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
         with_timeout(channel.queue_declare(self.queue.as_str().into(), durable, arguments)).await?;
-        let messages = read_and_close(channel, self.queue.as_str().into(), MAX_RESULTS).await?;
-        let mut results = messages.iter().flat_map(|message| serde_json::from_slice::<(Value, T)>(&message.data));
-        Ok(results.find(|(stored, _)| stored == key).map(|(_, result)| result))
+        Ok(())
     }
 }
 

@@ -1,312 +1,354 @@
 //! Compares the settings of a process with those of its run, at its start and from then on.
 //!
-//! The [`Statement`]s are in the queue `{run}.settings`, which all parts share, and expire soon. A worker speaks only while
-//! it differs or while others depend on it, so that the queue stays short however large the fleet is.
+//! Each process publishes a [`Statement`] about its settings to the queue `{run}.settings`. All parts of a run share that
+//! queue, and its messages expire soon. A worker publishes only while it differs or while other workers depend on it, so
+//! that the queue stays short however large the fleet is.
 //!
-//! While one process reads the queue, the broker withholds those messages from all others. So a process that must see
-//! all statements repeats its read until no other overlaps it, for about 8 seconds at most.
+//! While one process reads the queue, the broker hides those messages from all other processes. So a process that must see
+//! all statements reads again and again until no other reader disturbs it, for about 8 seconds at most.
 
 use std::{
-    collections::BTreeMap,
     convert::Infallible,
+    sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant, UNIX_EPOCH},
 };
 
 use lapin::BasicProperties;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use prometheus::{IntGaugeVec, Opts};
 use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
 use tokio::sync::watch;
 
-use super::statement::{Settings, Statement};
+pub use super::heard::statements;
+use super::{
+    heard::{HeardStatements, KnownStatements, is_same_process, read_statements},
+    statement::{Settings, Statement},
+};
 use crate::{
     QueueError,
     rabbitmq::{
         BrokerSettings, RabbitQueue,
-        processes::{INTERVAL, MAX_MESSAGES, host},
+        processes::{INTERVAL, host},
+        publisher::IfUnroutable,
     },
 };
 
-/// After this time, a worker that agrees with its run reads only in every third turn.
-const START: Duration = Duration::from_secs(60);
-/// A statement is hidden while another process reads it. So it counts until it was missing this often.
-const MAX_MISSES: u32 = 2;
-/// The pauses between the reads at the start of a process that may have to refuse its work.
-const PAUSES_MS: [u64; 12] = [40, 80, 160, 320, 500, 500, 1000, 1000, 1000, 1000, 1000, 1000];
-/// It starts after this many of them, if no other process has disturbed its last two reads.
-const MIN_PAUSES: usize = 4;
+/// After this time, a worker that agrees with its run reads the statements only in every third round.
+const STARTUP_PERIOD: Duration = Duration::from_secs(60);
 
-/// What the sink has stated last. `None` while no unfinished sink was heard. Clones share it.
+/// The pauses between the reads at the start of a process that may have to refuse its work.
+const START_PAUSES_MS: [u64; 12] = [40, 80, 160, 320, 500, 500, 1000, 1000, 1000, 1000, 1000, 1000];
+
+/// Such a process believes that it has seen all statements after at least this many pauses, if its last
+/// [`MIN_UNDISTURBED_READS`] reads were undisturbed.
+const MIN_START_PAUSES: usize = 4;
+const MIN_UNDISTURBED_READS: usize = 2;
+
+/// The settings that the sink has stated last. `None` while no unfinished sink was heard. Clones share the value.
 pub type SinkSettings = watch::Sender<Option<Settings>>;
 
-/// Creates the metric of the differences.
+/// Creates the metric that shows the differences.
 pub fn settings_metric() -> prometheus::Result<IntGaugeVec> {
     let help = "1 for each setting in which a process differs from its run. A sink also reports other processes. `case2code \
                 status` names the values.";
     IntGaugeVec::new(Opts::new("case2code_settings_differ", help), &["program", "host", "setting"])
 }
 
-/// The comparison of one process.
+/// Publishes the statement of this process, and compares it with those of the other processes.
 pub struct SettingsWatch {
     queue: RabbitQueue,
-    own: watch::Sender<Statement>,
-    heard: Mutex<Heard>,
-    /// For a `submit` or a sink: the other parts, each with its name.
-    claims: Vec<(u32, String)>,
+    /// The statement of this process, with its latest differences.
+    statement: watch::Sender<Statement>,
+    heard: Mutex<HeardStatements>,
+    /// The parts whose claims a `submit` or a sink reads. Empty for a worker.
+    other_parts: Vec<OtherPart>,
     metric: IntGaugeVec,
     log_throttle: LogThrottle,
+    has_warned_of_failed_read: AtomicBool,
     /// Gets the settings of an unfinished sink after each read.
     pub(crate) sink_settings: SinkSettings,
 }
 
-#[derive(Default)]
-struct Heard {
-    /// Each with the number of reads in a row that have missed it.
-    lately: Vec<(Statement, u32)>,
-    /// By `--parts` and `--part`.
-    sinks: BTreeMap<(u32, u32), Statement>,
-    /// Those that no process makes any more.
-    lasting: Vec<Statement>,
-    has_failed: bool,
+/// A part of the run that this process does not work on.
+struct OtherPart {
+    number: u32,
+    /// The name with which its queues begin.
+    name: String,
 }
 
-/// The latest statement of each process that has made one in the last seconds.
-pub async fn statements(queue: &RabbitQueue) -> Result<Vec<Statement>, QueueError> {
-    Ok(read_statements(queue).await?.0)
-}
-
-/// Also returns whether another process has taken a statement in the middle of the reading.
-async fn read_statements(queue: &RabbitQueue) -> Result<(Vec<Statement>, bool), QueueError> {
-    let messages = queue.read_queue(queue.topology().settings_queue(), MAX_MESSAGES).await?;
-    // Each message says how many are left.
-    let left = || messages.iter().map(|message| message.message_count);
-    let has_gaps = left().zip(left().skip(1).map(|it| it + 1).chain([0])).any(|(before, after)| after < before);
-    let mut latest = BTreeMap::new();
-    for message in &messages {
-        let Ok(statement) = serde_json::from_slice::<Statement>(&message.data) else { continue };
-        // Code that breaks out of a sandbox must not speak for a sink.
-        let is_own_matter =
-            statement.program == "worker-exec" && statement.run.is_none() && statement.workers.is_empty();
-        if is_own_matter || !message.exchange.as_str().ends_with(".worker-exec") {
-            latest.insert((statement.program.clone(), statement.host.clone(), statement.pid), statement);
-        }
-    }
-    Ok((latest.into_values().collect(), has_gaps))
+/// Says whether a read may have missed statements, because another process was reading them at the same time.
+enum ReadQuality {
+    Undisturbed,
+    Disturbed,
 }
 
 impl SettingsWatch {
-    /// `own` says the program and what it knows. With [`Statement::refuses`], a difference will keep it from working.
+    /// Prepares the watch. `statement` has the name of the program and its settings, and this adds what identifies the
+    /// process. If [`Statement::refuses`] is set, a difference will keep the process from working.
     pub fn new(
         queue: RabbitQueue,
         broker: &BrokerSettings,
-        own: Statement,
+        statement: Statement,
         telemetry: &Telemetry,
     ) -> Result<Self, Failure> {
         let metric = settings_metric()?;
         telemetry.registry.register(Box::new(metric.clone()))?;
-        let own = Statement {
+
+        let statement = Statement {
             version: VERSION.into(),
             host: host(),
             pid: std::process::id(),
             since_unix_ms: UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64,
             parts: broker.parts,
             part: broker.part.unwrap_or(0),
-            ..own
+            ..statement
         };
-        let mut claims = Vec::new();
-        for part in (0..own.parts).filter(|part| *part != own.part && !own.is_worker()) {
-            let name = BrokerSettings { part: Some(part), ..broker.clone() }.part_name()?;
-            claims.push((part, name));
-        }
+        let other_parts = if statement.is_worker() { Vec::new() } else { parts_other_than(statement.part, broker)? };
+
         Ok(Self {
             queue,
-            claims,
-            own: watch::Sender::new(own),
+            statement: watch::Sender::new(statement),
             heard: Mutex::default(),
+            other_parts,
             metric,
             log_throttle: LogThrottle::default(),
+            has_warned_of_failed_read: AtomicBool::new(false),
             sink_settings: SinkSettings::default(),
         })
     }
 
-    fn heard(&self) -> MutexGuard<'_, Heard> {
-        self.heard.lock()
-    }
-
-    /// Also compares with these, which stand for parts that are finished.
+    /// Includes these statements in all later comparisons. They stand for parts that are finished.
     pub fn remember(&self, statements: Vec<Statement>) {
-        self.heard().lasting = statements;
+        self.heard.lock().of_finished_parts = statements;
     }
 
-    /// Changes what the process says from now on.
+    /// Changes the statement of this process.
     pub fn update(&self, change: impl FnOnce(&mut Statement)) {
-        self.own.send_modify(change);
+        self.statement.send_modify(change);
     }
 
-    /// The statement of this process, with its differences.
+    /// Returns a receiver of the statement of this process, with its differences.
     pub fn subscribe(&self) -> watch::Receiver<Statement> {
-        self.own.subscribe()
+        self.statement.subscribe()
     }
 
-    /// Makes the statement once.
+    fn current_statement(&self) -> Statement {
+        self.statement.borrow().clone()
+    }
+
+    /// Publishes the statement of this process once.
     pub async fn publish(&self) {
-        let mut own = self.own.borrow().clone();
-        own.refuses &= !own.differences.is_empty();
-        // Plain data with string keys, so writing it as JSON cannot fail.
-        let (body, to) = (serde_json::to_vec(&own).unwrap_or_default(), self.queue.topology().settings_queue());
-        if let Err(error) = self.queue.publisher().publish(to, false, &body, BasicProperties::default()).await {
+        let mut statement = self.current_statement();
+        // Other processes are told whether this one refuses now, and not whether it would.
+        if statement.differences.is_empty() {
+            statement.refuses = false;
+        }
+
+        // A statement is plain data with string keys, so writing it as JSON cannot fail.
+        let body = serde_json::to_vec(&statement).unwrap_or_default();
+        let to = self.queue.topology().settings_queue();
+        let published = self.queue.publisher().publish(to, IfUnroutable::Drop, &body, BasicProperties::default()).await;
+        if let Err(error) = published {
             tracing::debug!(%error, "could not publish the settings of this process");
         }
     }
 
-    /// The first comparison. Returns the problem if the process must not work. Of two that start together, the later one
-    /// sees the other, because each speaks before it reads.
+    /// Makes the first comparison. Returns the problem if the process must not work.
+    ///
+    /// If two processes start together, the later one sees the other, because each publishes before it reads.
     pub async fn start(&self) -> Option<String> {
         self.publish().await;
-        let mut undisturbed_reads = usize::from(self.compare().await);
-        // The statements that count may have been hidden. An older one of a sink may not know the workers yet.
-        for (pauses, pause_ms) in PAUSES_MS.into_iter().enumerate() {
-            let own = self.own.borrow().clone();
-            let is_informed = own.is_worker() && own.settings_in(self.heard().sinks.values()).is_some();
-            let has_seen_all = pauses >= MIN_PAUSES && undisturbed_reads >= 2;
-            if !own.refuses || is_informed || has_seen_all || !own.differences.is_empty() {
-                break;
-            }
-            tokio::time::sleep(Duration::from_millis(pause_ms + u64::from(own.pid % 32))).await;
-            undisturbed_reads = if self.compare().await { undisturbed_reads + 1 } else { 0 };
-        }
-        // The other process is soon accepted or refused. If it was killed, its statement expires.
-        while self.has_rival() {
+        self.compare_until_certain().await;
+
+        // The other `submit` is soon accepted or refused. If it was killed, its statement expires.
+        while self.must_wait_for_other_submit() {
             tokio::time::sleep(INTERVAL / 10).await;
             self.compare().await;
         }
-        let own = self.own.borrow().clone();
-        own.problem().filter(|_| own.refuses)
+
+        let statement = self.current_statement();
+        if statement.refuses { statement.problem() } else { None }
     }
 
-    fn has_rival(&self) -> bool {
-        let own = self.own.borrow().clone();
-        let is_undecided = own.refuses && own.differences.is_empty() && self.queue.is_connected();
-        is_undecided && self.heard().lately.iter().any(|(other, _)| own.waits_for(other))
-    }
+    /// Compares until it is certain enough whether this process must refuse its work. One read does not suffice, because
+    /// the statements that count may be hidden, and an older statement of a sink may not know the workers yet.
+    async fn compare_until_certain(&self) {
+        let mut undisturbed_reads = match self.compare().await {
+            ReadQuality::Undisturbed => 1,
+            ReadQuality::Disturbed => 0,
+        };
 
-    /// Compares again and again.
-    pub async fn keep_comparing(&self) -> Infallible {
-        let started = Instant::now();
-        for turn in 0_u64.. {
-            // Soon after the start, the processes that were hidden or a little slower are there.
-            tokio::time::sleep(if turn < 2 { INTERVAL / 5 } else { INTERVAL }).await;
-            let own = self.own.borrow().clone();
-            let is_calm = own.is_worker() && own.differences.is_empty();
-            if !is_calm || self.is_needed(&own) {
-                self.publish().await;
+        for (pauses_so_far, pause_ms) in START_PAUSES_MS.into_iter().enumerate() {
+            let statement = self.current_statement();
+            let is_undecided = statement.refuses && statement.differences.is_empty();
+            let has_answer_of_sink = statement.is_worker() && self.heard.lock().has_settings_for(&statement);
+            let has_seen_all = pauses_so_far >= MIN_START_PAUSES && undisturbed_reads >= MIN_UNDISTURBED_READS;
+            if !is_undecided || has_answer_of_sink || has_seen_all {
+                return;
             }
-            if !is_calm || started.elapsed() < START || turn.is_multiple_of(3) {
-                self.compare().await;
+
+            // The jitter keeps processes that have started together from reading at the same moments.
+            let jitter_ms = u64::from(statement.pid % 32);
+            tokio::time::sleep(Duration::from_millis(pause_ms + jitter_ms)).await;
+
+            match self.compare().await {
+                ReadQuality::Undisturbed => undisturbed_reads += 1,
+                ReadQuality::Disturbed => undisturbed_reads = 0,
             }
         }
-        std::future::pending().await
     }
 
-    /// Whether later workers have to compare themselves with this one.
-    fn is_needed(&self, own: &Statement) -> bool {
-        let heard = self.heard();
-        let lately: Vec<Statement> = heard.lately.iter().map(|(statement, _)| statement.clone()).collect();
-        own.settings_in(heard.sinks.values()).is_none() && own.earlier_peer(&lately).is_none()
+    /// Whether a `submit` with other settings began to start before this process, and is not yet accepted or refused.
+    fn must_wait_for_other_submit(&self) -> bool {
+        let statement = self.current_statement();
+        let is_undecided = statement.refuses && statement.differences.is_empty();
+        if !is_undecided || !self.queue.is_connected() {
+            return false;
+        }
+
+        self.heard.lock().recent_statements().any(|other| statement.waits_for(other))
     }
 
-    /// What the `submit` of each other unfinished part has said. Its claim stays when it has ended.
-    async fn claims(&self, parts: u32) -> Vec<Statement> {
-        let mut statements = Vec::new();
-        for (part, name) in &self.claims {
-            // A part that has not begun has no queue.
-            let claim = self.queue.claim_of(name).await.unwrap_or_default();
-            if let Some(run) = claim.and_then(|claim| serde_json::from_slice(&claim).ok()) {
-                statements.push(Statement {
-                    program: "submit".into(),
-                    parts,
-                    part: *part,
-                    run: Some(run),
-                    ..Statement::default()
-                });
+    /// Publishes and compares every few seconds. A worker that agrees with its run does both less often.
+    pub async fn keep_comparing(&self) -> Infallible {
+        let started = Instant::now();
+        let mut round: u64 = 0;
+        loop {
+            // The first two rounds come early, in order to see the processes that were hidden or started a little later.
+            tokio::time::sleep(if round < 2 { INTERVAL / 5 } else { INTERVAL }).await;
+
+            let statement = self.current_statement();
+            let is_agreeing_worker = statement.is_worker() && statement.differences.is_empty();
+            if !is_agreeing_worker || self.is_reference_for_workers(&statement) {
+                self.publish().await;
             }
+            if !is_agreeing_worker || started.elapsed() < STARTUP_PERIOD || round.is_multiple_of(3) {
+                self.compare().await;
+            }
+            round += 1;
+        }
+    }
+
+    /// Whether later workers have to compare themselves with this worker, because neither a sink nor an earlier worker
+    /// says what their settings should be.
+    fn is_reference_for_workers(&self, statement: &Statement) -> bool {
+        let heard = self.heard.lock();
+        let recent: Vec<Statement> = heard.recent_statements().cloned().collect();
+
+        !heard.has_settings_for(statement) && statement.earlier_peer(&recent).is_none()
+    }
+
+    /// Reads the statements once, and updates the differences of this process.
+    ///
+    /// The returned quality is meaningful only at the start, when the process has just published its own statement.
+    async fn compare(&self) -> ReadQuality {
+        let statement = self.current_statement();
+        let read = match read_statements(&self.queue).await {
+            Ok(read) => read,
+            Err(error) => {
+                self.warn_once_of_failed_read(&error);
+                // No other reader is to blame, so this is no reason to keep reading.
+                return ReadQuality::Undisturbed;
+            }
+        };
+        let has_read_own_statement = read.statements.iter().any(|other| is_same_process(other, &statement));
+
+        let KnownStatements { mut others, sinks } = self.heard.lock().add(read.statements, &statement);
+        self.share_sink_settings(&sinks, statement.parts);
+        others.extend(self.claims_of_other_parts(statement.parts).await);
+
+        let compared = Statement { differences: statement.compare(&others, &sinks), ..statement.clone() };
+        self.report_differences(&compared, &others);
+        if compared.differences != statement.differences {
+            self.update(|statement| statement.differences = compared.differences);
+            self.publish().await;
+        }
+
+        if has_read_own_statement && !read.has_gaps { ReadQuality::Undisturbed } else { ReadQuality::Disturbed }
+    }
+
+    /// If the broker is connected and yet cannot be read, the process probably lacks a permission.
+    fn warn_once_of_failed_read(&self, reason: &QueueError) {
+        if !self.queue.is_connected() {
+            return;
+        }
+
+        let has_warned_before = self.has_warned_of_failed_read.swap(true, Ordering::Relaxed);
+        if !has_warned_before {
+            tracing::warn!(%reason, "cannot compare the settings with those of the run; docs/legacy.md has the permission for it");
+        }
+    }
+
+    fn share_sink_settings(&self, sinks: &[Statement], parts: u32) {
+        let working_sink = sinks.iter().find(|sink| sink.parts == parts && !sink.is_finished && !sink.refuses);
+        self.sink_settings.send_replace(working_sink.map(|sink| sink.settings.clone()));
+    }
+
+    /// Makes a statement from the claim of each other unfinished part. Unlike the statement of a `submit`, its claim stays
+    /// on the broker after the process has ended.
+    async fn claims_of_other_parts(&self, parts: u32) -> Vec<Statement> {
+        let mut statements = Vec::new();
+        for part in &self.other_parts {
+            // Reading fails if the part has not begun, because it has no queue then.
+            let Ok(Some(claim)) = self.queue.claim_of(&part.name).await else { continue };
+            let Ok(run) = serde_json::from_slice(&claim) else { continue };
+
+            statements.push(Statement {
+                program: "submit".into(),
+                parts,
+                part: part.number,
+                run: Some(run),
+                ..Statement::default()
+            });
         }
         statements
     }
 
-    /// Returns false if another reader seems to have hidden statements. At the start, the own one must be among them.
-    async fn compare(&self) -> bool {
-        let before = self.own.borrow().clone();
-        let (statements, has_gaps) = match read_statements(&self.queue).await {
-            Ok(read) => read,
-            Err(reason) => {
-                if self.queue.is_connected() && !std::mem::replace(&mut self.heard().has_failed, true) {
-                    tracing::warn!(%reason, "cannot compare the settings with those of the run; docs/legacy.md has the permission for it");
-                }
-                return true;
-            }
-        };
-        let has_own = statements.iter().any(|it| is_same(it, &before));
-        let (mut others, sinks) = self.heard().add(statements, &before);
-        let sink = sinks.iter().find(|it| it.parts == before.parts && !it.is_finished && !it.refuses);
-        self.sink_settings.send_replace(sink.map(|it| it.settings.clone()));
-        others.extend(self.claims(before.parts).await);
-        let own = Statement { differences: before.compare(&others, &sinks), ..before.clone() };
+    /// Shows the differences of this process in the metric and in the log. The metric of a sink also shows the differences
+    /// of all other processes.
+    fn report_differences(&self, statement: &Statement, others: &[Statement]) {
         self.metric.reset();
-        let reported = others.iter().filter(|_| own.program == "sink").chain([&own]);
-        for (process, difference) in
-            reported.flat_map(|process| process.differences.iter().map(move |it| (process, it)))
-        {
-            self.metric.with_label_values(&[&process.program, &process.host, &difference.setting]).set(1);
+        if statement.is_sink() {
+            for other in others {
+                self.add_to_metric(other);
+            }
         }
-        if let Some(problem) = own.problem().filter(|problem| self.log_throttle.allows(problem)) {
+        self.add_to_metric(statement);
+
+        if let Some(problem) = statement.problem()
+            && self.log_throttle.allows(&problem)
+        {
             tracing::warn!("{problem}");
         }
-        if own.differences != before.differences {
-            self.update(|statement| statement.differences = own.differences);
-            self.publish().await;
+    }
+
+    fn add_to_metric(&self, statement: &Statement) {
+        for difference in &statement.differences {
+            self.metric.with_label_values(&[&statement.program, &statement.host, &difference.setting]).set(1);
         }
-        has_own && !has_gaps
     }
 }
 
-/// Whether one process has made both statements.
-fn is_same(one: &Statement, other: &Statement) -> bool {
-    (&one.program, &one.host, one.pid) == (&other.program, &other.host, other.pid)
-}
-
-impl Heard {
-    /// Returns the statements that count, and the last one of each sink.
-    fn add(&mut self, mut statements: Vec<Statement>, own: &Statement) -> (Vec<Statement>, Vec<Statement>) {
-        statements.retain(|statement| !is_same(statement, own));
-        // While the latest statement of a sink is hidden, an older one may be there.
-        let recency = |it: &Statement| (it.since_unix_ms, it.is_finished, it.run.is_some(), it.workers.len());
-        for sink in statements.iter().filter(|it| it.program == "sink") {
-            if self.sinks.get(&(sink.parts, sink.part)).is_none_or(|known| recency(known) <= recency(sink)) {
-                self.sinks.insert((sink.parts, sink.part), sink.clone());
-            }
-        }
-        self.lately.retain_mut(|(old, misses)| {
-            *misses += 1;
-            *misses < MAX_MISSES && !statements.iter().any(|new| is_same(new, old))
-        });
-        self.lately.extend(statements.into_iter().map(|statement| (statement, 0)));
-        let others = self.lately.iter().map(|(statement, _)| statement).chain(&self.lasting);
-        (others.cloned().collect(), self.sinks.values().cloned().collect())
+fn parts_other_than(own_part: u32, broker: &BrokerSettings) -> Result<Vec<OtherPart>, Failure> {
+    let mut other_parts = Vec::new();
+    for number in (0..broker.parts).filter(|number| *number != own_part) {
+        let name = BrokerSettings { part: Some(number), ..broker.clone() }.part_name()?;
+        other_parts.push(OtherPart { number, name });
     }
+    Ok(other_parts)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Heard, Statement};
+    use super::{HeardStatements, Statement};
     use crate::legacy::statement::WorkerSettings;
 
     #[test]
     fn an_older_statement_of_a_sink_does_not_replace_a_later_one() {
         let older = Statement { program: "sink".into(), ..Statement::default() };
         let later = Statement { workers: vec![WorkerSettings::new("worker-exec", [])], ..older.clone() };
-        let (mut heard, own) = (Heard::default(), Statement::default());
+        let (mut heard, own) = (HeardStatements::default(), Statement::default());
         heard.add(vec![later.clone()], &own);
-        assert_eq!(heard.add(vec![older], &own).1, [later]);
+        assert_eq!(heard.add(vec![older], &own).sinks, [later]);
     }
 }

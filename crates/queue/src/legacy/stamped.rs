@@ -1,4 +1,5 @@
-//! The queues of a worker with `--run`. Its results name its settings, because no plan does.
+//! The queues of a worker with `--run`. The worker *stamps* each result with its settings, because its run has no plan that
+//! would say what they are.
 //!
 //! The sink stores these settings, so the run remembers them over restarts.
 
@@ -12,6 +13,7 @@ use crate::{
     rabbitmq::{RabbitQueue, consumer::RabbitConsumer},
 };
 
+/// Queues that add a stamp to each result that is published.
 #[derive(Clone)]
 pub(crate) struct StampedQueue {
     pub queue: RabbitQueue,
@@ -20,14 +22,24 @@ pub(crate) struct StampedQueue {
 }
 
 impl StampedQueue {
+    /// Returns the message with this worker's stamp, unless it is no result or has the stamp already.
     fn stamped<'a>(&self, to: QueueName, message: &'a Message) -> Cow<'a, Message> {
-        let is_passed_on = to.is_of_role() || to == QueueName::Functions;
-        let is_result = !is_passed_on && message.attempt == 0 && message.address.reply_to.is_none();
-        let mut message = Cow::Borrowed(message);
-        if is_result && !message.address.workers.iter().any(|stamp| **stamp == *self.stamp) {
-            message.to_mut().address.workers.push(self.stamp.to_string());
+        let is_left_to_other_role = to.is_of_role() || to == QueueName::Functions;
+        let has_failed = message.attempt > 0;
+        let is_request_or_reply = message.address.reply_to.is_some();
+        let is_result = !is_left_to_other_role && !has_failed && !is_request_or_reply;
+
+        if !is_result || self.has_stamped(message) {
+            return Cow::Borrowed(message);
         }
-        message
+
+        let mut stamped = message.clone();
+        stamped.address.workers.push(self.stamp.to_string());
+        Cow::Owned(stamped)
+    }
+
+    fn has_stamped(&self, message: &Message) -> bool {
+        message.address.workers.iter().any(|stamp| stamp.as_str() == &*self.stamp)
     }
 }
 

@@ -1,8 +1,11 @@
-//! What a process says about its settings, and how it finds out that they are not those of its run.
+//! A *statement* is what a process of the old fleet says about its settings. By comparing statements, the process finds out
+//! whether its settings are those of its run. These rules say what the settings of the run are:
 //!
-//! - The input and the number of parts are those that most parts have. A tie goes to the sink or `submit` that came first.
-//! - The settings of a worker are those of the first one whose result has reached a sink. Until then, they are those of
-//!   the worker that came first. Only workers of the same version are compared, so that an upgrade may change defaults.
+//! - The input and the number of parts are those that most parts have. In a tie, a sink wins over a `submit`, and then the
+//!   process that came first.
+//! - The settings for workers are those of the first worker whose result has reached a sink. Until there is such a result,
+//!   they are those of the worker that came first. Only workers of the same version are compared, so that an upgrade may
+//!   change defaults.
 
 use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
@@ -13,10 +16,11 @@ use serde_json::{Map, Value};
 /// Settings by name.
 pub type Settings = Map<String, Value>;
 
-/// These may differ between the parts of a run.
-const FREE_IN_PARTS: [&str; 8] =
+/// These settings are never compared, because they may differ between the parts of a run.
+const UNCOMPARED_SETTINGS: [&str; 8] =
     ["part", "parts", "version", "schema", "wording", "wording_file", "wording_text", "commits"];
-/// A longer value is replaced by its hash, because each result carries the settings of its workers.
+
+/// A longer value of a worker's setting is replaced by its hash, because each result carries the settings of its workers.
 const MAX_VALUE_BYTES: usize = 200;
 
 /// The settings of a worker that change its results.
@@ -24,29 +28,35 @@ const MAX_VALUE_BYTES: usize = 200;
 pub struct WorkerSettings {
     /// `worker-llm` or `worker-exec`.
     pub program: String,
-    /// Its version.
+    /// The version of the program.
     pub version: String,
     /// The settings.
     pub settings: Settings,
 }
 
 impl WorkerSettings {
-    /// Those of this program.
-    pub fn new(program: &str, parts: impl IntoIterator<Item = Value>) -> Self {
-        let short = |(name, value): (String, Value)| match value.to_string() {
-            text if text.len() > MAX_VALUE_BYTES => {
-                (name, format!("hash {}", &blake3::hash(text.as_bytes()).to_hex()[..16]).into())
+    /// Collects the settings of this program from several JSON objects.
+    pub fn new(program: &str, groups: impl IntoIterator<Item = Value>) -> Self {
+        let mut settings = Settings::new();
+        for group in groups {
+            let Value::Object(group) = group else { continue };
+            for (name, value) in group {
+                settings.insert(name, hash_if_long(value));
             }
-            _ => (name, value),
-        };
-        let tables =
-            parts.into_iter().filter_map(|part| if let Value::Object(table) = part { Some(table) } else { None });
-        Self {
-            program: program.to_owned(),
-            version: runtime::format::VERSION.to_owned(),
-            settings: tables.flatten().map(short).collect(),
         }
+
+        Self { program: program.to_owned(), version: runtime::format::VERSION.to_owned(), settings }
     }
+}
+
+fn hash_if_long(value: Value) -> Value {
+    let json = value.to_string();
+    if json.len() <= MAX_VALUE_BYTES {
+        return value;
+    }
+
+    let hash = blake3::hash(json.as_bytes()).to_hex();
+    format!("hash {}", &hash[..16]).into()
 }
 
 /// What a process says about its settings.
@@ -55,13 +65,13 @@ impl WorkerSettings {
 pub struct Statement {
     /// `submit`, `sink`, or the name of a worker.
     pub program: String,
-    /// Its version.
+    /// The version of the program.
     pub version: String,
     /// The name of the machine or container.
     pub host: String,
-    /// The number of the process there.
+    /// The id of the process on that host. It is 0 if the statement stands for a claim or a finished part.
     pub pid: u32,
-    /// When it first said so, in milliseconds since 1970.
+    /// When the process made its first statement, in milliseconds since 1970.
     pub since_unix_ms: u64,
     /// The value of `--parts`.
     pub parts: u32,
@@ -71,28 +81,28 @@ pub struct Statement {
     pub settings: Settings,
     /// The run of a `submit`, or of a sink that has opened one.
     pub run: Option<RunOpen>,
-    /// For a sink: the workers whose results it has, in the order of their first ones.
+    /// For a sink: the workers whose results it has, in the order in which their first results came.
     pub workers: Vec<WorkerSettings>,
     /// Whether the sink has finished its run.
     pub is_finished: bool,
-    /// Where the process differs from its run.
+    /// The settings in which the process differs from its run.
     pub differences: Vec<Difference>,
-    /// Whether it does no work because of that.
+    /// Whether the process does no work while it has differences. In a published statement, this is set only if it has some.
     pub refuses: bool,
-    /// Whether it is a `submit` that may still be refused. No process is compared with it.
+    /// Whether the process is a `submit` that may still be refused. No process is compared with such a statement.
     pub is_starting: bool,
 }
 
 /// A setting in which a process differs from its run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
-    /// Its name.
+    /// The name of the setting.
     pub setting: String,
     /// The value of the process, as JSON.
     pub own: String,
-    /// The value of the run.
+    /// The value of the run, as JSON.
     pub expected: String,
-    /// Who has that value.
+    /// Names the process or the results that have the expected value.
     pub source: String,
 }
 
@@ -108,140 +118,253 @@ impl fmt::Display for Difference {
 }
 
 impl Statement {
-    /// Whether it is no `submit` and no sink.
+    /// Whether the process is a worker, and not a `submit` or a sink.
     pub fn is_worker(&self) -> bool {
         self.program.starts_with("worker")
     }
 
-    /// Names the process.
+    pub(super) fn is_sink(&self) -> bool {
+        self.program == "sink"
+    }
+
+    /// Names the process for the user, such as `sink of part 2 (process 17 on host-a)`.
     pub fn name(&self) -> String {
         let part = if self.parts > 1 && !self.is_worker() { format!(" of part {}", self.part) } else { String::new() };
         let place = if self.pid > 0 { format!(" (process {} on {})", self.pid, self.host) } else { String::new() };
         format!("{}{part}{place}", self.program)
     }
 
-    /// A sentence about its differences, if it has any.
+    /// Returns a sentence about the differences of the process, if it has any.
     pub fn problem(&self) -> Option<String> {
+        if self.differences.is_empty() {
+            return None;
+        }
+
         let differences: Vec<String> = self.differences.iter().map(ToString::to_string).collect();
         let consequence = if self.refuses { ", so it does no work" } else { "" };
         let advice =
             if self.refuses { ". If the run is wrong, see \"Mistakes in the settings\" in docs/legacy.md" } else { "" };
-        (!differences.is_empty()).then(|| {
-            format!("{} has other settings than the run{consequence}: {}{advice}", self.name(), differences.join("; "))
-        })
+        Some(format!(
+            "{} has other settings than the run{consequence}: {}{advice}",
+            self.name(),
+            differences.join("; ")
+        ))
     }
 
+    /// Returns the settings in which this process differs from its run.
+    ///
+    /// `others` are the statements that other processes have made lately. `sinks` has the last statement of each sink,
+    /// however old it is.
+    pub fn compare(&self, others: &[Self], sinks: &[Self]) -> Vec<Difference> {
+        let others: Vec<Self> = others.iter().filter(|other| !other.is_starting).cloned().collect();
+        let voters = self.voters(&others);
+        let majority = most_agreed_with(&voters, Self::identity);
+
+        if let Some(majority) = majority
+            && majority.parts != self.parts
+        {
+            return vec![Difference {
+                setting: "parts".into(),
+                own: self.parts.to_string(),
+                expected: majority.parts.to_string(),
+                source: majority.name(),
+            }];
+        }
+        if self.is_worker() {
+            return self.differences_of_worker(&others, sinks);
+        }
+
+        let mut found = majority.map(|majority| self.differences_of_identity(majority)).unwrap_or_default();
+        found.extend(self.differences_from_other_sinks(&voters));
+        found
+    }
+
+    /// Returns the processes that have a say in what the run's settings are. These are the `submit`s and sinks of unfinished
+    /// runs that neither refuse to work nor were replaced. This process always has a say if it has a run.
+    fn voters<'a>(&'a self, others: &'a [Self]) -> Vec<&'a Self> {
+        let finished_sinks = others.iter().filter(|other| other.is_finished);
+        let finished_runs: Vec<&RunId> = finished_sinks.flat_map(|sink| &sink.run).map(|run| &run.run_id).collect();
+
+        let mut voters = Vec::new();
+        for other in others {
+            let has_unfinished_run = other.run.as_ref().is_some_and(|run| !finished_runs.contains(&&run.run_id));
+            if has_unfinished_run && !other.refuses && !other.is_replaced_by_one_of(others) {
+                voters.push(other);
+            }
+        }
+        if self.run.is_some() {
+            voters.push(self);
+        }
+        voters
+    }
+
+    /// Whether a later process does the job of this one. A statement outlives its process by some seconds, so the
+    /// statements of both may be there.
+    fn is_replaced_by_one_of(&self, others: &[Self]) -> bool {
+        let is_of_process = self.pid > 0;
+        let is_successor = |other: &Self| {
+            let has_same_job = other.program == self.program && other.parts == self.parts && other.part == self.part;
+            has_same_job && !other.refuses && self.started_before(other)
+        };
+
+        is_of_process && others.iter().any(is_successor)
+    }
+
+    /// Compares a worker with the first results of the run, or else with the earliest worker of its kind.
+    fn differences_of_worker(&self, others: &[Self], sinks: &[Self]) -> Vec<Difference> {
+        if let Some(expected) = self.settings_known_to(sinks) {
+            differences(&self.settings, expected, "the first results of the run")
+        } else if let Some(peer) = self.earlier_peer(others) {
+            differences(&self.settings, &peer.settings, &peer.name())
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Compares the identity of this part's run with that of the `majority`, if the majority is another part.
+    fn differences_of_identity(&self, majority: &Self) -> Vec<Difference> {
+        if majority.part == self.part {
+            return Vec::new();
+        }
+        let Some(identity) = self.identity() else { return Vec::new() };
+
+        let expected_identity = majority.identity().unwrap_or(identity);
+        differences(&with_item_rules(identity), &with_item_rules(expected_identity), &majority.name())
+    }
+
+    /// Compares the settings of this process with those of most sinks, unless the sink of this part stands for them.
+    fn differences_from_other_sinks(&self, voters: &[&Self]) -> Vec<Difference> {
+        let sinks: Vec<&Self> =
+            voters.iter().copied().filter(|voter| voter.is_sink() && voter.parts == self.parts).collect();
+
+        match most_agreed_with(&sinks, |sink| Some(&sink.settings)) {
+            Some(majority) if majority.part != self.part => {
+                differences(&self.settings, &majority.settings, &majority.name())
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the *identity* of the process's run, which has the input and the settings that choose its items.
     fn identity(&self) -> Option<&Settings> {
         self.run.as_ref()?.identity.as_object()
     }
 
-    /// The settings that the run has for this worker, if one of the sinks knows them.
-    pub(crate) fn settings_in<'a>(&self, sinks: impl IntoIterator<Item = &'a Self>) -> Option<&'a Settings> {
-        let mut sinks: Vec<&Self> =
+    /// Returns the settings that this worker should have, if one of the sinks has results from a worker of its kind.
+    pub(crate) fn settings_known_to<'a>(&self, sinks: impl IntoIterator<Item = &'a Self>) -> Option<&'a Settings> {
+        let mut unfinished_sinks: Vec<&Self> =
             sinks.into_iter().filter(|sink| sink.parts == self.parts && !sink.is_finished).collect();
-        sinks.sort_by_key(|sink| sink.part);
-        let mut workers = sinks.into_iter().flat_map(|sink| &sink.workers);
-        workers.find(|it| self.is_like(&it.program, &it.version, &it.settings)).map(|it| &it.settings)
+        unfinished_sinks.sort_by_key(|sink| sink.part);
+
+        let mut known_workers = unfinished_sinks.into_iter().flat_map(|sink| &sink.workers);
+        let first_of_kind =
+            known_workers.find(|worker| self.is_same_kind(&worker.program, &worker.version, &worker.settings))?;
+        Some(&first_of_kind.settings)
     }
 
-    /// Whether another worker should have the same settings. One that serves another role has another model.
-    fn is_like(&self, program: &str, version: &str, settings: &Settings) -> bool {
+    /// Whether another worker should have the same settings as this one. A worker that serves another role need not,
+    /// because it has another model.
+    fn is_same_kind(&self, program: &str, version: &str, settings: &Settings) -> bool {
         self.program == program && self.version == version && self.settings.get("role") == settings.get("role")
     }
 
-    /// An earlier worker of the same kind that does not differ from the run itself.
+    /// Returns the earliest worker of the same kind that agrees with the run, if it started before this worker.
     pub(crate) fn earlier_peer<'a>(&self, others: &'a [Self]) -> Option<&'a Self> {
-        let is_peer = |it: &&Self| it.parts == self.parts && self.is_like(&it.program, &it.version, &it.settings);
-        let peers = others.iter().filter(is_peer).filter(|it| it.differences.is_empty());
-        peers.min_by_key(|it| it.age()).filter(|peer| peer.age() < self.age())
+        let earliest_peer = others
+            .iter()
+            .filter(|other| {
+                other.parts == self.parts && self.is_same_kind(&other.program, &other.version, &other.settings)
+            })
+            .filter(|peer| peer.differences.is_empty())
+            .min_by_key(|peer| peer.start_order())?;
+
+        if earliest_peer.started_before(self) { Some(earliest_peer) } else { None }
     }
 
-    fn age(&self) -> (u64, &str, u32) {
-        (self.since_unix_ms, &self.host, self.pid)
-    }
-
-    /// Whether this `submit` must wait for one that began to start before it, with other settings.
+    /// Whether this `submit` must wait until `other` is accepted or refused. It must if both are starting, `other` came
+    /// first, and accepting `other` would make the settings of this process wrong.
     pub(crate) fn waits_for(&self, other: &Self) -> bool {
-        let accepted = [Self { is_starting: false, ..other.clone() }];
-        self.is_starting && other.is_starting && other.age() < self.age() && !self.compare(&accepted, &[]).is_empty()
+        let are_both_starting = self.is_starting && other.is_starting;
+        if !are_both_starting || !other.started_before(self) {
+            return false;
+        }
+
+        let other_if_accepted = Self { is_starting: false, ..other.clone() };
+        !self.compare(&[other_if_accepted], &[]).is_empty()
     }
 
-    /// Compares with the `others` that have spoken lately. `sinks` has the last statement of each sink, however old.
-    pub fn compare(&self, others: &[Self], sinks: &[Self]) -> Vec<Difference> {
-        let others = &Vec::from_iter(others.iter().filter(|other| !other.is_starting).cloned());
-        let finished: Vec<&RunId> =
-            others.iter().filter(|it| it.is_finished).flat_map(|it| &it.run).map(|run| &run.run_id).collect();
-        // A statement outlives its process by some seconds.
-        let is_replaced = |it: &Self| {
-            let has_its_place =
-                |other: &Self| (&other.program, other.parts, other.part) == (&it.program, it.parts, it.part);
-            it.pid > 0 && others.iter().any(|other| has_its_place(other) && !other.refuses && other.age() > it.age())
-        };
-        let is_witness = |it: &&Self| {
-            it.run.as_ref().is_some_and(|run| !finished.contains(&&run.run_id)) && !it.refuses && !is_replaced(it)
-        };
-        let witnesses: Vec<&Self> = others.iter().filter(is_witness).chain(self.run.as_ref().map(|_| self)).collect();
-        let first = most_common(&witnesses, Self::identity);
-        if let Some(first) = first.filter(|first| first.parts != self.parts) {
-            let (own, expected) = (self.parts.to_string(), first.parts.to_string());
-            return vec![Difference { setting: "parts".into(), own, expected, source: first.name() }];
-        }
-        if self.is_worker() {
-            return match (self.settings_in(sinks), self.earlier_peer(others)) {
-                (Some(expected), _) => differences(&self.settings, expected, "the first results of the run"),
-                (None, Some(peer)) => differences(&self.settings, &peer.settings, &peer.name()),
-                (None, None) => Vec::new(),
-            };
-        }
-        let mut found = Vec::new();
-        if let Some((first, own)) = first.filter(|first| first.part != self.part).zip(self.identity()) {
-            let [mut own, mut expected] = [own, first.identity().unwrap_or(own)].map(Settings::clone);
-            for identity in [&mut own, &mut expected] {
-                identity.entry(runtime::format::ITEM_RULES).or_insert(1.into());
-            }
-            found.extend(differences(&own, &expected, &first.name()));
-        }
-        let sinks: Vec<&Self> =
-            witnesses.into_iter().filter(|it| it.program == "sink" && it.parts == self.parts).collect();
-        if let Some(first) = most_common(&sinks, |sink| Some(&sink.settings)).filter(|first| first.part != self.part) {
-            found.extend(differences(&self.settings, &first.settings, &first.name()));
-        }
-        found
+    fn started_before(&self, other: &Self) -> bool {
+        self.start_order() < other.start_order()
+    }
+
+    /// A key that sorts processes by their start. The host and the process id break ties.
+    fn start_order(&self) -> (u64, &str, u32) {
+        (self.since_unix_ms, &self.host, self.pid)
     }
 }
 
-/// The process that most parts agree with.
-fn most_common<'a>(
-    processes: &[&'a Statement],
-    settings_of: fn(&Statement) -> Option<&Settings>,
-) -> Option<&'a Statement> {
-    let agreeing = |process: &Statement| {
-        let agrees = |other: &&&Statement| {
-            let both = settings_of(process).zip(settings_of(other));
-            other.parts == process.parts && both.is_some_and(|(own, other)| differences(own, other, "").is_empty())
-        };
-        processes.iter().filter(agrees).map(|other| other.part).collect::<BTreeSet<_>>().len()
-    };
-    processes.iter().copied().min_by_key(|process| {
-        (Reverse(agreeing(process)), process.is_starting, process.program != "sink", process.age())
+/// Returns a copy of an identity that names its version of the rules for items. Runs of release 0.6.0 and older do not name
+/// it, and have version 1.
+fn with_item_rules(identity: &Settings) -> Settings {
+    let mut identity = identity.clone();
+    identity.entry(runtime::format::ITEM_RULES).or_insert(1.into());
+    identity
+}
+
+/// Returns the settings of a statement that a vote is about.
+type SettingsOf = fn(&Statement) -> Option<&Settings>;
+
+/// Returns the voter whose settings most parts agree with.
+fn most_agreed_with<'a>(voters: &[&'a Statement], settings_of: SettingsOf) -> Option<&'a Statement> {
+    voters.iter().copied().min_by_key(|voter| {
+        let votes = count_agreeing_parts(voter, voters, settings_of);
+        // In a tie, an accepted process wins over one that is starting, then a sink over a `submit`, then the earlier one.
+        (Reverse(votes), voter.is_starting, !voter.is_sink(), voter.start_order())
     })
 }
 
-/// Compares the settings that both have. Another version may have more or fewer.
-pub fn differences(own: &Settings, expected: &Settings, source: &str) -> Vec<Difference> {
-    // Files are described by their number and their hash.
-    let text = |value: &Value| match (&value["arguments"], value["hash"].as_str()) {
-        (arguments @ Value::Array(_), Some(hash)) => {
-            format!("{arguments} ({} files, {} bytes, hash {hash:.8})", value["files"], value["bytes"])
+/// Counts the parts in which at least one of the `voters` has the same settings as `candidate`.
+fn count_agreeing_parts(candidate: &Statement, voters: &[&Statement], settings_of: SettingsOf) -> usize {
+    let Some(candidate_settings) = settings_of(candidate) else { return 0 };
+
+    let mut agreeing_parts = BTreeSet::new();
+    for voter in voters {
+        let Some(voter_settings) = settings_of(voter) else { continue };
+        if voter.parts == candidate.parts && differences(candidate_settings, voter_settings, "").is_empty() {
+            agreeing_parts.insert(voter.part);
         }
-        _ => value.to_string(),
-    };
-    let difference = |(name, own): (&String, &Value)| {
-        let expected =
-            expected.get(name).filter(|expected| *expected != own && !FREE_IN_PARTS.contains(&name.as_str()))?;
-        Some(Difference { setting: name.clone(), own: text(own), expected: text(expected), source: source.to_owned() })
-    };
-    own.iter().filter_map(difference).collect()
+    }
+    agreeing_parts.len()
+}
+
+/// Returns the settings in which `actual` differs from `expected`. `source` names who has the expected ones. Only settings
+/// that both sides have are compared, because another version may have more or fewer.
+pub fn differences(actual: &Settings, expected: &Settings, source: &str) -> Vec<Difference> {
+    let mut found = Vec::new();
+    for (name, actual_value) in actual {
+        let Some(expected_value) = expected.get(name) else { continue };
+
+        if actual_value != expected_value && !UNCOMPARED_SETTINGS.contains(&name.as_str()) {
+            found.push(Difference {
+                setting: name.clone(),
+                own: describe(actual_value),
+                expected: describe(expected_value),
+                source: source.to_owned(),
+            });
+        }
+    }
+    found
+}
+
+/// Returns the value of a setting as JSON. A value that stands for input files is described by their number, size and hash.
+fn describe(value: &Value) -> String {
+    let arguments = &value["arguments"];
+    if arguments.is_array()
+        && let Some(hash) = value["hash"].as_str()
+    {
+        return format!("{arguments} ({} files, {} bytes, hash {hash:.8})", value["files"], value["bytes"]);
+    }
+    value.to_string()
 }
 
 #[cfg(test)]
@@ -281,7 +404,7 @@ mod tests {
     }
 
     fn named(own: &Statement, others: &[Statement]) -> Vec<String> {
-        own.compare(others, others).into_iter().map(|it| it.setting).collect()
+        own.compare(others, others).into_iter().map(|difference| difference.setting).collect()
     }
 
     #[test]

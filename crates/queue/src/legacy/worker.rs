@@ -1,4 +1,6 @@
 //! A worker with `--run`. It serves only that run, with settings of its own.
+//!
+//! A run may be divided into *parts*, each with its own queues. The worker then has one loop for each part.
 
 use std::{convert::Infallible, pin::pin, sync::Arc};
 
@@ -9,7 +11,7 @@ use runtime::{
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde_json::{Value, json};
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, watch};
 
 use super::{
     settings_watch::{SettingsWatch, SinkSettings},
@@ -18,133 +20,197 @@ use super::{
 };
 use crate::{
     consume::{Ending, Route, Shares, StageMetrics, consume_share},
-    rabbitmq::{RabbitQueue, metrics::BrokerMetrics, topology::Topology},
+    rabbitmq::{RabbitQueue, metrics::BrokerMetrics, processes::WorkerResources, topology::Topology},
     stage::Stage,
     worker_process::WorkerProcess,
 };
 
-/// The connection of such a worker to its run.
+/// Connects a worker with `--run` to its run.
 pub struct SingleRunWorker<'a> {
     process: &'a WorkerProcess,
+    /// The queues of each part of the run. Empty until they are first needed.
     parts: OnceCell<Vec<RabbitQueue>>,
-    /// Known while it consumes.
+    /// The settings that the sink has stated. They are kept up to date while [`Self::consume`] runs.
     pub sink_settings: SinkSettings,
 }
 
 impl<'a> SingleRunWorker<'a> {
-    /// Does not connect yet.
+    /// Prepares the worker. It does not connect yet.
     pub fn new(process: &'a WorkerProcess) -> Self {
         Self { process, parts: OnceCell::new(), sink_settings: SinkSettings::default() }
     }
 
-    /// Like [`WorkerProcess::start`], and `case2code status` shows meanwhile what the worker waits for.
+    /// Like [`WorkerProcess::start`]. Meanwhile, `case2code status` shows why the latest attempt to start has failed.
     pub async fn start<T, F>(&self, mut start: impl FnMut() -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
     {
-        let problem = Mutex::new(None);
-        let problem = || problem.lock();
-        let attempt = || {
-            let attempt = start();
+        let latest_problem = Mutex::new(None);
+        let start_and_note_problem = || {
+            let starting = start();
             async {
-                let result = attempt.await;
-                *problem() = result.as_ref().err().map(ToString::to_string);
+                let result = starting.await;
+                *latest_problem.lock() = result.as_ref().err().map(ToString::to_string);
                 result
             }
         };
+
         tokio::select! {
-            result = self.process.start(attempt) => result,
-            // If the broker cannot be reached either, `consume` will fail for that reason.
-            Ok(never) = self.keep_reporting(|| problem().clone(), Vec::new) => match never {},
+            result = self.process.start(start_and_note_problem) => result,
+            // An error of the broker is ignored here, because `consume` will fail for the same reason.
+            Ok(never) = self.keep_reporting(|| latest_problem.lock().clone(), Vec::new) => match never {},
         }
     }
 
-    /// The queues of each part of the run. Connects to the broker at the first call.
-    async fn parts(&self) -> Result<&Vec<RabbitQueue>, Failure> {
-        let connect = async || {
-            let metrics = BrokerMetrics::unregistered()?;
-            let mut queues = Vec::new();
-            for part in self.process.args.broker.each_part() {
-                let topology = Topology::new(&part.part_name()?);
-                queues
-                    .push(RabbitQueue::connect_with(&part, &self.process.name, topology, None, metrics.clone()).await?);
-            }
-            Ok(queues)
-        };
-        self.parts.get_or_try_init(connect).await
-    }
-
-    async fn keep_reporting(
-        &self,
-        problem: impl Fn() -> Option<String>,
-        failing_servers: impl Fn() -> Vec<String>,
-    ) -> Result<Infallible, Failure> {
-        let parts = self.parts().await?.iter();
-        let reports = parts.map(|part| {
-            Box::pin(part.keep_reporting_servers(&self.process.name, &problem, &failing_servers, Default::default))
-        });
-        Ok(select_all(reports).await.0)
-    }
-
     /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits until
-    /// the process is stopped. `limit` says what holds the worker up, and `case2code status` shows it.
-    /// `settings` are tables of those that change its results.
+    /// the process is stopped.
+    ///
+    /// `settings` are JSON objects with the settings that change the results of the stage. `reached_limit` describes a limit
+    /// that holds the worker up, if there is one, and `case2code status` shows that text.
     pub async fn consume<S: Stage>(
         &self,
         (stage, settings): (Arc<S>, Vec<Value>),
         route: Route,
         concurrency: usize,
         stop: CancellationToken,
-        limit: impl Fn() -> Option<String>,
+        reached_limit: impl Fn() -> Option<String>,
     ) -> Result<(), Failure> {
         let parts = unless_stopped(&self.process.stop, self.parts()).await?;
+        // All parts share the same metrics of the broker.
         self.process.register(parts[0].metrics().collectors())?;
         let metrics = StageMetrics::register(&self.process.telemetry.registry)?;
+
         let settings = WorkerSettings::new(&self.process.name, settings);
-        let stamp: Arc<str> = json!(settings).to_string().into();
-        let own = Statement {
-            program: self.process.name.clone(),
-            settings: settings.settings,
-            refuses: self.process.args.same_settings,
-            ..Statement::default()
-        };
-        let mut watch = SettingsWatch::new(parts[0].clone(), &self.process.args.broker, own, &self.process.telemetry)?;
-        watch.sink_settings = self.sink_settings.clone();
-        self.process.stop.run_until_cancelled(watch.start()).await;
-        let may_work = |own: &Statement| !own.refuses || own.differences.is_empty();
-        let (connection, own, run) = (parts.clone(), watch.subscribe(), self.process.args.broker.run_name()?);
-        self.process
-            .telemetry
-            .ready_while(move || connection.iter().all(RabbitQueue::is_connected) && may_work(&own.borrow()));
+        let stamp = json!(settings).to_string().into();
+        let settings_watch = self.start_settings_watch(&parts[0], settings).await?;
+        let run = self.process.args.broker.run_name()?;
+        self.report_readiness(parts.clone(), settings_watch.subscribe());
+
+        let loops = PartLoops { run, parts, stamp, stage: &stage, route, concurrency, metrics };
         let work = async {
-            let mut own = watch.subscribe();
-            while !stop.is_cancelled() && stop.run_until_cancelled(own.wait_for(may_work)).await.is_some() {
-                tracing::info!(run, concurrency, "working");
-                let pause = stop.child_token();
-                let shares = Shares::default();
-                let loops = parts.iter().map(|part| {
-                    let queue = StampedQueue { queue: part.clone(), stamp: Arc::clone(&stamp) };
-                    let share = shares.add(run);
-                    let ending = Ending::at(pause.clone());
-                    consume_share(Arc::clone(&stage), queue, route, concurrency, metrics.clone(), share, ending)
-                });
-                let mut consuming = pin!(join_all(loops));
-                tokio::select! {
-                    _ = &mut consuming => break,
-                    _ = own.wait_for(|own| !may_work(own)) => pause.cancel(),
-                }
-                consuming.await;
-            }
-            // If the process ended at a limit, Docker or Kubernetes would start it again, and it would spend as much once
-            // more.
+            loops.run_while_settings_agree(settings_watch.subscribe(), &stop).await;
+            // If the process ended at a spending limit, Docker or Kubernetes would start it again, and it would spend as much
+            // once more.
             self.process.stop.cancelled().await;
         };
+        let problem = || reached_limit().or_else(|| stage.outage());
         tokio::select! {
             () = work => {}
-            never = watch.keep_comparing() => match never {},
-            Ok(never) = self.keep_reporting(|| limit().or_else(|| stage.outage()), || stage.failing_servers()) => match never {},
+            never = settings_watch.keep_comparing() => match never {},
+            Ok(never) = self.keep_reporting(problem, || stage.failing_servers()) => match never {},
         }
+
         join_all(parts.iter().map(RabbitQueue::close)).await;
         Ok(())
     }
+
+    /// Returns the queues of each part of the run. The first call connects to the broker.
+    async fn parts(&self) -> Result<&Vec<RabbitQueue>, Failure> {
+        self.parts.get_or_try_init(|| self.connect_to_parts()).await
+    }
+
+    async fn connect_to_parts(&self) -> Result<Vec<RabbitQueue>, Failure> {
+        let metrics = BrokerMetrics::unregistered()?;
+
+        let mut queues = Vec::new();
+        for part in self.process.args.broker.each_part() {
+            let topology = Topology::new(&part.part_name()?);
+            let queue = RabbitQueue::connect_with(&part, &self.process.name, topology, None, metrics.clone()).await?;
+            queues.push(queue);
+        }
+        Ok(queues)
+    }
+
+    /// States the settings of this worker, and compares them with those of the run for the first time.
+    async fn start_settings_watch(
+        &self,
+        queue: &RabbitQueue,
+        settings: WorkerSettings,
+    ) -> Result<SettingsWatch, Failure> {
+        let WorkerProcess { name, args, telemetry, stop, .. } = self.process;
+        let statement = Statement {
+            program: name.clone(),
+            settings: settings.settings,
+            refuses: args.same_settings,
+            ..Statement::default()
+        };
+
+        let mut settings_watch = SettingsWatch::new(queue.clone(), &args.broker, statement, telemetry)?;
+        settings_watch.sink_settings = self.sink_settings.clone();
+
+        stop.run_until_cancelled(settings_watch.start()).await;
+        Ok(settings_watch)
+    }
+
+    /// Makes `/readyz` say yes while the worker is connected to all parts, and its settings let it work.
+    fn report_readiness(&self, parts: Vec<RabbitQueue>, statement: watch::Receiver<Statement>) {
+        let is_ready = move || parts.iter().all(RabbitQueue::is_connected) && may_work(&statement.borrow());
+        self.process.telemetry.ready_while(is_ready);
+    }
+
+    /// Keeps publishing the status of this process in all parts. Returns only if it cannot connect to the broker.
+    async fn keep_reporting(
+        &self,
+        problem: impl Fn() -> Option<String>,
+        failing_servers: impl Fn() -> Vec<String>,
+    ) -> Result<Infallible, Failure> {
+        let program = &self.process.name;
+        let reporting = self.parts().await?.iter().map(|part| {
+            Box::pin(part.keep_reporting_servers(program, &problem, &failing_servers, WorkerResources::default))
+        });
+
+        let (never, ..) = select_all(reporting).await;
+        Ok(never)
+    }
+}
+
+/// All that is needed to run the stage with one loop for each part.
+struct PartLoops<'a, S> {
+    run: &'a str,
+    parts: &'a [RabbitQueue],
+    /// The settings of this worker as JSON. They are added to each result.
+    stamp: Arc<str>,
+    stage: &'a Arc<S>,
+    route: Route,
+    concurrency: usize,
+    metrics: StageMetrics,
+}
+
+impl<S: Stage> PartLoops<'_, S> {
+    /// Runs the loops until `stop` is cancelled. They are paused while the worker's `statement` says that it must not work.
+    async fn run_while_settings_agree(&self, mut statement: watch::Receiver<Statement>, stop: &CancellationToken) {
+        while !stop.is_cancelled() {
+            let is_stopped = stop.run_until_cancelled(statement.wait_for(may_work)).await.is_none();
+            if is_stopped {
+                return;
+            }
+            tracing::info!(run = self.run, concurrency = self.concurrency, "working");
+
+            let pause = stop.child_token();
+            let mut loops = pin!(self.run_until(&pause));
+            tokio::select! {
+                () = &mut loops => return,
+                _ = statement.wait_for(|statement| !may_work(statement)) => pause.cancel(),
+            }
+            // The loops have been told to pause, and still have to finish or requeue their records.
+            loops.await;
+        }
+    }
+
+    async fn run_until(&self, end: &CancellationToken) {
+        let shares = Shares::default();
+        let loops = self.parts.iter().map(|part| {
+            let stage = Arc::clone(self.stage);
+            let queue = StampedQueue { queue: part.clone(), stamp: Arc::clone(&self.stamp) };
+            let share = shares.add(self.run);
+            let ending = Ending::at(end.clone());
+            consume_share(stage, queue, self.route, self.concurrency, self.metrics.clone(), share, ending)
+        });
+        join_all(loops).await;
+    }
+}
+
+/// Whether the worker with this statement may work. With `--same-settings`, it may not while its settings differ.
+fn may_work(statement: &Statement) -> bool {
+    !statement.refuses || statement.differences.is_empty()
 }

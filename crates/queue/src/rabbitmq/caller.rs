@@ -15,11 +15,12 @@ use std::{
 
 use futures_util::StreamExt;
 use lapin::{
-    Connection,
+    Channel, Connection, Consumer,
+    message::Delivery,
     options::{BasicConsumeOptions, QueueBindOptions, QueueDeclareOptions},
-    types::FieldTable,
+    types::{FieldTable, ShortString},
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use records::{
     MessageBody,
     message::{Address, Message, RunId},
@@ -41,72 +42,72 @@ use crate::{Queue, QueueError, QueueName, RETRY_PAUSE};
 
 /// How often the caller checks that no request got lost.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
-/// Requests seem to be lost if none waits for a worker and no reply has arrived for this long.
-const SILENCE: Duration = Duration::from_secs(20);
+
+/// Requests seem to be lost if none of them waits in the queue, and no reply has arrived for this long.
+const MAX_SILENCE: Duration = Duration::from_secs(20);
+
 /// A single request is published again after this long, even if other requests get replies.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+
+/// The requests that have no reply yet, by their numbers. Each sender leads to the task that waits for the reply.
+type PendingRequests = Mutex<HashMap<u64, oneshot::Sender<Message>>>;
 
 /// Sends requests and passes each reply to the task that waits for it.
 pub struct Caller {
     queue: RabbitQueue,
-    to: QueueName,
-    pending: Arc<Pending>,
-    next_request: AtomicU64,
-    /// The queue for replies. Whenever this is sent, even with the same name, all requests are published again.
+    request_queue: QueueName,
+    pending: Arc<PendingRequests>,
+    next_request_number: AtomicU64,
+    /// The name of the queue for replies. It is empty until that queue exists. Each time the reader sends a name, even the
+    /// same one, all pending requests are published again.
     reply_queue: watch::Receiver<String>,
-    reader: JoinHandle<()>,
-}
-
-/// The requests without a reply, by number. The senders wake the tasks that wait.
-#[derive(Default)]
-struct Pending(Mutex<HashMap<u64, oneshot::Sender<Message>>>);
-
-impl Pending {
-    fn lock(&self) -> MutexGuard<'_, HashMap<u64, oneshot::Sender<Message>>> {
-        // The map is consistent even if a thread panicked while it held the lock.
-        self.0.lock()
-    }
+    reader_task: JoinHandle<()>,
 }
 
 impl Caller {
-    /// Starts to receive replies to requests on the queue `to`.
-    pub fn new(queue: RabbitQueue, to: QueueName) -> Self {
-        let (sender, reply_queue) = watch::channel(String::new());
-        let pending = Arc::new(Pending::default());
-        let reader = tokio::spawn(read_replies(queue.clone(), to, sender, Arc::clone(&pending)));
-        Self { queue, to, pending, next_request: AtomicU64::new(0), reply_queue, reader }
+    /// Creates a caller that sends its requests to `request_queue`, and starts to receive replies.
+    pub fn new(queue: RabbitQueue, request_queue: QueueName) -> Self {
+        let (reply_queue_sender, reply_queue) = watch::channel(String::new());
+        let pending = Arc::new(PendingRequests::default());
+
+        let reader = ReplyReader {
+            queue: queue.clone(),
+            request_queue,
+            reply_queue: reply_queue_sender,
+            pending: Arc::clone(&pending),
+        };
+        let reader_task = tokio::spawn(reader.keep_reading());
+
+        Self { queue, request_queue, pending, next_request_number: AtomicU64::new(0), reply_queue, reader_task }
     }
 
-    /// Receives no further reply. Otherwise it would declare deleted queues again.
+    /// Stops receiving replies. Call this before the run's queues are deleted, because the caller would declare them again.
     pub fn stop(&self) {
-        self.reader.abort();
+        self.reader_task.abort();
     }
 
     /// Publishes a request and waits for the reply, without a timeout.
     pub async fn call<T: MessageBody>(&self, request: &T) -> Result<Message, QueueError> {
-        let index = self.next_request.fetch_add(1, Ordering::Relaxed);
-        let (sender, mut reply) = oneshot::channel();
-        self.pending.lock().insert(index, sender);
+        let number = self.next_request_number.fetch_add(1, Ordering::Relaxed);
+        let (reply_sender, mut reply) = oneshot::channel();
+        self.pending.lock().insert(number, reply_sender);
+
         let mut reply_queue = self.reply_queue.clone();
         loop {
-            let name = reply_queue.borrow_and_update().clone();
-            if !name.is_empty() {
-                let address = Address {
-                    run_id: RunId(name.clone()),
-                    seed: 0,
-                    shard: 0,
-                    index,
-                    reply_to: Some(name),
-                    workers: Vec::new(),
-                };
-                let message = Message::new(address, request);
-                self.queue.publish_with_retry(self.to, &message, &CancellationToken::new()).await?;
+            let reply_queue_name = reply_queue.borrow_and_update().clone();
+            if !reply_queue_name.is_empty() {
+                let message = Message::new(request_address(number, reply_queue_name), request);
+                self.queue.publish_with_retry(self.request_queue, &message, &CancellationToken::new()).await?;
             }
+
+            // Unless the call returns here, the request is published again.
             tokio::select! {
                 Ok(reply) = &mut reply => return Ok(reply),
-                changed = reply_queue.changed() => if changed.is_err() {
-                    return Err(QueueError::Unavailable("nobody receives replies any more".into()));
-                },
+                changed = reply_queue.changed() => {
+                    if changed.is_err() {
+                        return Err(QueueError::Unavailable("nobody receives replies any more".into()));
+                    }
+                }
                 () = tokio::time::sleep(REQUEST_TIMEOUT) => {}
             }
         }
@@ -119,77 +120,145 @@ impl Drop for Caller {
     }
 }
 
-/// Receives replies. Starts again when the connection breaks, or when somebody has deleted the queues of the run.
-async fn read_replies(queue: RabbitQueue, to: QueueName, names: watch::Sender<String>, pending: Arc<Pending>) {
-    loop {
-        let result = match queue.inner.consume.get().await {
-            Ok(connection) => {
-                let result = read_from_new_queue(&queue, &connection, to, &names, &pending).await;
-                abandon(&connection).await; // the next one declares the queues of the run again
-                result
-            }
-            Err(error) => Err(error),
-        };
-        if let Err(error) = result {
-            queue.warn(to, &error, "cannot receive replies; trying again until it works");
-        }
-        tokio::time::sleep(RETRY_PAUSE).await;
+/// Creates the address of a request. The reply has the same address, so its `index` tells which request it answers.
+fn request_address(number: u64, reply_queue: String) -> Address {
+    Address {
+        run_id: RunId(reply_queue.clone()),
+        seed: 0,
+        shard: 0,
+        index: number,
+        reply_to: Some(reply_queue),
+        workers: Vec::new(),
     }
 }
 
-async fn read_from_new_queue(
-    queue: &RabbitQueue,
-    connection: &Connection,
-    to: QueueName,
-    names: &watch::Sender<String>,
-    pending: &Pending,
-) -> Result<(), QueueError> {
-    let channel = with_timeout(connection.create_channel()).await?;
-    let exclusive = QueueDeclareOptions { exclusive: true, auto_delete: true, ..QueueDeclareOptions::default() };
-    let declared = with_timeout(channel.queue_declare("".into(), exclusive, FieldTable::default())).await?;
-    let name = declared.name().clone();
-    let replier = if to == QueueName::Outcomes { "sink" } else { "worker-exec" };
-    // Binding again does nothing, unless somebody has deleted the queues of the run.
-    let bind = || {
-        let (exchange, options) = (queue.topology().exchange_of(replier), QueueBindOptions::default());
-        with_timeout(channel.queue_bind(name.clone(), exchange, name.clone(), options, FieldTable::default()))
-    };
-    bind().await?;
-    let options = BasicConsumeOptions { no_ack: true, ..BasicConsumeOptions::default() };
-    let consumer = channel.basic_consume(name.clone(), "".into(), options, FieldTable::default());
-    let mut replies = with_timeout(consumer).await?;
-    names.send_replace(name.to_string());
-    let (mut last_reply, mut checks) = (Instant::now(), tokio::time::interval(CHECK_INTERVAL));
-    checks.reset_after(announcements::INTERVAL); // standing workers need a moment to come
-    let no_worker = LogThrottle::default();
-    loop {
-        tokio::select! {
-            delivery = replies.next() => {
-                let Some(Ok(delivery)) = delivery else { return Ok(()) };
-                last_reply = Instant::now();
-                match wire::message(&delivery.properties, delivery.data) {
-                    // There is no sender if this is the second reply to a request that was published twice.
-                    Ok(reply) => _ = pending.lock().remove(&reply.address.index).map(|sender| sender.send(reply).is_ok()),
-                    Err(reason) => tracing::warn!(reason, "received a message that is not a reply"),
-                }
+/// The background work of a [`Caller`]: it receives the replies, and notices lost requests.
+struct ReplyReader {
+    queue: RabbitQueue,
+    request_queue: QueueName,
+    /// Sending the name of the reply queue makes the caller publish all pending requests.
+    reply_queue: watch::Sender<String>,
+    pending: Arc<PendingRequests>,
+}
+
+impl ReplyReader {
+    /// Receives replies. Starts again when the connection breaks, or when somebody has deleted the queues of the run.
+    async fn keep_reading(self) {
+        loop {
+            if let Err(error) = self.connect_and_read().await {
+                self.queue.warn(self.request_queue, &error, "cannot receive replies; trying again until it works");
             }
-            _ = checks.tick() => {
-                bind().await?;
-                let Depth { ready, consumers } = queue.depth(to).await?;
-                let is_waiting = !pending.lock().is_empty();
-                if is_waiting && consumers == 0 && no_worker.allows("no worker") {
-                    tracing::warn!(queue = %to, waiting = ready, "no worker takes requests of this run; waiting for one");
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    async fn connect_and_read(&self) -> Result<(), QueueError> {
+        let connection = self.queue.shared.consume_connection.get().await?;
+        let result = self.read_from_new_queue(&connection).await;
+
+        // The next connection declares the queues of the run again.
+        abandon(&connection).await;
+        result
+    }
+
+    /// Makes a new reply queue and reads from it, until the broker ends the consumer or a check fails.
+    async fn read_from_new_queue(&self, connection: &Connection) -> Result<(), QueueError> {
+        let channel = with_timeout(connection.create_channel()).await?;
+        let reply_queue = declare_reply_queue(&channel).await?;
+        self.bind(&channel, &reply_queue).await?;
+        let mut replies = consume_replies(&channel, &reply_queue).await?;
+        self.publish_pending_requests(&reply_queue);
+
+        let mut silent_since = Instant::now();
+        let mut checks = tokio::time::interval(CHECK_INTERVAL);
+        // The first check waits a moment, because standing workers must first hear the invitation.
+        checks.reset_after(announcements::INTERVAL);
+        let log_throttle = LogThrottle::default();
+
+        loop {
+            tokio::select! {
+                next = replies.next() => {
+                    let Some(Ok(delivery)) = next else { return Ok(()) };
+                    silent_since = Instant::now();
+                    self.hand_over(delivery);
                 }
-                // The suspect of a crash waits until a worker has lasted a while. A copy of it would crash that worker first.
-                if to == QueueName::Inputs && queue.depth(QueueName::InputsIsolated).await?.ready > 0 {
-                    last_reply = Instant::now();
-                }
-                if is_waiting && ready == 0 && last_reply.elapsed() >= SILENCE {
-                    tracing::info!("publishing requests without a reply again");
-                    names.send_replace(name.to_string());
-                    last_reply = Instant::now();
+                _ = checks.tick() => {
+                    // Binding again changes nothing, but it fails if somebody has deleted the queues of the run.
+                    self.bind(&channel, &reply_queue).await?;
+                    self.check_requests(&reply_queue, &mut silent_since, &log_throttle).await?;
                 }
             }
         }
     }
+
+    /// Binds the reply queue to the exchange on which the replies are published.
+    async fn bind(&self, channel: &Channel, reply_queue: &ShortString) -> Result<(), QueueError> {
+        let replier = if self.request_queue == QueueName::Outcomes { "sink" } else { "worker-exec" };
+        let exchange = self.queue.topology().exchange_of(replier);
+
+        let routing_key = reply_queue.clone();
+        let options = QueueBindOptions::default();
+        with_timeout(channel.queue_bind(reply_queue.clone(), exchange, routing_key, options, FieldTable::default()))
+            .await
+    }
+
+    fn publish_pending_requests(&self, reply_queue: &ShortString) {
+        self.reply_queue.send_replace(reply_queue.to_string());
+    }
+
+    /// Gives a reply to the task that waits for it.
+    fn hand_over(&self, delivery: Delivery) {
+        let reply = match wire::message(&delivery.properties, delivery.data) {
+            Ok(reply) => reply,
+            Err(reason) => {
+                tracing::warn!(reason, "received a message that is not a reply");
+                return;
+            }
+        };
+
+        // Nobody waits if this is the second reply to a request that was published twice.
+        let waiting_task = self.pending.lock().remove(&reply.address.index);
+        if let Some(waiting_task) = waiting_task {
+            let _ = waiting_task.send(reply);
+        }
+    }
+
+    /// Warns if no worker takes the requests, and has them published again if they seem to be lost.
+    async fn check_requests(
+        &self,
+        reply_queue: &ShortString,
+        silent_since: &mut Instant,
+        log_throttle: &LogThrottle,
+    ) -> Result<(), QueueError> {
+        let Depth { ready, consumers } = self.queue.depth(self.request_queue).await?;
+        let has_pending_requests = !self.pending.lock().is_empty();
+        if has_pending_requests && consumers == 0 && log_throttle.allows("no worker") {
+            tracing::warn!(queue = %self.request_queue, waiting = ready, "no worker takes requests of this run; waiting for one");
+        }
+
+        // A request that may have crashed a worker waits in the isolated queue until a worker has run for a while. It must
+        // not count as lost, because its copy would crash the new worker before that.
+        if self.request_queue == QueueName::Inputs && self.queue.depth(QueueName::InputsIsolated).await?.ready > 0 {
+            *silent_since = Instant::now();
+        }
+
+        if has_pending_requests && ready == 0 && silent_since.elapsed() >= MAX_SILENCE {
+            tracing::info!("publishing requests without a reply again");
+            self.publish_pending_requests(reply_queue);
+            *silent_since = Instant::now();
+        }
+        Ok(())
+    }
+}
+
+/// Declares a queue that lasts as long as the connection. Returns the name that the broker has chosen for it.
+async fn declare_reply_queue(channel: &Channel) -> Result<ShortString, QueueError> {
+    let exclusive = QueueDeclareOptions { exclusive: true, auto_delete: true, ..QueueDeclareOptions::default() };
+    let declared = with_timeout(channel.queue_declare("".into(), exclusive, FieldTable::default())).await?;
+    Ok(declared.name().clone())
+}
+
+async fn consume_replies(channel: &Channel, reply_queue: &ShortString) -> Result<Consumer, QueueError> {
+    let options = BasicConsumeOptions { no_ack: true, ..BasicConsumeOptions::default() };
+    with_timeout(channel.basic_consume(reply_queue.clone(), "".into(), options, FieldTable::default())).await
 }

@@ -1,27 +1,27 @@
 //! Receives messages from a queue of the broker. After an outage it starts to consume again.
 
-use std::{
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::{ops::ControlFlow, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt, StreamExt, future::join_all};
 use lapin::{
     Channel, Connection,
     message::Delivery as RabbitDelivery,
-    options::{BasicAckOptions, BasicCancelOptions, BasicConsumeOptions, BasicNackOptions, BasicQosOptions},
+    options::{BasicCancelOptions, BasicConsumeOptions, BasicQosOptions},
     types::FieldTable,
 };
 use records::message::Message;
-use runtime::failpoint;
-use tokio::{sync::mpsc, task::JoinHandle};
+use tokio::{
+    sync::mpsc::{self, error::SendError},
+    task::JoinHandle,
+};
 
 use super::{
     RabbitQueue,
-    connection::{abandon, with_timeout},
+    connection::{abandon, answer_in_time, with_timeout},
+    receipt::RabbitReceipt,
     wire,
 };
-use crate::{BoxFuture, Consumer, Delivery, QueueError, QueueName, RETRY_PAUSE, Receipt};
+use crate::{Consumer, Delivery, QueueError, QueueName, RETRY_PAUSE, Receipt};
 
 /// A consumer that holds no message and receives none for this long is replaced by a new one. When the leader of a
 /// queue changes, the broker may silently forget a consumer, or believe that it holds messages which never arrived.
@@ -30,16 +30,17 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Receives messages from one queue.
 pub struct RabbitConsumer {
     deliveries: mpsc::Receiver<Delivery>,
-    /// Receives from the broker, so that nothing interrupts a call to it.
+    /// Talks to the broker and fills `deliveries`. It is a task of its own, so that cancelling `next` does not interrupt a
+    /// call to the broker.
     task: JoinHandle<()>,
 }
 
 impl RabbitConsumer {
-    /// Starts to receive messages.
+    /// Starts to receive messages. At most `prefetch` of them are unacknowledged at a time.
     pub fn new(queue: RabbitQueue, from: QueueName, prefetch: u16) -> Self {
         let prefetch = prefetch.max(1);
-        let (to, deliveries) = mpsc::channel(prefetch.into());
-        Self { deliveries, task: tokio::spawn(receive(queue, from, prefetch, to)) }
+        let (sender, deliveries) = mpsc::channel(prefetch.into());
+        Self { deliveries, task: tokio::spawn(keep_receiving(queue, from, prefetch, sender)) }
     }
 }
 
@@ -49,27 +50,35 @@ impl Consumer for RabbitConsumer {
     }
 
     async fn retire(mut self) {
+        // Closing the receiver tells the task to end.
         self.deliveries.close();
-        let mut requeued = Vec::new();
+
+        let mut requeueing = Vec::new();
         while let Some(delivery) = self.deliveries.recv().await {
-            requeued.push(requeue(delivery.receipt));
+            requeueing.push(requeue(delivery.receipt));
         }
-        join_all(requeued).await;
+        join_all(requeueing).await;
+
         let _ = self.task.await;
     }
 }
 
-/// Passes on the messages of a queue until the receiver is closed.
-async fn receive(queue: RabbitQueue, from: QueueName, prefetch: u16, to: mpsc::Sender<Delivery>) {
-    while !to.is_closed() {
-        // During an outage, this takes long. Only this part may be interrupted.
-        let connection = tokio::select! {
-            connection = queue.inner.consume.get() => connection,
-            () = to.closed() => return,
+/// Forwards the messages of a queue to `sender` until the consumer is retired. Subscribes again whenever a subscription
+/// has ended.
+async fn keep_receiving(queue: RabbitQueue, from: QueueName, prefetch: u16, sender: mpsc::Sender<Delivery>) {
+    while !sender.is_closed() {
+        // Connecting takes long during an outage. Unlike subscribing, it is safe to interrupt.
+        let connected = tokio::select! {
+            connected = queue.shared.consume_connection.get() => connected,
+            () = sender.closed() => return,
         };
-        let subscribed = async { subscribe(&queue, from, prefetch, connection?).await };
-        match subscribed.await {
-            Ok(subscription) => pass_on(&queue, from, subscription, &to).await,
+        let subscribed = match connected {
+            Ok(connection) => Subscription::start(&queue, from, prefetch, connection).await,
+            Err(error) => Err(error),
+        };
+
+        match subscribed {
+            Ok(subscription) => subscription.forward_all(&sender).await,
             Err(error) => {
                 queue.warn(from, &error, "the broker sends no messages; trying again until it does");
                 tokio::time::sleep(RETRY_PAUSE).await;
@@ -79,111 +88,150 @@ async fn receive(queue: RabbitQueue, from: QueueName, prefetch: u16, to: mpsc::S
 }
 
 /// A channel on which the broker sends us the messages of a queue.
-struct Subscription {
-    connection: Arc<Connection>,
-    channel: Arc<Channel>,
-    stream: lapin::Consumer,
-}
-
-/// Starts to consume. Nothing may interrupt this: the broker would send messages to a consumer that nobody reads.
-async fn subscribe(
-    queue: &RabbitQueue,
+struct Subscription<'a> {
+    queue: &'a RabbitQueue,
     from: QueueName,
-    prefetch: u16,
+    stream: lapin::Consumer,
+    /// The receipt of each unacknowledged message has a reference to the channel.
+    channel: Arc<Channel>,
     connection: Arc<Connection>,
-) -> Result<Subscription, QueueError> {
-    let subscribing = async {
-        let channel = Arc::new(connection.create_channel().await?);
-        channel.basic_qos(prefetch, BasicQosOptions::default()).await?;
-        let (name, options) = (queue.topology().queue(from), BasicConsumeOptions::default());
-        let stream = channel.basic_consume(name, "".into(), options, FieldTable::default()).await?;
-        Ok::<_, lapin::Error>((channel, stream))
-    };
-    match with_timeout(async { Ok(subscribing.await) }).await {
-        Ok(Ok((channel, stream))) => Ok(Subscription { connection, channel, stream }),
-        Ok(Err(error)) => Err(QueueError::Unavailable(error.to_string())),
-        // The broker may still start the consumer.
-        Err(error) => {
-            abandon(&connection).await;
-            Err(error)
-        }
-    }
 }
 
-/// Passes on messages until the subscription ends or is no longer needed.
-async fn pass_on(queue: &RabbitQueue, from: QueueName, subscription: Subscription, to: &mpsc::Sender<Delivery>) {
-    let Subscription { connection, channel, mut stream } = subscription;
-    let receipt = |delivery| {
-        queue.metrics().unacknowledged.with_label_values(&[from.as_str()]).inc();
-        queue.inner.held[&from].fetch_add(1, Ordering::Relaxed);
-        Box::new(RabbitReceipt { queue: queue.clone(), from, delivery, _channel: Arc::clone(&channel) })
-    };
-    loop {
-        let next = tokio::select! {
-            next = tokio::time::timeout(IDLE_TIMEOUT, stream.next()) => next,
-            () = to.closed() => break,
+impl<'a> Subscription<'a> {
+    /// Starts to consume. This must not be interrupted, or the broker would send messages to a consumer that nobody reads.
+    async fn start(
+        queue: &'a RabbitQueue,
+        from: QueueName,
+        prefetch: u16,
+        connection: Arc<Connection>,
+    ) -> Result<Self, QueueError> {
+        let subscribing = async {
+            let channel = Arc::new(connection.create_channel().await?);
+            channel.basic_qos(prefetch, BasicQosOptions::default()).await?;
+
+            let name = queue.topology().queue(from);
+            let stream =
+                channel.basic_consume(name, "".into(), BasicConsumeOptions::default(), FieldTable::default()).await?;
+            Ok::<_, lapin::Error>((channel, stream))
         };
-        match next {
-            Ok(Some(Ok(delivery))) => {
-                let receipt = receipt(delivery);
-                match read(queue, &receipt.delivery) {
-                    Ok(message) => {
-                        let delivery_count = wire::delivery_count(&receipt.delivery);
-                        let published = wire::published(&receipt.delivery.properties);
-                        let delivery = Delivery { message, delivery_count, published, receipt };
-                        if let Err(unsent) = to.send(delivery).await {
-                            requeue(unsent.0.receipt).await;
-                        }
-                    }
-                    Err(reason) => {
-                        if let Err(error) = receipt.dead_letter(reason).await {
-                            tracing::warn!(%error, "could not move a message to the dead letters; it will come again");
-                        }
-                    }
+
+        match answer_in_time(subscribing).await {
+            Ok(answer) => {
+                let (channel, stream) = answer.map_err(|error| QueueError::Unavailable(error.to_string()))?;
+                Ok(Self { queue, from, stream, channel, connection })
+            }
+            Err(timeout) => {
+                // The broker may still start the consumer, which nobody would read.
+                abandon(&connection).await;
+                Err(timeout)
+            }
+        }
+    }
+
+    /// Forwards messages until the subscription ends or the consumer is retired.
+    async fn forward_all(mut self, sender: &mpsc::Sender<Delivery>) {
+        loop {
+            let waited = tokio::select! {
+                waited = tokio::time::timeout(IDLE_TIMEOUT, self.stream.next()) => waited,
+                () = sender.closed() => break,
+            };
+
+            let Ok(next) = waited else {
+                if has_no_receipts(&self.channel) {
+                    let _ = with_timeout(self.channel.close(200, "idle".into())).await;
+                    return;
                 }
+                continue;
+            };
+
+            match next {
+                Some(Ok(delivery)) => self.forward(delivery, sender).await,
+                Some(Err(error)) => return self.give_up(error.to_string()).await,
+                None => return self.give_up("no reason given".to_owned()).await,
             }
-            Ok(end) => {
-                let error = end.and_then(Result::err).map_or_else(|| "no reason given".to_owned(), |e| e.to_string());
-                queue.warn(from, &error, "the broker ended the consumer");
-                return abandon(&connection).await;
-            }
-            // Each message that this consumer holds has a reference to the channel.
-            Err(_) if Arc::strong_count(&channel) == 1 => {
-                let _ = with_timeout(channel.close(200, "idle".into())).await;
-                return;
-            }
-            Err(_) => {}
+        }
+
+        if self.cancel().await.is_continue() {
+            self.retire_channel().await;
         }
     }
-    let cancelling = channel.basic_cancel(stream.tag(), BasicCancelOptions::default());
-    match with_timeout(async { Ok(cancelling.await) }).await {
-        Ok(Ok(())) => {
-            // After the broker's answer no further message arrives. Those that came before it are in the stream.
-            let mut requeued = Vec::new();
-            while let Some(Some(Ok(delivery))) = stream.next().now_or_never() {
-                requeued.push(requeue(receipt(delivery)));
-            }
-            join_all(requeued).await;
+
+    /// Forwards one message, or moves it to the dead letters if it cannot be used.
+    async fn forward(&self, delivery: RabbitDelivery, sender: &mpsc::Sender<Delivery>) {
+        let receipt = self.receipt_for(delivery);
+        let message = match self.read(&receipt.delivery) {
+            Ok(message) => message,
+            Err(reason) => return dead_letter(receipt, reason).await,
+        };
+
+        let delivery_count = wire::delivery_count(&receipt.delivery);
+        let published = wire::published(&receipt.delivery.properties);
+        if let Err(SendError(unsent)) = sender.send(Delivery { message, delivery_count, published, receipt }).await {
+            requeue(unsent.receipt).await;
         }
-        // The channel is closed, so the broker delivers its messages again.
-        Ok(Err(_)) => {}
-        Err(_) => return abandon(&connection).await,
     }
-    let mut retired = queue.inner.retired.lock().await;
-    // lapin ends the whole connection if two channels are closed at the same time.
-    for unused in retired.extract_if(.., |channel| Arc::strong_count(channel) == 1) {
-        let _ = with_timeout(unused.close(200, "retired".into())).await;
+
+    fn receipt_for(&self, delivery: RabbitDelivery) -> Box<RabbitReceipt> {
+        Box::new(RabbitReceipt::new(self.queue.clone(), self.from, delivery, Arc::clone(&self.channel)))
     }
-    retired.push(Arc::clone(&channel));
+
+    /// Reads a message. The error says why it becomes a dead letter.
+    fn read(&self, delivery: &RabbitDelivery) -> Result<Message, String> {
+        let message = wire::message(&delivery.properties, delivery.data.clone())?;
+
+        if message.record_type.is_control() && delivery.exchange == self.queue.topology().worker_exec_exchange() {
+            return Err("worker-exec must not publish control messages".to_owned());
+        }
+        Ok(message)
+    }
+
+    /// Gives up the connection after the broker has ended the subscription.
+    async fn give_up(&self, reason: String) {
+        self.queue.warn(self.from, &reason, "the broker ended the consumer");
+        abandon(&self.connection).await;
+    }
+
+    /// Tells the broker to send no more messages, and requeues those that have arrived meanwhile. If the broker does not
+    /// answer, this gives up the whole connection and returns `Break`.
+    async fn cancel(&mut self) -> ControlFlow<()> {
+        let cancelling = self.channel.basic_cancel(self.stream.tag(), BasicCancelOptions::default());
+        let Ok(answer) = answer_in_time(cancelling).await else {
+            abandon(&self.connection).await;
+            return ControlFlow::Break(());
+        };
+
+        // After an error the channel is closed, so the broker delivers its messages again by itself.
+        if answer.is_ok() {
+            self.requeue_arrived().await;
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Requeues the messages in the stream. None arrives after the broker has confirmed the cancellation.
+    async fn requeue_arrived(&mut self) {
+        let mut requeueing = Vec::new();
+        while let Some(Ok(delivery)) = self.stream.next().now_or_never().flatten() {
+            requeueing.push(requeue(self.receipt_for(delivery)));
+        }
+        join_all(requeueing).await;
+    }
+
+    /// Keeps the channel open, so that its messages can still be acknowledged. Closes the channels that were retired
+    /// earlier and are no longer needed.
+    async fn retire_channel(&self) {
+        let mut retired_channels = self.queue.shared.retired_channels.lock().await;
+
+        // The lock is held meanwhile, because lapin ends the whole connection if two channels are closed at the same time.
+        for unused in retired_channels.extract_if(.., |channel| has_no_receipts(channel)) {
+            let _ = with_timeout(unused.close(200, "retired".into())).await;
+        }
+        retired_channels.push(Arc::clone(&self.channel));
+    }
 }
 
-/// Reads a message. The error says why it becomes a dead letter.
-fn read(queue: &RabbitQueue, delivery: &RabbitDelivery) -> Result<Message, String> {
-    let message = wire::message(&delivery.properties, delivery.data.clone())?;
-    if message.record_type.is_control() && delivery.exchange == queue.topology().worker_exec_exchange() {
-        return Err("worker-exec must not publish control messages".to_owned());
-    }
-    Ok(message)
+/// Whether all messages of a channel are acknowledged or requeued, so that only the caller refers to the channel.
+fn has_no_receipts(channel: &Arc<Channel>) -> bool {
+    Arc::strong_count(channel) == 1
 }
 
 async fn requeue(receipt: Box<dyn Receipt>) {
@@ -192,52 +240,8 @@ async fn requeue(receipt: Box<dyn Receipt>) {
     }
 }
 
-/// Acknowledges or requeues one message of the broker.
-struct RabbitReceipt {
-    queue: RabbitQueue,
-    from: QueueName,
-    delivery: RabbitDelivery,
-    _channel: Arc<Channel>,
-}
-
-impl Drop for RabbitReceipt {
-    fn drop(&mut self) {
-        self.queue.metrics().unacknowledged.with_label_values(&[self.from.as_str()]).dec();
-        self.queue.inner.held[&self.from].fetch_sub(1, Ordering::Relaxed);
-        let acker = self.delivery.acker.clone();
-        if acker.usable() {
-            // Without this, the message would be blocked until the connection ends.
-            tokio::spawn(async move { acker.nack(BasicNackOptions { requeue: true, multiple: false }).await });
-        }
-    }
-}
-
-impl Receipt for RabbitReceipt {
-    fn ack(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>> {
-        Box::pin(async move {
-            failpoint::pass("ack.before");
-            let is_sent = with_timeout(self.delivery.acker.ack(BasicAckOptions::default())).await?;
-            failpoint::pass("ack.after");
-            if is_sent { Ok(()) } else { Err(QueueError::Unavailable("the channel was closed".into())) }
-        })
-    }
-
-    /// Publishes the message again and acknowledges the old one. Some versions of RabbitMQ count a negative
-    /// acknowledgement as a delivery, and a record with many deliveries is suspected of crashing workers.
-    fn requeue(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>> {
-        Box::pin(async move {
-            let properties = wire::copy_properties(&self.delivery.properties, None);
-            self.queue.publish_bytes(self.from, &self.delivery.data, properties).await?;
-            self.ack().await
-        })
-    }
-
-    fn dead_letter(self: Box<Self>, reason: String) -> BoxFuture<'static, Result<(), QueueError>> {
-        Box::pin(async move {
-            tracing::warn!(reason, "moving a message to the dead letters");
-            let properties = wire::copy_properties(&self.delivery.properties, Some(&reason));
-            self.queue.publish_bytes(QueueName::Dead, &self.delivery.data, properties).await?;
-            self.ack().await
-        })
+async fn dead_letter(receipt: Box<RabbitReceipt>, reason: String) {
+    if let Err(error) = receipt.dead_letter(reason).await {
+        tracing::warn!(%error, "could not move a message to the dead letters; it will come again");
     }
 }

@@ -1,6 +1,8 @@
-//! How `eval`, `solve` and `serve` use a fleet: they invite standing workers to their queues, and delete these at the end.
+//! Lets `eval`, `solve` and `serve` run their programs in a fleet. Such a command is a *guest*: it declares queues, invites
+//! the standing workers to them, and deletes the queues when it ends.
 //!
-//! Several commands may share a name, also with a run or with workers of its own. So only the last one deletes anything.
+//! The name of these queues may also be used by other guests, by a run, or by workers with `--run`. So a guest deletes the
+//! queues only if nobody else uses them.
 
 use std::{convert::Infallible, time::Duration};
 
@@ -15,91 +17,118 @@ use super::{
 };
 use crate::{QueueError, QueueName, legacy::claim};
 
-/// The name under which these commands say what they do.
+/// The program name in the status of every guest.
 pub const PROGRAM: &str = "eval";
 
-/// A process that is told to stop must end soon, even if the broker is down.
-const END_TIMEOUT: Duration = Duration::from_secs(20);
-/// A worker that is still there after this time has `--run`, and keeps the queues.
+/// How long a guest tries to clean up. A process that is told to stop must end soon, even if the broker is down.
+const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// How long standing workers need to leave after the invitation has ended. A worker that is still there afterwards was
+/// started with `--run`, and still needs the queues.
 const LEAVING_TIME: Duration = Duration::from_secs(8);
+
+/// How often a guest checks whether the workers have left.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A command that sends requests to worker-exec.
 pub struct Guest {
-    /// Its queues.
+    /// The queues for its requests.
     pub queue: RabbitQueue,
     amqp_url: String,
-    invitation: AbortOnDropHandle<Infallible>,
+    /// Keeps inviting workers, and publishing the status of this process.
+    background_task: AbortOnDropHandle<Infallible>,
 }
 
 impl Guest {
     /// Declares the queues, and keeps inviting workers.
     pub async fn connect(broker: &BrokerSettings) -> Result<Self, Failure> {
         let queue = RabbitQueue::connect(broker, PROGRAM).await?;
-        let (own_queue, stream) = (queue.clone(), Announcements::new(&broker.amqp_url, PROGRAM)?);
-        let invitation = tokio::spawn(async move {
+        let announcements = Announcements::new(&broker.amqp_url, PROGRAM)?;
+
+        let queue_for_task = queue.clone();
+        let task = tokio::spawn(async move {
             tokio::select! {
-                never = keep_inviting(&own_queue, &stream) => never,
-                never = own_queue.keep_reporting(PROGRAM, || None) => never,
+                never = keep_inviting(&queue_for_task, &announcements) => never,
+                never = queue_for_task.keep_reporting(PROGRAM, || None) => never,
             }
         });
-        Ok(Self { queue, amqp_url: broker.amqp_url.clone(), invitation: AbortOnDropHandle::new(invitation) })
+
+        Ok(Self { queue, amqp_url: broker.amqp_url.clone(), background_task: AbortOnDropHandle::new(task) })
     }
 
     /// Deletes the queues unless another process needs them, and closes the connections.
     pub async fn leave(&self) {
-        self.invitation.abort();
-        if !matches!(timeout(END_TIMEOUT, self.clean_up()).await, Ok(Ok(()))) {
+        self.background_task.abort();
+
+        let has_cleaned_up = timeout(CLEAN_UP_TIMEOUT, self.clean_up()).await.is_ok_and(|result| result.is_ok());
+        if !has_cleaned_up {
             let command = self.queue.listed().purge_command();
             tracing::warn!("the queues of this command may be left; `{command}` deletes them");
         }
-        let _ = self.queue.try_close().await; // it has nothing to acknowledge
+
+        // A failure loses nothing, because a guest has no messages to acknowledge.
+        let _ = self.queue.try_close().await;
     }
 
     async fn clean_up(&self) -> Result<(), Failure> {
         self.queue.report_end(PROGRAM).await?;
-        if self.is_shared().await? {
+        if self.are_queues_used_by_others().await? {
             return Ok(());
         }
-        let stream = Announcements::new(&self.amqp_url, PROGRAM)?;
-        stream.announce(&Announcement { has_ended: true, ..invitation_to(&self.queue) }).await;
-        stream.close().await;
-        let unused = async {
-            for name in [QueueName::Inputs, QueueName::InputsIsolated] {
-                while self.queue.depth(name).await?.consumers > 0 {
-                    sleep(CHECK_INTERVAL).await;
-                }
-            }
-            Ok::<_, QueueError>(())
-        };
-        if let Ok(result) = timeout(LEAVING_TIME, unused).await {
-            result?;
-            self.queue.delete().await?;
+
+        self.end_invitation().await?;
+        match timeout(LEAVING_TIME, self.wait_until_workers_have_left()).await {
+            Ok(waited) => waited?,
+            Err(_workers_stay) => return Ok(()),
         }
-        Ok(())
+
+        Ok(self.queue.delete().await?)
     }
 
-    async fn is_shared(&self) -> Result<bool, QueueError> {
+    async fn are_queues_used_by_others(&self) -> Result<bool, QueueError> {
         let queue = &self.queue;
-        let has_guest = queue.processes().await?.iter().any(|process| process.program == PROGRAM);
+        let has_other_guest = queue.processes().await?.iter().any(|process| process.program == PROGRAM);
+
+        // A run shows by the claim of its `submit`, by its coordinator, or by the status that it has published.
         let has_run = claim::is_claimed(queue).await?
             || queue.has_owner().await?
             || queue.depth(QueueName::Progress).await?.ready > 0;
-        let has_own_workers = !queue.read_queue(queue.topology().settings_queue(), 1).await?.is_empty();
-        Ok(has_guest || has_run || has_own_workers)
+
+        // Workers with `--run` state their settings in the settings queue.
+        let has_workers_with_run_flag = !queue.read_queue(queue.topology().settings_queue(), 1).await?.is_empty();
+
+        Ok(has_other_guest || has_run || has_workers_with_run_flag)
+    }
+
+    async fn end_invitation(&self) -> Result<(), Failure> {
+        let announcements = Announcements::new(&self.amqp_url, PROGRAM)?;
+        announcements.announce(&Announcement { has_ended: true, ..invitation_to(&self.queue) }).await;
+        announcements.close().await;
+        Ok(())
+    }
+
+    async fn wait_until_workers_have_left(&self) -> Result<(), QueueError> {
+        for name in [QueueName::Inputs, QueueName::InputsIsolated] {
+            while self.queue.depth(name).await?.consumers > 0 {
+                sleep(CHECK_INTERVAL).await;
+            }
+        }
+        Ok(())
     }
 }
 
+/// Creates an invitation, which is an announcement without a plan.
 fn invitation_to(queue: &RabbitQueue) -> Announcement {
     let name = queue.topology().exchange().to_string();
     Announcement { run: name.clone(), name, ..Announcement::default() }
 }
 
-async fn keep_inviting(queue: &RabbitQueue, stream: &Announcements) -> Infallible {
+async fn keep_inviting(queue: &RabbitQueue, announcements: &Announcements) -> Infallible {
     loop {
-        // A run of `submit` has workers of its own.
-        if matches!(claim::is_claimed(queue).await, Ok(false)) {
-            stream.announce(&invitation_to(queue)).await;
+        // If `submit` has claimed the name, its run has workers of its own, and no standing worker is invited.
+        let is_known_to_be_unclaimed = matches!(claim::is_claimed(queue).await, Ok(false));
+        if is_known_to_be_unclaimed {
+            announcements.announce(&invitation_to(queue)).await;
         }
         sleep(announcements::INTERVAL).await;
     }

@@ -1,9 +1,9 @@
-//! The [`Queue`] trait on RabbitMQ.
+//! Implements the [`Queue`] trait for RabbitMQ.
 
 use records::message::Message;
 use tokio_util::sync::CancellationToken;
 
-use super::{RabbitQueue, consumer::RabbitConsumer, wire};
+use super::{RabbitQueue, consumer::RabbitConsumer, publisher::IfUnroutable, wire};
 use crate::{Queue, QueueError, QueueName, RETRY_PAUSE};
 
 impl Queue for RabbitQueue {
@@ -11,13 +11,15 @@ impl Queue for RabbitQueue {
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
         let (properties, body) = wire::encode(message);
-        match &message.address.reply_to {
+
+        // The outcome of a request is its reply, and goes to the caller instead of the sink.
+        let is_outcome = to == QueueName::Outcomes && !message.record_type.is_control();
+        if is_outcome && let Some(reply_queue) = &message.address.reply_to {
             // If the queue for the reply does not exist, the caller has ended and nobody needs the reply.
-            Some(caller) if to == QueueName::Outcomes && !message.record_type.is_control() => {
-                self.inner.publisher.publish(caller.as_str().into(), false, &body, properties).await
-            }
-            _ => self.publish_bytes(to, &body, properties).await,
+            return self.publisher().publish(reply_queue.as_str().into(), IfUnroutable::Drop, &body, properties).await;
         }
+
+        self.publish_bytes(to, &body, properties).await
     }
 
     async fn publish_with_retry(

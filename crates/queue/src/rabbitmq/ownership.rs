@@ -1,8 +1,11 @@
 //! Makes one coordinator at a time the owner of a run.
 //!
-//! The queue `.owner` is replicated, and gives its messages to a single active consumer. AMQP 0-9-1 does not tell a
-//! consumer whether it is that one. So each candidate publishes pings, and the owner is who receives its own. An exclusive
-//! queue would not do: it lives on one node, and cannot be had again while that node is down.
+//! The queue `.owner` gives all its messages to a single consumer, and that consumer owns the run. But AMQP 0-9-1 does not
+//! tell a consumer whether it is the chosen one. So each *candidate* consumes from the queue and publishes pings to it. The
+//! candidate that receives its own pings is the owner.
+//!
+//! An exclusive queue would be a simpler lock. But it lives on one node, and nobody can take it while that node is down.
+//! The queue `.owner` is replicated.
 
 use std::{
     convert::Infallible,
@@ -11,163 +14,208 @@ use std::{
 
 use futures_util::StreamExt as _;
 use lapin::{
-    BasicProperties, Channel,
+    BasicProperties, Channel, Consumer,
     options::{BasicAckOptions, BasicConsumeOptions, BasicQosOptions},
     types::FieldTable,
 };
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::watch,
-    time::{sleep, timeout_at},
+    time::{sleep, timeout, timeout_at},
 };
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{
     RabbitQueue,
     connection::{abandon, with_timeout},
+    publisher::IfUnroutable,
 };
 use crate::{QueueError, QueueName, RETRY_PAUSE, unique_id};
 
 const PING_INTERVAL: Duration = Duration::from_secs(2);
-/// A ping shows ownership for so long after it was sent. Then the candidate subscribes again, because the broker may have
-/// forgotten it.
+
+/// A ping that comes back proves the ownership for this long after it was sent. A candidate that receives none of its pings
+/// for this long subscribes again, because the broker may have forgotten it.
 const LEASE: Duration = Duration::from_secs(10);
+
+/// How many pings the broker sends before it waits for acknowledgements.
+const PING_PREFETCH: u16 = 100;
 
 #[derive(Serialize, Deserialize)]
 struct Ping {
+    /// Identifies the candidate that has sent the ping.
     token: String,
-    /// The time since the candidate began.
+    /// When the ping was sent, as the time since that candidate started.
     sent: Duration,
 }
 
-/// A candidate for a run's ownership, until it is dropped and its connection is closed.
+/// Makes this process a candidate for a run's ownership. The candidacy ends when this is dropped and the connection is
+/// closed.
 pub struct Ownership {
     token: String,
+    /// The end of the lease of the latest ping that has come back.
     held_until: watch::Receiver<Instant>,
+    /// The end of the lease of the latest ping that the broker has confirmed, whoever has received it.
     confirmed_until: watch::Receiver<Instant>,
     task: AbortOnDropHandle<Infallible>,
-}
-
-struct Candidate {
-    queue: RabbitQueue,
-    token: String,
-    begun: Instant,
-    held_until: watch::Sender<Instant>,
-    /// Until when the last ping that the broker has confirmed counts.
-    confirmed_until: watch::Sender<Instant>,
 }
 
 impl Ownership {
     /// Begins to ask for the ownership, and keeps it from then on.
     pub fn seek(queue: RabbitQueue) -> Self {
-        let (token, begun) = (unique_id(), Instant::now());
-        let [held_until, confirmed_until] = [begun; 2].map(watch::Sender::new);
-        let candidate = Candidate { queue, token: token.clone(), begun, held_until, confirmed_until };
-        Self {
-            token,
-            held_until: candidate.held_until.subscribe(),
-            confirmed_until: candidate.confirmed_until.subscribe(),
-            task: AbortOnDropHandle::new(tokio::spawn(candidate.keep_seeking())),
-        }
+        let token = unique_id();
+        let started = Instant::now();
+        let (held_sender, held_until) = watch::channel(started);
+        let (confirmed_sender, confirmed_until) = watch::channel(started);
+
+        let candidate = OwnerCandidate {
+            queue,
+            token: token.clone(),
+            started,
+            held_until: held_sender,
+            confirmed_until: confirmed_sender,
+        };
+        let task = AbortOnDropHandle::new(tokio::spawn(candidate.keep_seeking()));
+
+        Self { token, held_until, confirmed_until, task }
     }
 
-    /// Lets the ownership end with the connection. Otherwise a candidate would declare deleted queues again.
+    /// Stops asking for the ownership, which then ends with the connection. Call this before the run's queues are deleted,
+    /// because a candidate would declare them again.
     pub fn stop_seeking(&self) {
         self.task.abort();
     }
 
-    /// Tells this candidate from all others.
+    /// The random id of this candidate.
     pub fn token(&self) -> &str {
         &self.token
     }
 
-    /// Whether this process owns the run now. That is not known while the broker is down or blocked.
+    /// Whether this process is known to own the run now. It cannot know that while the broker is down or blocked.
     pub fn is_held(&self) -> bool {
         Instant::now() < *self.held_until.borrow()
     }
 
-    /// Whether the broker takes the pings, and gives them to another process. RabbitMQ 4 does not count waiting consumers.
+    /// Whether another process owns the run. That is the case if the broker confirms our pings, but they do not come back.
+    /// The number of consumers would not show a rival, because RabbitMQ 4 does not count those that wait.
     pub fn has_rival(&self) -> bool {
         !self.is_held() && Instant::now() < *self.confirmed_until.borrow()
     }
 
-    /// Waits until this process owns the run.
+    /// Waits until this process owns the run. After [`Self::stop_seeking`], that may be for ever.
     pub async fn held(&self) {
-        if self.held_until.clone().wait_for(|until| Instant::now() < *until).await.is_err() {
+        let has_stopped_seeking = self.held_until.clone().wait_for(|until| Instant::now() < *until).await.is_err();
+        if has_stopped_seeking {
             std::future::pending().await
         }
     }
 }
 
-impl Candidate {
+/// The background work of an [`Ownership`]: it sends and receives pings, and updates the two leases.
+#[derive(Clone)]
+struct OwnerCandidate {
+    queue: RabbitQueue,
+    token: String,
+    started: Instant,
+    held_until: watch::Sender<Instant>,
+    confirmed_until: watch::Sender<Instant>,
+}
+
+impl OwnerCandidate {
     async fn keep_seeking(self) -> Infallible {
-        let mut is_first = true;
+        let mut is_resubscribing = false;
         loop {
-            if let Err(error) = self.seek(!std::mem::take(&mut is_first)).await {
+            if let Err(error) = self.subscribe_once(is_resubscribing).await {
                 tracing::debug!(%error, "cannot ask for the ownership of the run; trying again");
                 sleep(RETRY_PAUSE).await;
             }
+            is_resubscribing = true;
         }
     }
 
-    /// Returns when no own ping has come for too long.
-    async fn seek(&self, may_be_unlisted: bool) -> Result<(), QueueError> {
-        // The owner reads outcomes on the same connection, so it loses both together.
-        let connection = self.queue.inner.consume.get().await?;
+    /// Takes part in the contest on a new channel. Returns when none of our pings has come back for a whole lease.
+    async fn subscribe_once(&self, is_resubscribing: bool) -> Result<(), QueueError> {
+        // The owner reads outcomes on the same connection, so it loses the ownership and the outcomes together.
+        let connection = self.queue.shared.consume_connection.get().await?;
         let channel = with_timeout(connection.create_channel()).await?;
-        let listened = self.listen(&channel, may_be_unlisted).await;
-        if listened.is_err() || with_timeout(channel.close(200, "idle".into())).await.is_err() {
-            abandon(&connection).await; // the next one declares a deleted queue again
+
+        let result = self.exchange_pings(&channel, is_resubscribing).await;
+
+        let has_ended_cleanly = result.is_ok() && with_timeout(channel.close(200, "idle".into())).await.is_ok();
+        if !has_ended_cleanly {
+            // If the queue was deleted, the next connection declares it again.
+            abandon(&connection).await;
         }
-        listened
+        result
     }
 
-    async fn listen(&self, channel: &Channel, mut may_be_unlisted: bool) -> Result<(), QueueError> {
-        with_timeout(channel.basic_qos(100, BasicQosOptions::default())).await?;
-        let name = self.queue.topology().queue(QueueName::Owner);
-        let consuming = channel.basic_consume(name, "".into(), BasicConsumeOptions::default(), FieldTable::default());
-        let mut pings = with_timeout(consuming).await?;
-        let pinging = keep_pinging(self.queue.clone(), self.token.clone(), self.begun, self.confirmed_until.clone());
-        let _pinging = AbortOnDropHandle::new(tokio::spawn(pinging));
+    /// Sends pings, and extends the ownership with each one that comes back.
+    async fn exchange_pings(&self, channel: &Channel, is_resubscribing: bool) -> Result<(), QueueError> {
+        let mut pings = self.consume_pings(channel).await?;
+        let _pinging = AbortOnDropHandle::new(tokio::spawn(self.clone().keep_pinging()));
+
+        // Since the last subscription, the broker may have lost its data, and with it the list of runs.
+        let mut must_list_run_again = is_resubscribing;
         let mut deadline = Instant::now() + LEASE;
-        while let Ok(delivery) = timeout_at(deadline.into(), pings.next()).await {
-            let Some(Ok(delivery)) = delivery else {
+
+        while let Ok(next) = timeout_at(deadline.into(), pings.next()).await {
+            let Some(Ok(delivery)) = next else {
                 return Err(QueueError::Unavailable("the broker has ended the consumer".into()));
             };
             with_timeout(delivery.acker.ack(BasicAckOptions::default())).await?;
-            if let Some(ping) = serde_json::from_slice::<Ping>(&delivery.data).ok().filter(|it| it.token == self.token)
-            {
-                self.held_until.send_modify(|until| *until = (self.begun + ping.sent + LEASE).max(*until));
-                deadline = Instant::now() + LEASE;
-                // The broker may have lost its data meanwhile.
-                if std::mem::take(&mut may_be_unlisted) {
-                    self.queue.add_to_list().await;
-                }
+            let Some(ping) = self.read_own_ping(&delivery.data) else { continue };
+
+            let lease_end = self.started + ping.sent + LEASE;
+            self.held_until.send_modify(|until| *until = lease_end.max(*until));
+            deadline = Instant::now() + LEASE;
+
+            if must_list_run_again {
+                must_list_run_again = false;
+                self.queue.add_to_list().await;
             }
         }
         Ok(())
     }
-}
 
-async fn keep_pinging(
-    queue: RabbitQueue,
-    token: String,
-    begun: Instant,
-    confirmed_until: watch::Sender<Instant>,
-) -> Infallible {
-    loop {
-        let sent = Instant::now();
-        let ping = serde_json::json!(Ping { token: token.clone(), sent: begun.elapsed() }).to_string();
-        let queue = queue.clone();
-        // A publish that is cancelled would leave its confirmation to the next one.
+    async fn consume_pings(&self, channel: &Channel) -> Result<Consumer, QueueError> {
+        with_timeout(channel.basic_qos(PING_PREFETCH, BasicQosOptions::default())).await?;
+
+        let name = self.queue.topology().queue(QueueName::Owner);
+        with_timeout(channel.basic_consume(name, "".into(), BasicConsumeOptions::default(), FieldTable::default()))
+            .await
+    }
+
+    /// Returns `None` if the message is not a ping of this candidate.
+    fn read_own_ping(&self, body: &[u8]) -> Option<Ping> {
+        let ping: Ping = serde_json::from_slice(body).ok()?;
+        if ping.token == self.token { Some(ping) } else { None }
+    }
+
+    async fn keep_pinging(self) -> Infallible {
+        loop {
+            let sent_at = Instant::now();
+            // `confirmed_until` is updated only after the pause. By then our own ping has come back if we own the run, so
+            // the owner does not seem to have a rival.
+            let (is_confirmed, ()) = tokio::join!(self.publish_ping(), sleep(PING_INTERVAL));
+            if is_confirmed {
+                self.confirmed_until.send_replace(sent_at + LEASE);
+            }
+        }
+    }
+
+    /// Returns whether the broker has confirmed the ping within a lease.
+    async fn publish_ping(&self) -> bool {
+        let body = serde_json::json!(Ping { token: self.token.clone(), sent: self.started.elapsed() }).to_string();
+
+        // Publishing has a task of its own, so that it is never cancelled. If it were, its confirmation would be mistaken
+        // for that of the next message on the channel.
+        let queue = self.queue.clone();
         let publishing = tokio::spawn(async move {
             let to = queue.topology().queue(QueueName::Owner);
-            queue.publisher().publish(to, false, ping.as_bytes(), BasicProperties::default()).await
+            queue.publisher().publish(to, IfUnroutable::Drop, body.as_bytes(), BasicProperties::default()).await
         });
-        // A ping that comes back does so within the pause.
-        let (published, ()) = tokio::join!(tokio::time::timeout(LEASE, publishing), sleep(PING_INTERVAL));
-        if matches!(published, Ok(Ok(Ok(())))) {
-            confirmed_until.send_replace(sent + LEASE);
-        }
+
+        let Ok(task_result) = timeout(LEASE, publishing).await else { return false };
+        task_result.is_ok_and(|published| published.is_ok())
     }
 }

@@ -1,6 +1,6 @@
-//! What each process of a fleet says about itself, for `case2code status`.
+//! Publishes and reads the status of each process of a fleet, for `case2code status`.
 //!
-//! The broker tells its clients neither who holds messages nor why. So each process publishes its status to the queue
+//! The broker does not tell its clients which process holds messages, or why. So each process publishes its status to the queue
 //! `.processes`, where it expires soon.
 
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
@@ -9,13 +9,13 @@ use lapin::BasicProperties;
 use records::fleet::ServerLoad;
 use serde::{Deserialize, Serialize};
 
-use super::RabbitQueue;
+use super::{RabbitQueue, publisher::IfUnroutable};
 use crate::{QueueError, QueueName};
 
 /// How often a process publishes its status. The broker keeps it for three times as long.
 pub(crate) const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Maximum number of messages that are read. There are up to three from each process.
+/// The most statuses that are read from the queue. The queue has up to three from each process.
 pub(crate) const MAX_MESSAGES: usize = 3_000;
 
 /// What a process says about itself.
@@ -25,19 +25,19 @@ pub struct ProcessStatus {
     pub program: String,
     /// The name of the machine or container.
     pub host: String,
-    /// The number of the process there.
+    /// The id of the process on that host.
     pub pid: u32,
-    /// Messages that it has received and not yet acknowledged, by queue.
+    /// How many messages it has received and not yet acknowledged, by queue.
     pub unacknowledged: BTreeMap<String, u64>,
     /// The service that it waits for, and the reason. `None` while it can work.
     pub problem: Option<String>,
-    /// What it logs again and again as an error.
+    /// The errors that it keeps logging.
     #[serde(default)]
     pub errors: Vec<String>,
     /// The LLM servers that fail, each with the reason.
     #[serde(default)]
     pub failing_servers: Vec<String>,
-    /// What a standing worker has for the run.
+    /// The resources with which a standing worker serves the run.
     #[serde(flatten)]
     pub resources: WorkerResources,
     /// Set in the last status of a process.
@@ -45,7 +45,7 @@ pub struct ProcessStatus {
     has_ended: bool,
 }
 
-/// What a standing worker has for one run. All is empty while it does not serve that run.
+/// The resources with which a standing worker serves one run. All fields are empty while it does not serve that run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WorkerResources {
@@ -57,20 +57,21 @@ pub struct WorkerResources {
     pub servers: Vec<ServerLoad>,
 }
 
-/// The name of this machine or container.
+/// Returns the name of this machine or container.
 pub fn host() -> String {
-    // All pods of worker-exec have the same host name, because programs can read it.
+    // The name of the pod is preferred. All pods of worker-exec are given the same host name, because the programs in their
+    // sandboxes can read it.
     let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
     host.unwrap_or_default().trim().to_owned()
 }
 
 impl RabbitQueue {
-    /// Publishes the status of this process again and again.
+    /// Publishes the status of this process every few seconds. `problem` says why the process cannot work, if it cannot.
     pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
         self.keep_reporting_servers(program, problem, Vec::new, WorkerResources::default).await
     }
 
-    /// The same for a process that asks LLM servers.
+    /// Like [`Self::keep_reporting`], and the status also has the worker's failing LLM servers and its resources.
     pub(crate) async fn keep_reporting_servers(
         &self,
         program: &str,
@@ -83,8 +84,9 @@ impl RabbitQueue {
                 problem: problem(),
                 failing_servers: failing_servers(),
                 resources: resources(),
-                ..self.status(program)
+                ..self.basic_status(program)
             };
+
             if let Err(error) = self.publish_status(&status).await {
                 tracing::debug!(%error, "could not publish the status of this process");
             }
@@ -92,12 +94,13 @@ impl RabbitQueue {
         }
     }
 
-    /// Takes this process off the list at once.
+    /// Publishes a last status, so that [`Self::processes`] stops listing this process at once.
     pub(crate) async fn report_end(&self, program: &str) -> Result<(), QueueError> {
-        self.publish_status(&ProcessStatus { has_ended: true, ..self.status(program) }).await
+        self.publish_status(&ProcessStatus { has_ended: true, ..self.basic_status(program) }).await
     }
 
-    fn status(&self, program: &str) -> ProcessStatus {
+    /// Returns the part of the status that every kind of process has.
+    fn basic_status(&self, program: &str) -> ProcessStatus {
         ProcessStatus {
             program: program.to_owned(),
             host: host(),
@@ -112,10 +115,10 @@ impl RabbitQueue {
     }
 
     async fn publish_status(&self, status: &ProcessStatus) -> Result<(), QueueError> {
-        // Plain data with string keys, so writing it as JSON cannot fail.
+        // A status is plain data with string keys, so writing it as JSON cannot fail.
         let body = serde_json::to_vec(status).unwrap_or_default();
         let to = self.topology().queue(QueueName::Processes);
-        self.inner.publisher.publish(to, false, &body, BasicProperties::default()).await
+        self.publisher().publish(to, IfUnroutable::Drop, &body, BasicProperties::default()).await
     }
 
     /// Returns the latest status of each process that has published one in the last seconds.
@@ -124,9 +127,11 @@ impl RabbitQueue {
         for message in self.read(QueueName::Processes, MAX_MESSAGES).await? {
             // A process of another version may publish something else. That is ignored.
             if let Ok(status) = serde_json::from_slice::<ProcessStatus>(&message.data) {
-                latest.insert((status.program.clone(), status.host.clone(), status.pid), status);
+                let process = (status.program.clone(), status.host.clone(), status.pid);
+                latest.insert(process, status);
             }
         }
+
         Ok(latest.into_values().filter(|status| !status.has_ended).collect())
     }
 }

@@ -15,7 +15,7 @@ use runtime::failpoint;
 
 use super::{
     connection::{BrokerConnection, abandon, with_timeout},
-    error::reply_code,
+    error::{NOT_FOUND, reply_code},
 };
 use crate::{BoxFuture, QueueError};
 
@@ -25,55 +25,86 @@ const MAX_CHANNELS: usize = 256;
 /// How long to wait for the confirmation of a message.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Publishes to an exchange of a run.
+/// What happens to a message that no queue takes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum IfUnroutable {
+    /// Publishing fails. AMQP calls such a message *mandatory*.
+    Fail,
+    /// The broker drops the message, and confirms it.
+    Drop,
+}
+
+/// Publishes to one exchange.
 pub struct Publisher {
     channels: Pool<ChannelOpener>,
     exchange: ShortString,
 }
 
 /// Opens the channels of the pool.
-struct ChannelOpener(BrokerConnection);
+struct ChannelOpener {
+    connection: BrokerConnection,
+}
+
+/// A channel on which the broker confirms each message, and the connection that it belongs to.
+struct ConfirmingChannel {
+    connection: Arc<Connection>,
+    channel: Channel,
+}
+
+/// Why the broker has not confirmed a message.
+enum PublishProblem {
+    /// The queue or the exchange does not exist.
+    Undeclared(String),
+    Other(String),
+}
 
 impl Manager for ChannelOpener {
-    type Type = (Arc<Connection>, Channel);
+    type Type = ConfirmingChannel;
     type Error = QueueError;
 
-    async fn create(&self) -> Result<Self::Type, QueueError> {
-        let connection = self.0.get().await?;
-        let open = async {
+    async fn create(&self) -> Result<ConfirmingChannel, QueueError> {
+        let connection = self.connection.get().await?;
+
+        let opening = async {
             let channel = connection.create_channel().await?;
             channel.confirm_select(ConfirmSelectOptions::default()).await?;
             Ok(channel)
         };
-        let channel = with_timeout(open).await?;
-        Ok((connection, channel))
+        let channel = with_timeout(opening).await?;
+
+        Ok(ConfirmingChannel { connection, channel })
     }
 
-    async fn recycle(&self, (_, channel): &mut Self::Type, _: &Metrics) -> RecycleResult<QueueError> {
-        if channel.status().connected() { Ok(()) } else { Err(RecycleError::message("closed")) }
+    async fn recycle(&self, pooled: &mut ConfirmingChannel, _: &Metrics) -> RecycleResult<QueueError> {
+        if pooled.channel.status().connected() { Ok(()) } else { Err(RecycleError::message("closed")) }
     }
 }
 
 impl Publisher {
     pub fn new(connection: BrokerConnection, exchange: ShortString) -> Self {
-        let builder = Pool::builder(ChannelOpener(connection)).max_size(MAX_CHANNELS);
+        let builder = Pool::builder(ChannelOpener { connection }).max_size(MAX_CHANNELS);
         // Building fails only if a timeout is set without a runtime, and none is set.
         let channels = builder.build().expect("the pool has no timeouts");
         Self { channels, exchange }
     }
 
-    /// The connection on which messages are published.
-    pub fn connection(&self) -> &BrokerConnection {
-        &self.channels.manager().0
+    /// Creates a publisher for AMQP's default exchange, which leads to every queue by its name.
+    pub fn on_default_exchange(connection: BrokerConnection) -> Self {
+        Self::new(connection, "".into())
     }
 
-    /// Publishes a message and waits until the broker confirms it. If no queue takes the message, a `mandatory` one
-    /// causes an error, and any other is dropped. The future is boxed for the same reason as that of
-    /// [`BrokerConnection::get`].
+    /// The connection on which messages are published.
+    pub fn connection(&self) -> &BrokerConnection {
+        &self.channels.manager().connection
+    }
+
+    /// Publishes a message to the queue `to`, and waits until the broker confirms it.
+    ///
+    /// The future is boxed so that lapin is not compiled again in each crate that awaits it.
     pub fn publish<'a>(
         &'a self,
         to: ShortString,
-        mandatory: bool,
+        if_unroutable: IfUnroutable,
         body: &'a [u8],
         properties: BasicProperties,
     ) -> BoxFuture<'a, Result<(), QueueError>> {
@@ -82,40 +113,75 @@ impl Publisher {
                 PoolError::Backend(error) => error,
                 other => QueueError::Unavailable(other.to_string()),
             })?;
-            let channel = &pooled.1;
-            let options = BasicPublishOptions { mandatory, ..BasicPublishOptions::default() };
-            // Tests count these points. Reports, which are not mandatory, come at any time and would shift the count.
-            let pass = |point: &str| {
-                if mandatory {
-                    failpoint::pass(point);
-                }
-            };
-            pass("publish.before");
-            let publish = async {
-                let confirm = channel.basic_publish(self.exchange.clone(), to, options, body, properties).await?;
-                pass("publish.sent");
-                confirm.await
-            };
-            let (problem, is_undeclared) = match tokio::time::timeout(CONFIRM_TIMEOUT, publish).await {
-                Ok(Ok(Confirmation::Ack(None))) => {
-                    pass("publish.confirmed");
-                    return Ok(());
-                }
-                Ok(Ok(Confirmation::Ack(Some(_)) | Confirmation::Nack(Some(_)))) => {
-                    ("the broker has no queue for the message".to_owned(), true)
-                }
-                Ok(Ok(_)) => ("the broker did not accept the message".to_owned(), false),
-                Ok(Err(error)) => (error.to_string(), reply_code(&error) == Some(404)),
-                Err(_) => ("the broker did not confirm the message in time".to_owned(), false),
-            };
-            // A late answer must not be mistaken for the answer to the next publish.
-            let (connection, channel) = Object::take(pooled);
-            if is_undeclared {
-                abandon(&connection).await;
-                return Err(QueueError::Unknown(problem));
+
+            let published = self.publish_on(&pooled.channel, to, if_unroutable, body, properties).await;
+            match published {
+                Ok(()) => Ok(()),
+                // The channel leaves the pool, so that a late answer is not mistaken for the answer to the next message.
+                Err(problem) => Err(discard(Object::take(pooled), problem).await),
             }
-            tokio::spawn(async move { channel.close(200, "discarded".into()).await });
-            Err(QueueError::Unavailable(problem))
         })
+    }
+
+    async fn publish_on(
+        &self,
+        channel: &Channel,
+        to: ShortString,
+        if_unroutable: IfUnroutable,
+        body: &[u8],
+        properties: BasicProperties,
+    ) -> Result<(), PublishProblem> {
+        let mandatory = if_unroutable == IfUnroutable::Fail;
+        let options = BasicPublishOptions { mandatory, ..BasicPublishOptions::default() };
+        // Tests count how often a failpoint is passed. Statuses and other messages that are not mandatory come at any time,
+        // and would shift that count.
+        let pass_failpoint = |name: &str| {
+            if mandatory {
+                failpoint::pass(name);
+            }
+        };
+
+        pass_failpoint("publish.before");
+        let publishing = async {
+            let confirmation = channel.basic_publish(self.exchange.clone(), to, options, body, properties).await?;
+            pass_failpoint("publish.sent");
+            confirmation.await
+        };
+        let Ok(answer) = tokio::time::timeout(CONFIRM_TIMEOUT, publishing).await else {
+            return Err(PublishProblem::Other("the broker did not confirm the message in time".to_owned()));
+        };
+
+        check_confirmation(answer)?;
+        pass_failpoint("publish.confirmed");
+        Ok(())
+    }
+}
+
+/// Checks the broker's answer to a message. If no queue has taken a mandatory message, the answer contains that message.
+fn check_confirmation(answer: lapin::Result<Confirmation>) -> Result<(), PublishProblem> {
+    match answer {
+        Ok(Confirmation::Ack(None)) => Ok(()),
+        Ok(Confirmation::Ack(Some(_returned)) | Confirmation::Nack(Some(_returned))) => {
+            Err(PublishProblem::Undeclared("the broker has no queue for the message".to_owned()))
+        }
+        Ok(_) => Err(PublishProblem::Other("the broker did not accept the message".to_owned())),
+        Err(error) if reply_code(&error) == Some(NOT_FOUND) => Err(PublishProblem::Undeclared(error.to_string())),
+        Err(error) => Err(PublishProblem::Other(error.to_string())),
+    }
+}
+
+/// Gets rid of a channel on which publishing has failed. Returns the error for the caller.
+async fn discard(failed: ConfirmingChannel, problem: PublishProblem) -> QueueError {
+    let ConfirmingChannel { connection, channel } = failed;
+    match problem {
+        PublishProblem::Undeclared(reason) => {
+            // The next connection declares the missing queues again.
+            abandon(&connection).await;
+            QueueError::Unknown(reason)
+        }
+        PublishProblem::Other(reason) => {
+            tokio::spawn(async move { channel.close(200, "discarded".into()).await });
+            QueueError::Unavailable(reason)
+        }
     }
 }

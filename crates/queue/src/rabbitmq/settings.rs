@@ -1,4 +1,4 @@
-//! Which broker to use, and which run on it.
+//! The settings that say which broker to use, and which run on it.
 
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
@@ -26,24 +26,30 @@ pub struct BrokerSettings {
 }
 
 impl BrokerSettings {
-    /// The settings for a run of one part.
+    /// Creates the settings for a run that is not divided into parts.
     pub fn new(amqp_url: String, run: &str, startup_wait: u64) -> Self {
         Self { amqp_url, run: Some(run.to_owned()), parts: 1, part: None, startup_wait }
     }
 
-    /// The settings of each part that this process works on.
+    /// Returns the settings of each part that this process works on. Without `--part`, these are all parts.
     pub fn each_part(&self) -> Vec<Self> {
-        let parts = self.part.map_or(0..=self.parts - 1, |part| part..=part);
+        let all_parts = 0..=self.parts - 1;
+        let parts = match self.part {
+            Some(part) => part..=part,
+            None => all_parts,
+        };
         parts.map(|part| Self { part: Some(part), ..self.clone() }).collect()
     }
 
-    /// What the names of the queues begin with. Without `--part`, these are the queues of the first part.
+    /// Returns the name with which the queues of this part begin. Without `--part`, that is the name of the first part.
     pub fn part_name(&self) -> Result<String, Failure> {
-        let (run, part) = (self.run_name()?, self.part.unwrap_or(0));
+        let run = self.run_name()?;
+        let part = self.part.unwrap_or(0);
+
         match self.parts {
             parts if part >= parts => Err(Failure::Usage(format!("--part {part}: must be below --parts {parts}"))),
             1 => Ok(run.to_owned()),
-            // With the number of parts in the name, a process that has another number cannot take their messages.
+            // With the number of parts in the name, a process with another `--parts` cannot take these messages.
             parts => Ok(format!("{run}.part-{part}-of-{parts}")),
         }
     }
@@ -51,11 +57,14 @@ impl BrokerSettings {
     /// Returns the name of the run, if it is valid as the first part of a queue's name.
     pub fn run_name(&self) -> Result<&str, Failure> {
         let name = self.run.as_deref().unwrap_or_default();
+
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
         // Names that begin with `amq.` are reserved for the broker.
         let has_valid_start =
             name.starts_with(|first: char| first.is_ascii_alphanumeric()) && !name.starts_with("amq.");
-        if !has_valid_start || name.len() > 100 || !name.bytes().all(is_allowed) {
+        let is_valid = has_valid_start && name.len() <= 100 && name.bytes().all(is_allowed);
+
+        if !is_valid {
             let message = "--run NAME is required. A name has at most 100 letters, digits, `-`, `_` and `.`. It begins \
                            with a letter or digit, but not with `amq.`";
             return Err(Failure::Usage(message.into()));

@@ -4,7 +4,7 @@
 //! the broker has delivered 1,000 times.
 //!
 //! worker-exec runs code from the internet, so it has a user and an exchange of its own. It can read only inputs and
-//! settings, and cannot publish functions or control messages. Like every reader, it can purge its queues.
+//! settings, and cannot publish functions or control messages. The broker does let it purge the queues that it reads.
 
 use lapin::{
     Channel, Connection, ExchangeKind,
@@ -14,7 +14,10 @@ use lapin::{
     types::{AMQPValue, FieldTable, ShortString},
 };
 
-use super::error::reply_code;
+use super::{
+    compat,
+    error::{ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED, reply_code},
+};
 use crate::QueueName;
 
 /// How long a record waits for another attempt. It is the same for all messages, because a message cannot leave the
@@ -25,18 +28,18 @@ const RETRY_AFTER_MS: i32 = 5_000;
 /// count attempts themselves. The broker's count also includes lost connections.
 const DELIVERY_LIMIT: i32 = 1_000;
 
-/// The same for queues that are inspected without acknowledging their messages. Every look counts as a delivery.
-const NO_LIMIT: i32 = i32::MAX;
+/// The delivery limit of queues whose messages are only looked at, and never acknowledged. Every look counts as a delivery.
+const NO_DELIVERY_LIMIT: i32 = i32::MAX;
 
-/// How long the status of a process is kept. A process publishes it every five seconds.
-const PROCESS_STATUS_TTL_MS: i32 = 15_000;
+/// How long the status of a process, or the ping of a coordinator, is kept. A process publishes its status every five seconds.
+const SIGN_OF_LIFE_TTL_MS: i32 = 15_000;
 
 /// The broker refuses further messages when a queue is this long. `submit` keeps queues much shorter.
 const MAX_LENGTH: i32 = 5_000_000;
 
 /// How long the consumers of a lost node keep their messages, and the ownership of a run. RabbitMQ 4.3 would wait for a
-/// minute. Older versions ignore the argument.
-const LOST_NODE_TIMEOUT: (&str, i32) = ("x-consumer-disconnected-timeout", 1_000);
+/// minute by default. Older versions of RabbitMQ ignore this setting.
+const LOST_NODE_TIMEOUT_MS: i32 = 1_000;
 
 /// The queues to which worker-exec publishes.
 const WORKER_EXEC_QUEUES: [QueueName; 8] = [
@@ -53,18 +56,20 @@ const WORKER_EXEC_QUEUES: [QueueName; 8] = [
 /// The names of a run's exchanges, queues and locks.
 #[derive(Clone, Debug)]
 pub struct Topology {
+    /// The name of the run or of its part. All names begin with it.
     run: String,
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
-    /// Whether a coordinator has announced the run. Many workers connect at once then, and none checks the queues.
+    /// Whether a coordinator has announced the run. The queues are then neither declared nor checked, because many workers
+    /// connect at once.
     pub is_announced: bool,
-    /// Whether to go on if the broker does not say whether the run exists. Only worker-exec has so few rights.
+    /// Whether to go on if the broker refuses to say whether the run exists. Only worker-exec has so few rights.
     pub may_be_unseen: bool,
 }
 
 impl Topology {
-    /// The topology of the run with this name.
+    /// Creates the topology of the run or part with this name.
     pub fn new(run: &str) -> Self {
         Self { run: run.to_owned(), must_exist: false, is_announced: false, may_be_unseen: false }
     }
@@ -92,11 +97,10 @@ impl Topology {
         format!("{}.{name}", self.run).into()
     }
 
-    /// The queue in which processes state their settings. All parts share it, so that a wrong `--parts` shows.
+    /// The queue in which the processes of the old fleet state their settings. All parts of a run share it, so that a
+    /// process with a wrong `--parts` is noticed.
     pub fn settings_queue(&self) -> ShortString {
-        let is_part =
-            |(_, part): &(&str, &str)| part.split("-of-").map(str::parse::<u32>).filter(Result::is_ok).count() == 2;
-        format!("{}.settings", self.run.rsplit_once(".part-").filter(is_part).map_or(&*self.run, |(run, _)| run)).into()
+        format!("{}.settings", without_part_suffix(&self.run)).into()
     }
 
     /// The name of a role's lock: `{run}.sink.lock` or `{run}.submit.lock`.
@@ -104,52 +108,90 @@ impl Topology {
         format!("{}.{role}.lock", self.run)
     }
 
-    /// Declares the exchanges and all queues.
+    /// Declares the exchanges and all queues. A process that must not or may not create them only checks that they exist.
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
         if self.is_announced {
             return Ok(());
         }
-        match self.declare_all(connection, self.must_exist).await {
-            // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
-            Err(error) if reply_code(&error) == Some(403) => {}
-            result => return result,
+
+        let declared =
+            if self.must_exist { self.check_all(connection).await } else { self.create_all(connection).await };
+        if !is_access_refused(&declared) {
+            return declared;
         }
-        match self.declare_all(connection, true).await {
-            // From RabbitMQ 4.2.6 on it may not look at them either. Consuming and publishing then fail until they exist.
-            Err(error) if reply_code(&error) == Some(403) && self.may_be_unseen => Ok(()),
-            result => result,
+
+        // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
+        let checked = self.check_all(connection).await;
+        if is_access_refused(&checked) && self.may_be_unseen {
+            // From RabbitMQ 4.2.6 on, it may not check them either. Consuming and publishing then fail until they exist.
+            return Ok(());
         }
+        checked
     }
 
-    /// If `passive` is set, only checks that everything exists.
-    async fn declare_all(&self, connection: &Connection, passive: bool) -> lapin::Result<()> {
-        let mut channel = connection.create_channel().await?; // the broker closes it if it refuses
-        let exchange = ExchangeDeclareOptions { durable: true, passive, ..ExchangeDeclareOptions::default() };
-        for name in [self.exchange(), self.worker_exec_exchange()] {
-            channel.exchange_declare(name, ExchangeKind::Direct, exchange, FieldTable::default()).await?;
-        }
+    /// Creates the exchanges, queues and bindings that do not exist yet.
+    async fn create_all(&self, connection: &Connection) -> lapin::Result<()> {
+        let mut channel = connection.create_channel().await?;
+        let durable = ExchangeDeclareOptions { durable: true, ..ExchangeDeclareOptions::default() };
+        self.declare_exchanges(&channel, durable).await?;
 
-        if passive {
-            // A run of an older release lacks some queues, and also that of the settings.
-            let options = QueueDeclareOptions { passive, ..QueueDeclareOptions::default() };
-            for name in QueueName::ALL.into_iter().filter(|name| !name.may_be_missing()) {
-                channel.queue_declare(self.queue(name), options, FieldTable::default()).await?;
-            }
-        } else {
-            let own_queues = QueueName::ALL.map(|name| (self.queue(name), name));
-            for (queue, kind) in own_queues.into_iter().chain([(self.settings_queue(), QueueName::Processes)]) {
-                declare_queue(connection, &mut channel, &queue, self.arguments(kind)).await?;
-                self.bind(&channel, &queue, kind).await?;
-            }
+        for name in QueueName::ALL {
+            self.create_queue(connection, &mut channel, &self.queue(name), name).await?;
         }
+        // The settings queue is set up like the queue for the statuses of processes.
+        self.create_queue(connection, &mut channel, &self.settings_queue(), QueueName::Processes).await?;
+
         channel.close(200, "declared".into()).await
     }
 
-    async fn bind(&self, channel: &Channel, queue: &ShortString, kind: QueueName) -> lapin::Result<()> {
-        let of_worker_exec = WORKER_EXEC_QUEUES.contains(&kind).then(|| self.worker_exec_exchange());
-        for exchange in [self.exchange()].into_iter().chain(of_worker_exec) {
-            let options = QueueBindOptions::default();
-            channel.queue_bind(queue.clone(), exchange, queue.clone(), options, FieldTable::default()).await?;
+    /// Checks that the exchanges and queues exist. In AMQP, such a check is a *passive* declaration.
+    async fn check_all(&self, connection: &Connection) -> lapin::Result<()> {
+        let channel = connection.create_channel().await?;
+        let passive_exchange =
+            ExchangeDeclareOptions { durable: true, passive: true, ..ExchangeDeclareOptions::default() };
+        self.declare_exchanges(&channel, passive_exchange).await?;
+
+        // A run of an older release lacks some queues. The settings queue is one of them, so it is not checked either.
+        let passive_queue = QueueDeclareOptions { passive: true, ..QueueDeclareOptions::default() };
+        for name in QueueName::ALL {
+            if !compat::may_be_missing(name) {
+                channel.queue_declare(self.queue(name), passive_queue, FieldTable::default()).await?;
+            }
+        }
+
+        channel.close(200, "declared".into()).await
+    }
+
+    async fn declare_exchanges(&self, channel: &Channel, options: ExchangeDeclareOptions) -> lapin::Result<()> {
+        for name in [self.exchange(), self.worker_exec_exchange()] {
+            channel.exchange_declare(name, ExchangeKind::Direct, options, FieldTable::default()).await?;
+        }
+        Ok(())
+    }
+
+    /// Declares and binds `queue`, with the arguments and bindings of `kind`. Replaces `channel` if the broker closes it.
+    async fn create_queue(
+        &self,
+        connection: &Connection,
+        channel: &mut Channel,
+        queue: &ShortString,
+        kind: QueueName,
+    ) -> lapin::Result<()> {
+        let durable = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
+        let mut arguments = self.basic_arguments(kind);
+        set_number(&mut arguments, "x-consumer-disconnected-timeout", LOST_NODE_TIMEOUT_MS);
+
+        match channel.queue_declare(queue.clone(), durable, arguments).await {
+            Ok(_) => {}
+            Err(error) if reply_code(&error) == Some(PRECONDITION_FAILED) => {
+                *channel = compat::declare_older_queue(connection, queue, durable, self.basic_arguments(kind)).await?;
+            }
+            Err(error) => return Err(error),
+        }
+
+        bind(channel, queue, self.exchange()).await?;
+        if WORKER_EXEC_QUEUES.contains(&kind) {
+            bind(channel, queue, self.worker_exec_exchange()).await?;
         }
         Ok(())
     }
@@ -158,9 +200,11 @@ impl Topology {
     pub async fn has_exchange(&self, connection: &Connection) -> lapin::Result<bool> {
         let channel = connection.create_channel().await?;
         let passive = ExchangeDeclareOptions { passive: true, ..ExchangeDeclareOptions::default() };
+
         match channel.exchange_declare(self.exchange(), ExchangeKind::Direct, passive, FieldTable::default()).await {
-            Err(error) if reply_code(&error) == Some(404) => Ok(false),
-            result => result.map(|()| true),
+            Ok(()) => Ok(true),
+            Err(error) if reply_code(&error) == Some(NOT_FOUND) => Ok(false),
+            Err(error) => Err(error),
         }
     }
 
@@ -170,70 +214,96 @@ impl Topology {
             channel.queue_delete(self.queue(name), QueueDeleteOptions::default()).await?;
         }
         channel.queue_delete(self.settings_queue(), QueueDeleteOptions::default()).await?;
+
         channel.exchange_delete(self.worker_exec_exchange(), ExchangeDeleteOptions::default()).await?;
         channel.exchange_delete(self.exchange(), ExchangeDeleteOptions::default()).await
     }
 
-    fn arguments(&self, name: QueueName) -> FieldTable {
-        let text = |text: &str| AMQPValue::LongString(text.into());
+    /// Returns the arguments of a queue, without [`LOST_NODE_TIMEOUT_MS`], which the queues of older releases lack.
+    fn basic_arguments(&self, name: QueueName) -> FieldTable {
         let mut arguments = FieldTable::default();
-        let is_inspected =
-            matches!(name, QueueName::Dead | QueueName::Run | QueueName::Progress | QueueName::Processes);
-        let delivery_limit = if is_inspected { NO_LIMIT } else { DELIVERY_LIMIT };
         // A classic queue would not be available while its node is down.
-        arguments.insert("x-queue-type".into(), text("quorum"));
-        arguments.insert("x-delivery-limit".into(), AMQPValue::LongInt(delivery_limit));
-        if name == QueueName::Progress {
-            // Only the latest message is kept.
-            arguments.insert("x-max-length".into(), AMQPValue::LongInt(1));
-            arguments.insert("x-overflow".into(), text("drop-head"));
-            return arguments;
-        }
-        if name == QueueName::Owner {
-            arguments.insert("x-single-active-consumer".into(), AMQPValue::Boolean(true));
-        }
-        if matches!(name, QueueName::Processes | QueueName::Owner) {
-            arguments.insert("x-message-ttl".into(), AMQPValue::LongInt(PROCESS_STATUS_TTL_MS));
-            return arguments;
-        }
-        // A full queue refuses new messages instead of dropping old ones. At-least-once dead-lettering needs this, too.
-        arguments.insert("x-overflow".into(), text("reject-publish"));
-        if name != QueueName::Repairs && !name.is_of_role() {
-            // Repairs go back to an earlier stage. If their queue could be full, the stages might block each other.
-            arguments.insert("x-max-length".into(), AMQPValue::LongInt(MAX_LENGTH));
-        }
-        let back_to = match name {
-            QueueName::FunctionsRetry => QueueName::Functions,
-            QueueName::InputsRetry => QueueName::Inputs,
-            QueueName::Dead => return arguments,
-            _ => QueueName::Dead,
-        };
-        arguments.insert("x-dead-letter-exchange".into(), text(&self.run));
-        arguments.insert("x-dead-letter-routing-key".into(), text(self.queue(back_to).as_str()));
-        arguments.insert("x-dead-letter-strategy".into(), text("at-least-once"));
-        if back_to != QueueName::Dead {
-            arguments.insert("x-message-ttl".into(), AMQPValue::LongInt(RETRY_AFTER_MS));
+        set_text(&mut arguments, "x-queue-type", "quorum");
+
+        let is_only_looked_at =
+            matches!(name, QueueName::Dead | QueueName::Run | QueueName::Progress | QueueName::Processes);
+        set_number(
+            &mut arguments,
+            "x-delivery-limit",
+            if is_only_looked_at { NO_DELIVERY_LIMIT } else { DELIVERY_LIMIT },
+        );
+
+        match name {
+            QueueName::Progress => {
+                // Only the latest message is kept.
+                set_number(&mut arguments, "x-max-length", 1);
+                set_text(&mut arguments, "x-overflow", "drop-head");
+            }
+            QueueName::Owner => {
+                arguments.insert("x-single-active-consumer".into(), AMQPValue::Boolean(true));
+                set_number(&mut arguments, "x-message-ttl", SIGN_OF_LIFE_TTL_MS);
+            }
+            QueueName::Processes => set_number(&mut arguments, "x-message-ttl", SIGN_OF_LIFE_TTL_MS),
+            _ => {
+                set_length_limit(&mut arguments, name);
+                self.set_dead_lettering(&mut arguments, name);
+            }
         }
         arguments
     }
+
+    /// Says where the broker moves a message that has expired, or that it has delivered too often.
+    ///
+    /// The retry queues use this for their delay: their messages expire soon, and so return to the original queue.
+    fn set_dead_lettering(&self, arguments: &mut FieldTable, name: QueueName) {
+        let destination = match name {
+            QueueName::Dead => return,
+            QueueName::FunctionsRetry => QueueName::Functions,
+            QueueName::InputsRetry => QueueName::Inputs,
+            _ => QueueName::Dead,
+        };
+        set_text(arguments, "x-dead-letter-exchange", &self.run);
+        set_text(arguments, "x-dead-letter-routing-key", self.queue(destination).as_str());
+        set_text(arguments, "x-dead-letter-strategy", "at-least-once");
+
+        if matches!(name, QueueName::FunctionsRetry | QueueName::InputsRetry) {
+            set_number(arguments, "x-message-ttl", RETRY_AFTER_MS);
+        }
+    }
 }
 
-/// The arguments of a queue cannot change. So a queue of 0.9.0 or older stays without [`LOST_NODE_TIMEOUT`].
-async fn declare_queue(
-    connection: &Connection,
-    channel: &mut Channel,
-    queue: &ShortString,
-    arguments: FieldTable,
-) -> lapin::Result<()> {
-    let options = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
-    let mut with_timeout = arguments.clone();
-    with_timeout.insert(LOST_NODE_TIMEOUT.0.into(), AMQPValue::LongInt(LOST_NODE_TIMEOUT.1));
+fn set_length_limit(arguments: &mut FieldTable, name: QueueName) {
+    // A full queue refuses new messages instead of dropping old ones. At-least-once dead-lettering needs this, too.
+    set_text(arguments, "x-overflow", "reject-publish");
 
-    match channel.queue_declare(queue.clone(), options, with_timeout).await {
-        Err(error) if reply_code(&error) == Some(406) => {
-            *channel = connection.create_channel().await?;
-            channel.queue_declare(queue.clone(), options, arguments).await.map(drop)
-        }
-        declared => declared.map(drop),
+    // If a queue that leads back to an earlier stage could be full, the stages might block each other.
+    let leads_back = name == QueueName::Repairs || name.is_of_role();
+    if !leads_back {
+        set_number(arguments, "x-max-length", MAX_LENGTH);
     }
+}
+
+fn set_text(arguments: &mut FieldTable, key: &str, value: &str) {
+    arguments.insert(key.into(), AMQPValue::LongString(value.into()));
+}
+
+fn set_number(arguments: &mut FieldTable, key: &str, value: i32) {
+    arguments.insert(key.into(), AMQPValue::LongInt(value));
+}
+
+/// Binds a queue to an exchange, with the queue's name as the routing key.
+async fn bind(channel: &Channel, queue: &ShortString, exchange: ShortString) -> lapin::Result<()> {
+    channel.queue_bind(queue.clone(), exchange, queue.clone(), QueueBindOptions::default(), FieldTable::default()).await
+}
+
+fn is_access_refused(result: &lapin::Result<()>) -> bool {
+    result.as_ref().is_err_and(|error| reply_code(error) == Some(ACCESS_REFUSED))
+}
+
+/// Turns the name of a part, such as `name.part-0-of-4`, into the name of its run. Any other name stays as it is.
+fn without_part_suffix(name: &str) -> &str {
+    let Some((run, suffix)) = name.rsplit_once(".part-") else { return name };
+
+    let numbers_in_suffix = suffix.split("-of-").filter(|piece| piece.parse::<u32>().is_ok()).count();
+    if numbers_in_suffix == 2 { run } else { name }
 }

@@ -1,10 +1,11 @@
-//! Converts messages to AMQP properties and back. The property `type` names the record, headers contain the rest.
+//! Converts messages to AMQP properties and back. The body is the record as JSON, the property `type` names the type of the
+//! record, and headers contain the rest of the message.
 //!
-//! A record of 2 KiB or more is compressed with zstd. Requests of evaluations stay plain.
+//! A record of 2 KiB or more is compressed with zstd, unless it is a request or a reply.
 
 use std::{
     borrow::Cow,
-    io::Read as _,
+    io::{self, Read as _},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
@@ -19,94 +20,101 @@ use records::{
 };
 
 /// The header that says why a message became a dead letter.
-const REASON: &str = "reason";
+const REASON_HEADER: &str = "reason";
 
 /// The header that says when a message was published, in milliseconds since 1970. Only metrics use it.
-const PUBLISHED: &str = "published_ms";
-
-/// The header with the settings of the workers, one on each line. All headers together must fit into a frame.
-const WORKERS: &str = "workers";
-const MAX_WORKERS: usize = 8;
+const PUBLISHED_HEADER: &str = "published_ms";
 
 /// The header with the [`RetryHistory`] as JSON. Most messages have none.
-const HISTORY: &str = "history";
+const HISTORY_HEADER: &str = "history";
+
+/// The header with the settings of the workers that have processed the record, one worker on each line.
+const WORKERS_HEADER: &str = "workers";
+
+/// The most lines that are read from [`WORKERS_HEADER`]. All headers of a message together must fit into one AMQP frame.
+const MAX_WORKERS: usize = 8;
 
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
-/// The schema of a message whose body is compressed with zstd. Releases up to 0.4.0 move it to the dead letters.
+/// The schema of a message whose body is compressed with zstd. Releases up to 0.4.0 move such a message to the dead letters.
 const COMPRESSED_SCHEMA: u32 = SCHEMA + 1;
-/// A shorter body gains too little.
+const COMPRESSION_LEVEL: i32 = 1;
+
+/// A shorter body is not compressed, because that would gain too little.
 const MIN_COMPRESSED_BYTES: usize = 2 << 10;
-/// No record is larger. A message that unpacks to more would only fill the memory.
+
+/// No record is larger than this. A body that decompresses to more is refused, so that it cannot fill the memory.
 const MAX_BODY_BYTES: u64 = 128 << 20;
 
-/// Returns the properties and the body to publish.
+/// Returns the properties and the body with which a message is published.
 pub fn encode(message: &Message) -> (BasicProperties, Cow<'_, [u8]>) {
-    // Requests and their replies stay plain, so that `serve` and its workers need not be of one release.
-    let is_worth_it = message.body.len() >= MIN_COMPRESSED_BYTES && message.address.reply_to.is_none();
-    match is_worth_it.then(|| zstd::bulk::compress(&message.body, 1)) {
-        Some(Ok(compressed)) => {
-            (properties(message, COMPRESSED_SCHEMA).with_content_encoding("zstd".into()), compressed.into())
-        }
-        _ => (properties(message, SCHEMA), Cow::Borrowed(&message.body)),
+    // Requests and their replies stay plain, so that `serve` and its workers need not be of the same release.
+    let is_request_or_reply = message.address.reply_to.is_some();
+    let should_compress = message.body.len() >= MIN_COMPRESSED_BYTES && !is_request_or_reply;
+
+    if should_compress && let Ok(compressed) = zstd::bulk::compress(&message.body, COMPRESSION_LEVEL) {
+        let properties = properties_of(message, COMPRESSED_SCHEMA).with_content_encoding("zstd".into());
+        return (properties, Cow::Owned(compressed));
     }
+    (properties_of(message, SCHEMA), Cow::Borrowed(&message.body))
 }
 
-fn unpacked(body: &[u8]) -> Result<Vec<u8>, String> {
-    let mut json = Vec::new();
-    let read = zstd::Decoder::with_buffer(body).and_then(|it| it.take(MAX_BODY_BYTES + 1).read_to_end(&mut json));
-    match read {
-        Ok(bytes) if bytes as u64 <= MAX_BODY_BYTES => Ok(json),
-        Ok(_) => Err(format!("the body unpacks to more than {MAX_BODY_BYTES} bytes")),
-        Err(error) => Err(format!("the body cannot be unpacked: {error}")),
-    }
-}
-
-/// The properties contain everything of a message except its body.
-fn properties(message: &Message, schema: u32) -> BasicProperties {
-    let mut headers = FieldTable::default();
-    let mut number = |name: &str, value: u64| {
-        headers.insert(name.into(), AMQPValue::LongLongInt(i64::try_from(value).unwrap_or(i64::MAX)));
-    };
-    number(PUBLISHED, UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64);
-    number("shard", message.address.shard);
-    number("index", message.address.index);
-    number("attempt", message.attempt.into());
-    number("alone", 0); // workers of an earlier version need it, and may run during an upgrade
-    number("schema", schema.into());
-    let mut text = |name: &str, value: &str| _ = headers.insert(name.into(), AMQPValue::LongString(value.into()));
-    text("run_id", &message.address.run_id.0);
-    text("seed", &message.address.seed.to_string()); // as text, because AMQP has no unsigned 64-bit number
-    if !message.address.workers.is_empty() {
-        text(WORKERS, &message.address.workers.join("\n"));
-    }
-    if message.history != RetryHistory::default() {
-        text(HISTORY, &serde_json::json!(message.history).to_string());
-    }
+/// Returns properties that contain all of a message except its body.
+fn properties_of(message: &Message, schema: u32) -> BasicProperties {
     let properties = BasicProperties::default()
         .with_type(message.record_type.to_string().into())
         .with_content_type("application/json".into())
         .with_delivery_mode(PERSISTENT)
-        .with_headers(headers);
+        .with_headers(headers_of(message, schema));
+
     match &message.address.reply_to {
         Some(queue) => properties.with_reply_to(queue.as_str().into()),
         None => properties,
     }
 }
 
-/// Returns the properties with which a message is published again. If it becomes a dead letter, they include the reason.
-pub fn copy_properties(properties: &BasicProperties, reason: Option<&str>) -> BasicProperties {
+fn headers_of(message: &Message, schema: u32) -> FieldTable {
+    let address = &message.address;
+    let now_unix_ms = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+
+    let mut headers = FieldTable::default();
+    set_number(&mut headers, PUBLISHED_HEADER, now_unix_ms);
+    set_number(&mut headers, "shard", address.shard);
+    set_number(&mut headers, "index", address.index);
+    set_number(&mut headers, "attempt", message.attempt.into());
+    // Workers of an earlier release require this header, and may still be running during an upgrade.
+    set_number(&mut headers, "alone", 0);
+    set_number(&mut headers, "schema", schema.into());
+    set_text(&mut headers, "run_id", &address.run_id.0);
+    // The seed is written as text, because AMQP has no unsigned 64-bit number.
+    set_text(&mut headers, "seed", &address.seed.to_string());
+
+    if !address.workers.is_empty() {
+        set_text(&mut headers, WORKERS_HEADER, &address.workers.join("\n"));
+    }
+    if message.history != RetryHistory::default() {
+        set_text(&mut headers, HISTORY_HEADER, &serde_json::json!(message.history).to_string());
+    }
+    headers
+}
+
+/// Returns the properties with which a received message is published again. If the message becomes a dead letter, they
+/// include the reason.
+pub fn copy_properties(properties: &BasicProperties, dead_letter_reason: Option<&str>) -> BasicProperties {
     let mut headers = FieldTable::default();
     for (name, value) in properties.headers().iter().flat_map(|headers| headers.inner()) {
-        // The broker wrote the headers `x-…`, and would send copies to the queues in the others.
-        if !name.as_str().starts_with("x-") && !matches!(name.as_str(), "CC" | "BCC") {
+        let is_written_by_broker = name.as_str().starts_with("x-");
+        // The broker would send copies of the message to the queues that these headers name.
+        let names_further_queues = matches!(name.as_str(), "CC" | "BCC");
+        if !is_written_by_broker && !names_further_queues {
             headers.insert(name.clone(), value.clone());
         }
     }
-    if let Some(reason) = reason {
-        headers.insert(REASON.into(), AMQPValue::LongString(reason.into()));
+    if let Some(reason) = dead_letter_reason {
+        set_text(&mut headers, REASON_HEADER, reason);
     }
+
     let mut copy = BasicProperties::default().with_delivery_mode(PERSISTENT).with_headers(headers);
     if let Some(record_type) = properties.kind() {
         copy = copy.with_type(record_type.clone());
@@ -117,55 +125,105 @@ pub fn copy_properties(properties: &BasicProperties, reason: Option<&str>) -> Ba
     copy
 }
 
-/// Returns when a message was published, if it says so.
-pub fn published(properties: &BasicProperties) -> Option<SystemTime> {
-    UNIX_EPOCH.checked_add(Duration::from_millis(number(properties.headers().as_ref()?, PUBLISHED)?))
-}
-
-/// Returns how many times a message was delivered before. Without the header of quorum queues, this is 1 for any
-/// redelivered message.
-pub fn delivery_count(delivery: &Delivery) -> u64 {
-    let headers = delivery.properties.headers().as_ref();
-    headers.and_then(|headers| number(headers, "x-delivery-count")).unwrap_or(delivery.redelivered.into())
-}
-
-/// Reads a message from its properties and body. Fails if they do not say which item it belongs to, or not in a form
-/// that this program reads.
+/// Reads a message from its properties and body. Fails if they do not say which item the message belongs to, or if they
+/// have a form that this release cannot read.
 pub fn message(properties: &BasicProperties, body: Vec<u8>) -> Result<Message, String> {
     let headers = properties.headers().clone().unwrap_or_default();
-    let number = |name: &str| number(&headers, name).ok_or_else(|| format!("no header `{name}`"));
-    let text = |name: &str| text(&headers, name).ok_or_else(|| format!("no header `{name}`"));
-    let body = match number("schema")? {
-        schema if schema == u64::from(SCHEMA) => body,
-        schema if schema == u64::from(COMPRESSED_SCHEMA) => unpacked(&body)?,
-        schema => {
-            return Err(format!("the message has schema {schema}, but this program reads up to {COMPRESSED_SCHEMA}"));
-        }
+    let body = decode_body(body, required_number(&headers, "schema")?)?;
+    let address = address_in(properties, &headers)?;
+
+    let type_name = properties.kind().as_ref().map(ShortString::as_str).unwrap_or_default();
+    let record_type = RecordType::from_name(type_name).ok_or_else(|| format!("unknown record type `{type_name}`"))?;
+
+    let attempt = u32::try_from(required_number(&headers, "attempt")?).unwrap_or(u32::MAX);
+    let history = match text(&headers, HISTORY_HEADER) {
+        Some(json) => serde_json::from_str(&json).unwrap_or_default(),
+        None => RetryHistory::default(),
     };
-    let kind = properties.kind().as_ref().map(ShortString::as_str).unwrap_or_default();
-    let address = Address {
-        run_id: RunId(text("run_id")?),
-        seed: text("seed")?.parse().map_err(|_| "the header `seed` is not a number")?,
-        shard: number("shard")?,
-        index: number("index")?,
+
+    Ok(Message { record_type, address, attempt, history, body })
+}
+
+fn address_in(properties: &BasicProperties, headers: &FieldTable) -> Result<Address, String> {
+    let workers = text(headers, WORKERS_HEADER).unwrap_or_default();
+
+    Ok(Address {
+        run_id: RunId(required_text(headers, "run_id")?),
+        seed: required_text(headers, "seed")?.parse().map_err(|_| "the header `seed` is not a number")?,
+        shard: required_number(headers, "shard")?,
+        index: required_number(headers, "index")?,
         reply_to: properties.reply_to().as_ref().map(ToString::to_string),
-        workers: text(WORKERS).unwrap_or_default().lines().take(MAX_WORKERS).map(str::to_owned).collect(),
-    };
-    Ok(Message {
-        record_type: RecordType::from_name(kind).ok_or_else(|| format!("unknown record type `{kind}`"))?,
-        address,
-        attempt: u32::try_from(number("attempt")?).unwrap_or(u32::MAX),
-        history: text(HISTORY).ok().and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default(),
-        body,
+        workers: workers.lines().take(MAX_WORKERS).map(str::to_owned).collect(),
     })
 }
 
-/// Returns why a message became a dead letter.
-pub fn reason(properties: &BasicProperties) -> String {
+/// Returns the JSON in a body of this schema.
+fn decode_body(body: Vec<u8>, schema: u64) -> Result<Vec<u8>, String> {
+    if schema == u64::from(SCHEMA) {
+        Ok(body)
+    } else if schema == u64::from(COMPRESSED_SCHEMA) {
+        decompress(&body)
+    } else {
+        Err(format!("the message has schema {schema}, but this program reads up to {COMPRESSED_SCHEMA}"))
+    }
+}
+
+fn decompress(body: &[u8]) -> Result<Vec<u8>, String> {
+    let damaged = |error: io::Error| format!("the body cannot be unpacked: {error}");
+    let decoder = zstd::Decoder::with_buffer(body).map_err(damaged)?;
+
+    // One byte more than the limit is read, which shows whether the limit is exceeded.
+    let mut json = Vec::new();
+    decoder.take(MAX_BODY_BYTES + 1).read_to_end(&mut json).map_err(damaged)?;
+
+    if json.len() as u64 > MAX_BODY_BYTES {
+        return Err(format!("the body unpacks to more than {MAX_BODY_BYTES} bytes"));
+    }
+    Ok(json)
+}
+
+/// Returns when a message was published, if it says so.
+pub fn published(properties: &BasicProperties) -> Option<SystemTime> {
+    let headers = properties.headers().as_ref()?;
+    let unix_ms = number(headers, PUBLISHED_HEADER)?;
+    UNIX_EPOCH.checked_add(Duration::from_millis(unix_ms))
+}
+
+/// Returns how many times a message was delivered before. Quorum queues count that in a header. If the header is missing,
+/// a message that is marked as redelivered counts as delivered once before.
+pub fn delivery_count(delivery: &Delivery) -> u64 {
+    let headers = delivery.properties.headers().as_ref();
+    let counted_by_broker = headers.and_then(|headers| number(headers, "x-delivery-count"));
+    counted_by_broker.unwrap_or(u64::from(delivery.redelivered))
+}
+
+/// Returns why a message became a dead letter. Either one of our processes or the broker has written the reason.
+pub fn dead_letter_reason(properties: &BasicProperties) -> String {
     let headers = properties.headers().clone().unwrap_or_default();
-    // The reason is in one header if a worker wrote it, and in another if the broker did.
-    let from_broker = || text(&headers, "x-first-death-reason").map(|r| format!("dead-lettered by the broker: {r}"));
-    text(&headers, REASON).or_else(from_broker).unwrap_or_else(|| "no reason was given".to_owned())
+
+    if let Some(reason) = text(&headers, REASON_HEADER) {
+        reason
+    } else if let Some(reason) = text(&headers, "x-first-death-reason") {
+        format!("dead-lettered by the broker: {reason}")
+    } else {
+        "no reason was given".to_owned()
+    }
+}
+
+fn set_text(headers: &mut FieldTable, name: &str, value: &str) {
+    headers.insert(name.into(), AMQPValue::LongString(value.into()));
+}
+
+fn set_number(headers: &mut FieldTable, name: &str, value: u64) {
+    headers.insert(name.into(), AMQPValue::LongLongInt(i64::try_from(value).unwrap_or(i64::MAX)));
+}
+
+fn required_text(headers: &FieldTable, name: &str) -> Result<String, String> {
+    text(headers, name).ok_or_else(|| format!("no header `{name}`"))
+}
+
+fn required_number(headers: &FieldTable, name: &str) -> Result<u64, String> {
+    number(headers, name).ok_or_else(|| format!("no header `{name}`"))
 }
 
 fn text(headers: &FieldTable, name: &str) -> Option<String> {
