@@ -1,5 +1,5 @@
-//! `worker-exec --run`, which serves one run of the old fleet. Such a run has no plan, so the worker learns the settings
-//! of the samples from the sink of that run.
+//! `worker-exec --run`, which serves one run of the old fleet. Such a run has no plan, so the worker learns the
+//! settings of the samples from the sink of that run.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,7 +15,8 @@ use serde_json::json;
 
 use crate::{fleet_stage::ExecWorker, metrics::CheckMetrics, review_machine::SampleSettings};
 
-/// How long a record waits for the settings of the sink before it is requeued. A running sink is heard within this time.
+/// How long a record waits for the settings of the sink before it is requeued. A running sink is heard within this
+/// time.
 const SINK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Serves the run that `--run` names, until the process is stopped.

@@ -1,9 +1,9 @@
 //! worker-exec drives the review of each function, and runs all code that the review needs in sandboxes.
 //!
 //! The crate `review` has a pure *machine* that says which step comes next for a function. This crate asks that machine
-//! again and again, and carries out each step that runs code. It stops when the next step is a question for a model, which
-//! goes to worker-llm, or when the function has its outcome, which goes to the sink. The model's answer comes back here
-//! as a new message, and the review goes on.
+//! again and again, and carries out each step that runs code. It stops when the next step is a question for a model,
+//! which goes to worker-llm, or when the function has its outcome, which goes to the sink. The model's answer comes
+//! back here as a new message, and the review goes on.
 //!
 //! The review, in the order in which to read it:
 //!

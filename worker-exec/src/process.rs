@@ -1,5 +1,5 @@
-//! The program `worker-exec`. It reads its settings, starts the sandboxes, and runs the stage of [`crate::fleet_stage`] on
-//! the queues of a broker.
+//! The program `worker-exec`. It reads its settings, starts the sandboxes, and runs the stage of [`crate::fleet_stage`]
+//! on the queues of a broker.
 
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
@@ -25,8 +25,8 @@ pub async fn main() -> ExitCode {
     WorkerProcess::run(command(), work).await
 }
 
-/// Returns `DIR` if the program was called as `worker-exec sandbox DIR`. That call is not a worker, but the entry point of
-/// the containers that a worker with `--sandbox socket:DIR` uses.
+/// Returns `DIR` if the program was called as `worker-exec sandbox DIR`. That call is not a worker, but the entry point
+/// of the containers that a worker with `--sandbox socket:DIR` uses.
 fn folder_of_sandbox_command() -> Option<PathBuf> {
     let arguments: Vec<_> = std::env::args_os().skip(1).collect();
     match &arguments[..] {

@@ -1,7 +1,7 @@
 //! Drives the review of one function.
 //!
-//! The *machine* of the crate `review` decides each step, but does nothing itself. The driver carries out the steps that
-//! run code and gives their results back to the machine, until the function needs a model or has its outcome.
+//! The *machine* of the crate `review` decides each step, but does nothing itself. The driver carries out the steps
+//! that run code and gives their results back to the machine, until the function needs a model or has its outcome.
 
 use std::sync::Arc;
 
@@ -86,8 +86,8 @@ impl ReviewDriver {
         step
     }
 
-    /// Like [`Self::drive`], for a function with *switches*, whose settings give the variants of that function. The crate
-    /// `variants` has the steps of such a review, and runs their code itself.
+    /// Like [`Self::drive`], for a function with *switches*, whose settings give the variants of that function. The
+    /// crate `variants` has the steps of such a review, and runs their code itself.
     pub async fn drive_switches(
         &self,
         reply: &SwitchReply,

@@ -1,6 +1,7 @@
 //! Builds the *machine* that decides the steps of a review.
 //!
-//! A review is about the samples that the run will make of a function. So the machine needs the settings of these samples.
+//! A review is about the samples that the run will make of a function. So the machine needs the settings of these
+//! samples.
 
 use std::sync::Arc;
 
@@ -35,7 +36,8 @@ struct CachedMachine {
 
 impl MachineCache {
     pub fn new(source: SampleSettings) -> Self {
-        // The run's limit for outputs is not known here. No output may count as too long, because that would cost a repair.
+        // The run's limit for outputs is not known here. No output may count as too long, because that would cost a
+        // repair.
         let default_settings = AssembleSettings { max_output_chars: usize::MAX, ..AssembleSettings::default() };
         Self { source, default_settings, latest: Mutex::default() }
     }

@@ -69,7 +69,8 @@ impl SandboxStepRunner {
         Ok(comparison)
     }
 
-    /// Scores the own answer of each sample on its examples. Returns where the first of these answers fails, if any does.
+    /// Scores the own answer of each sample on its examples. Returns where the first of these answers fails, if any
+    /// does.
     async fn first_mismatch(&self, samples: &[Sample]) -> Result<Option<String>, StageError> {
         for sample in samples {
             if let Some(mismatch) = require_result(self.referee().mismatch(sample).await)? {

@@ -158,8 +158,8 @@ async fn process_line<S: Stage>(
     })
 }
 
-/// Writes and counts the outcomes. After a failure, it cancels `stop_reading` and still writes the outcomes of all records
-/// that have started, because they may have cost money. Then it returns the first failure.
+/// Writes and counts the outcomes. After a failure, it cancels `stop_reading` and still writes the outcomes of all
+/// records that have started, because they may have cost money. Then it returns the first failure.
 async fn write_outcomes<T: Record>(
     outcomes: impl Stream<Item = Result<LineOutcome<T>, Failure>>,
     output: impl AsyncWrite + Send + Unpin,

@@ -98,8 +98,8 @@ impl MemoryChannel {
 }
 
 impl MemoryQueue {
-    /// Creates the queues. Those for functions, inputs and outcomes hold at most `capacity` messages each, unacknowledged
-    /// ones included.
+    /// Creates the queues. Those for functions, inputs and outcomes hold at most `capacity` messages each,
+    /// unacknowledged ones included.
     ///
     /// The other queues have no limit. Repairs go back to an earlier stage, so two full queues could block each other.
     pub fn with_capacities(capacity: impl Fn(QueueName) -> usize) -> Self {
@@ -132,8 +132,8 @@ impl MemoryQueue {
         let channel = Arc::clone(&self.channels[&QueueName::Inputs]);
         channel.count_published();
 
-        // The message replaces one from the same queue, which is acknowledged only after this call. So waiting for space
-        // could block for ever.
+        // The message replaces one from the same queue, which is acknowledged only after this call. So waiting for
+        // space could block for ever.
         channel.take_space_without_waiting();
         tokio::spawn(async move {
             tokio::time::sleep(Self::RETRY_AFTER).await;

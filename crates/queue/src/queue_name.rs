@@ -15,8 +15,8 @@ pub enum QueueName {
     Repairs,
     /// Questions for the reviewer that a worker with another role has passed on.
     Reviews,
-    /// Prompts that a worker with another role has passed on to the blind reader, which is the model that tries to solve
-    /// a sample without seeing its function.
+    /// Prompts that a worker with another role has passed on to the blind reader, which is the model that tries to
+    /// solve a sample without seeing its function.
     Attempts,
     /// Records that wait for a batch of LLM requests. Only the queues in memory include this one.
     Deferred,
@@ -75,7 +75,8 @@ impl QueueName {
             Self::Deferred => "deferred",
             Self::FunctionsRetry => "functions.retry",
             Self::InputsRetry => "inputs.retry",
-            // `isolated` comes first, because worker-exec has the permission to read queues whose names end in `.inputs`.
+            // `isolated` comes first, because worker-exec has the permission to read queues whose names end in
+            // `.inputs`.
             Self::FunctionsIsolated => "isolated.functions",
             Self::InputsIsolated => "isolated.inputs",
             Self::Dead => "dead",

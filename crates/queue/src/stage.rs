@@ -98,7 +98,8 @@ pub trait Stage: Send + Sync + 'static {
         seed: u64,
     ) -> impl Future<Output = Result<StageDecision<Self::Output>, StageError>> + Send;
 
-    /// Waits for what the record needs before its attempt begins. This time does not count towards the attempt's deadline.
+    /// Waits for what the record needs before its attempt begins. This time does not count towards the attempt's
+    /// deadline.
     fn prepare(&self, _input: &Self::Input) -> impl Future<Output = Result<(), StageError>> + Send {
         async { Ok(()) }
     }
@@ -118,14 +119,14 @@ pub trait Stage: Send + Sync + 'static {
         usize::MAX
     }
 
-    /// How many records the stage can use at this moment. A worker takes about that many from its queues, and leaves the
-    /// rest to other workers. The default is [`Self::concurrency`].
+    /// How many records the stage can use at this moment. A worker takes about that many from its queues, and leaves
+    /// the rest to other workers. The default is [`Self::concurrency`].
     fn capacity(&self) -> usize {
         self.concurrency()
     }
 
-    /// If no record can be processed because a service is down, returns a text that names the service. `case2code status`
-    /// shows that text.
+    /// If no record can be processed because a service is down, returns a text that names the service.
+    /// `case2code status` shows that text.
     fn outage(&self) -> Option<String> {
         None
     }

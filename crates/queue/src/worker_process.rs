@@ -99,8 +99,8 @@ impl WorkerProcess {
 
     /// Serves every run on the broker until the process is stopped.
     ///
-    /// `planned_flags` names the flags whose values come from the plan of each run. If the user has given one of them to
-    /// the worker, it is ignored with a warning.
+    /// `planned_flags` names the flags whose values come from the plan of each run. If the user has given one of them
+    /// to the worker, it is ignored with a warning.
     pub async fn stand(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
         let ignored_flags = planned_flags.iter().map(String::as_str).chain(["profile", "parts", "part"]);
         settings::warn_of(ignored_flags, "without --run; give it to `case2code run --fleet`");

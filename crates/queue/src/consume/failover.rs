@@ -21,8 +21,8 @@ pub(super) fn passes_on(history: &RetryHistory, servers: &ServerChoice) -> bool 
     is_unpromising_here && servers.has_others(&history.failed_on)
 }
 
-/// Adds to the history of a record that this worker's servers have just failed on it. Returns the new history, or `None`
-/// if the record gets no further attempt.
+/// Adds to the history of a record that this worker's servers have just failed on it. Returns the new history, or
+/// `None` if the record gets no further attempt.
 pub(super) fn after_failure(
     history: &RetryHistory,
     servers: Option<&ServerChoice>,

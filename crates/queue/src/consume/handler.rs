@@ -71,8 +71,8 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         }
     }
 
-    /// Processes a message, publishes what follows from it, and then acknowledges it. `is_suspect` says that the message
-    /// came from the isolated queue, because it may crash workers.
+    /// Processes a message, publishes what follows from it, and then acknowledges it. `is_suspect` says that the
+    /// message came from the isolated queue, because it may crash workers.
     pub async fn handle(&self, delivery: Delivery, is_suspect: bool) {
         let crash_history = CrashHistory::of(&delivery, is_suspect);
         let Delivery { message, delivery_count, published, receipt } = delivery;
@@ -81,7 +81,8 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         let message_hash = self.hasher.hash_one(&message);
         let mut result_published_at = self.lock_message(message_hash).await;
         let has_recent_result = result_published_at.is_some_and(|time| time.elapsed() < REDELIVERY_WINDOW);
-        // If a known message is delivered for the first time, somebody has published it again because its result got lost.
+        // If a known message is delivered for the first time, somebody has published it again because its result got
+        // lost.
         let only_needs_acknowledgement = has_recent_result && delivery_count > 0;
 
         if !only_needs_acknowledgement {

@@ -1,8 +1,8 @@
 //! Takes the messages of one loop from its queues.
 //!
 //! One consumer receives *suspects*, which are records that may crash the worker. The other consumers receive ordinary
-//! records. A consumer's *prefetch* is the most messages that it holds at once. The prefetch cannot change, so consumers
-//! are added and retired as the capacity of the loop changes.
+//! records. A consumer's *prefetch* is the most messages that it holds at once. The prefetch cannot change, so
+//! consumers are added and retired as the capacity of the loop changes.
 
 use std::time::Duration;
 
@@ -29,8 +29,8 @@ pub(super) struct Intake<Q: Queue> {
     ordinary_consumers: Vec<Q::Consumer>,
     /// The sum of the prefetches in each of these groups.
     prefetch_per_queue: u16,
-    /// False while suspects may be waiting. If a suspect crashed the worker, each ordinary message that the worker holds
-    /// would count as delivered once more.
+    /// False while suspects may be waiting. If a suspect crashed the worker, each ordinary message that the worker
+    /// holds would count as delivered once more.
     takes_ordinary_records: bool,
 }
 

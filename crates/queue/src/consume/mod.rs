@@ -1,5 +1,5 @@
-//! Runs a stage on the messages of its queues: receive a message, process its record, publish the result, acknowledge the
-//! message. Acknowledging comes last, so that a crash loses nothing.
+//! Runs a stage on the messages of its queues: receive a message, process its record, publish the result, acknowledge
+//! the message. Acknowledging comes last, so that a crash loses nothing.
 //!
 //! A worker has one such *loop* for each run, or part of a run, that it serves.
 //!
@@ -19,8 +19,8 @@
 //! their messages to the same worker again, the worker only acknowledges them. Any other worker processes them a second
 //! time.
 //!
-//! A worker takes only as many messages as its stage can use, so that the rest is left for other workers. For worker-llm,
-//! that is about one and a half times as many functions as its servers work on.
+//! A worker takes only as many messages as its stage can use, so that the rest is left for other workers. For
+//! worker-llm, that is about one and a half times as many functions as its servers work on.
 
 mod attempt;
 mod ending;

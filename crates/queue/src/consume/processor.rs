@@ -207,8 +207,8 @@ impl<S: Stage> RecordProcessor<S> {
 
     /// Moves a record that this worker must not process to the queue in which it belongs.
     fn forward(&self, message: &Message, to: QueueName, is_suspect: bool) -> Outgoing {
-        // A suspect loses an attempt. Without that, it could crash the workers of the other queue, be isolated again, and
-        // go back and forth for ever.
+        // A suspect loses an attempt. Without that, it could crash the workers of the other queue, be isolated again,
+        // and go back and forth for ever.
         let failed_attempts = if is_suspect { message.attempt + 1 } else { message.attempt };
         if failed_attempts >= MAX_ATTEMPTS {
             return self.reject_as_poison(message);

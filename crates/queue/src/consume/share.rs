@@ -1,4 +1,5 @@
-//! Divides the capacity of a worker among its loops. A worker has one loop for each run, or part of a run, that it serves.
+//! Divides the capacity of a worker among its loops. A worker has one loop for each run, or part of a run, that it
+//! serves.
 //!
 //! A loop can also *reserve* the whole worker, in order to process a record alone that may crash the process.
 

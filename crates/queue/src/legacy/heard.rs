@@ -1,7 +1,8 @@
-//! Reads the statements in which the processes of the old fleet describe their settings, and remembers them from read to read.
+//! Reads the statements in which the processes of the old fleet describe their settings, and remembers them from read
+//! to read.
 //!
-//! While one process reads the settings queue, the broker hides those messages from all other processes. So a single read
-//! may miss statements.
+//! While one process reads the settings queue, the broker hides those messages from all other processes. So a single
+//! read may miss statements.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +14,8 @@ use crate::{
     rabbitmq::{RabbitQueue, processes::MAX_MESSAGES},
 };
 
-/// A statement is forgotten when this many reads in a row have missed it. A single read may miss it only because another
-/// process is reading it.
+/// A statement is forgotten when this many reads in a row have missed it. A single read may miss it only because
+/// another process is reading it.
 const MAX_MISSES: u32 = 2;
 
 /// Returns the latest statement of each process that has made one in the last seconds.
@@ -45,8 +46,8 @@ pub(super) async fn read_statements(queue: &RabbitQueue) -> Result<ReadStatement
     Ok(ReadStatements { statements: latest.into_values().collect(), has_gaps: has_gaps(&messages) })
 }
 
-/// Whether messages were skipped. Each message says how many are left in the queue behind it. Without another reader, that
-/// number falls by at most one from message to message, and ends at 0.
+/// Whether messages were skipped. Each message says how many are left in the queue behind it. Without another reader,
+/// that number falls by at most one from message to message, and ends at 0.
 fn has_gaps(messages: &[BasicGetMessage]) -> bool {
     let has_gap_between = messages.windows(2).any(|pair| pair[0].message_count > pair[1].message_count + 1);
     let has_gap_at_end = messages.last().is_some_and(|last| last.message_count > 0);
@@ -54,8 +55,8 @@ fn has_gaps(messages: &[BasicGetMessage]) -> bool {
     has_gap_between || has_gap_at_end
 }
 
-/// Whether the sender may make this statement. worker-exec may speak only for itself, so that code which breaks out of a
-/// sandbox cannot speak for a sink.
+/// Whether the sender may make this statement. worker-exec may speak only for itself, so that code which breaks out of
+/// a sandbox cannot speak for a sink.
 fn is_trustworthy(statement: &Statement, message: &BasicGetMessage) -> bool {
     let is_sent_by_worker_exec = message.exchange.as_str().ends_with(".worker-exec");
     let is_about_worker_exec =
@@ -108,8 +109,8 @@ impl HeardStatements {
         }
     }
 
-    /// Keeps the statement of a sink, unless a later one is known. A read may find only an older statement while another
-    /// process is reading the latest one.
+    /// Keeps the statement of a sink, unless a later one is known. A read may find only an older statement while
+    /// another process is reading the latest one.
     fn remember_sink(&mut self, sink: &Statement) {
         // A restarted sink has a later start. A running sink opens its run, gains workers, and finishes.
         let recency = |sink: &Statement| (sink.since_unix_ms, sink.is_finished, sink.run.is_some(), sink.workers.len());

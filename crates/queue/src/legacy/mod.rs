@@ -1,7 +1,7 @@
 //! The old fleet: `submit`, `sink` and workers with `--run`. It keeps its released behaviour, and gets no new features.
 //!
-//! Its processes follow no plan. Each has its own settings, publishes a *statement* about them, and compares that with the
-//! statements of the other processes. The statement of a `submit` counts only once it has claimed the run's name.
+//! Its processes follow no plan. Each has its own settings, publishes a *statement* about them, and compares that with
+//! the statements of the other processes. The statement of a `submit` counts only once it has claimed the run's name.
 //!
 //! Nothing notices lost messages: the run waits until `submit --again` publishes them again.
 //!

@@ -1,5 +1,5 @@
-//! Lets only one of the workers with the same `--run` take the *review test*, which checks the reviewing model. The worker
-//! stores its result in a queue, and the other workers read it there.
+//! Lets only one of the workers with the same `--run` take the *review test*, which checks the reviewing model. The
+//! worker stores its result in a queue, and the other workers read it there.
 
 use std::sync::Arc;
 
@@ -32,8 +32,8 @@ fn queue_name(run: &str) -> String {
 
 /// The stored results of a run.
 ///
-/// A worker reads them only while it holds a lock. Without the lock, the broker would hide the results that one worker is
-/// reading from the others.
+/// A worker reads them only while it holds a lock. Without the lock, the broker would hide the results that one worker
+/// is reading from the others.
 pub struct OncePerRun {
     queue: String,
     /// Its connection holds the lock while it is open.
@@ -76,7 +76,8 @@ impl OncePerRun {
         let entry = json!([key, compute.await?]).to_string();
         self.store(entry.as_bytes()).await.map_err(unavailable)?;
 
-        // If the connection broke meanwhile, another worker may have stored its result first. All workers use the first one.
+        // If the connection broke meanwhile, another worker may have stored its result first. All workers use the first
+        // one.
         let first_stored = self.read(key).await.map_err(unavailable)?;
         first_stored.ok_or_else(|| StageError::Unavailable("the broker has lost the result of the review test".into()))
     }

@@ -1,11 +1,11 @@
 //! Compares the settings of a process with those of its run, at its start and from then on.
 //!
-//! Each process publishes a [`Statement`] about its settings to the queue `{run}.settings`. All parts of a run share that
-//! queue, and its messages expire soon. A worker publishes only while it differs or while other workers depend on it, so
-//! that the queue stays short however large the fleet is.
+//! Each process publishes a [`Statement`] about its settings to the queue `{run}.settings`. All parts of a run share
+//! that queue, and its messages expire soon. A worker publishes only while it differs or while other workers depend on
+//! it, so that the queue stays short however large the fleet is.
 //!
-//! While one process reads the queue, the broker hides those messages from all other processes. So a process that must see
-//! all statements reads again and again until no other reader disturbs it, for about 8 seconds at most.
+//! While one process reads the queue, the broker hides those messages from all other processes. So a process that must
+//! see all statements reads again and again until no other reader disturbs it, for about 8 seconds at most.
 
 use std::{
     convert::Infallible,
@@ -170,8 +170,8 @@ impl SettingsWatch {
         if statement.refuses { statement.problem() } else { None }
     }
 
-    /// Compares until it is certain enough whether this process must refuse its work. One read does not suffice, because
-    /// the statements that count may be hidden, and an older statement of a sink may not know the workers yet.
+    /// Compares until it is certain enough whether this process must refuse its work. One read does not suffice,
+    /// because the statements that count may be hidden, and an older statement of a sink may not know the workers yet.
     async fn compare_until_certain(&self) {
         let mut undisturbed_reads = match self.compare().await {
             ReadQuality::Undisturbed => 1,
@@ -214,7 +214,8 @@ impl SettingsWatch {
         let started = Instant::now();
         let mut round: u64 = 0;
         loop {
-            // The first two rounds come early, in order to see the processes that were hidden or started a little later.
+            // The first two rounds come early, in order to see the processes that were hidden or started a little
+            // later.
             tokio::time::sleep(if round < 2 { INTERVAL / 5 } else { INTERVAL }).await;
 
             let statement = self.current_statement();
@@ -284,8 +285,8 @@ impl SettingsWatch {
         self.sink_settings.send_replace(working_sink.map(|sink| sink.settings.clone()));
     }
 
-    /// Makes a statement from the claim of each other unfinished part. Unlike the statement of a `submit`, its claim stays
-    /// on the broker after the process has ended.
+    /// Makes a statement from the claim of each other unfinished part. Unlike the statement of a `submit`, its claim
+    /// stays on the broker after the process has ended.
     async fn claims_of_other_parts(&self, parts: u32) -> Vec<Statement> {
         let mut statements = Vec::new();
         for part in &self.other_parts {
@@ -304,8 +305,8 @@ impl SettingsWatch {
         statements
     }
 
-    /// Shows the differences of this process in the metric and in the log. The metric of a sink also shows the differences
-    /// of all other processes.
+    /// Shows the differences of this process in the metric and in the log. The metric of a sink also shows the
+    /// differences of all other processes.
     fn report_differences(&self, statement: &Statement, others: &[Statement]) {
         self.metric.reset();
         if statement.is_sink() {

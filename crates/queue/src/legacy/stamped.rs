@@ -1,5 +1,5 @@
-//! The queues of a worker with `--run`. The worker *stamps* each result with its settings, because its run has no plan that
-//! would say what they are.
+//! The queues of a worker with `--run`. The worker *stamps* each result with its settings, because its run has no plan
+//! that would say what they are.
 //!
 //! The sink stores these settings, so the run remembers them over restarts.
 

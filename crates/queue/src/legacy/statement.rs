@@ -1,11 +1,11 @@
-//! A *statement* is what a process of the old fleet says about its settings. By comparing statements, the process finds out
-//! whether its settings are those of its run. These rules say what the settings of the run are:
+//! A *statement* is what a process of the old fleet says about its settings. By comparing statements, the process finds
+//! out whether its settings are those of its run. These rules say what the settings of the run are:
 //!
-//! - The input and the number of parts are those that most parts have. In a tie, a sink wins over a `submit`, and then the
-//!   process that came first.
-//! - The settings for workers are those of the first worker whose result has reached a sink. Until there is such a result,
-//!   they are those of the worker that came first. Only workers of the same version are compared, so that an upgrade may
-//!   change defaults.
+//! - The input and the number of parts are those that most parts have. In a tie, a sink wins over a `submit`, and then
+//!   the process that came first.
+//! - The settings for workers are those of the first worker whose result has reached a sink. Until there is such a
+//!   result, they are those of the worker that came first. Only workers of the same version are compared, so that an
+//!   upgrade may change defaults.
 
 use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
@@ -20,7 +20,8 @@ pub type Settings = Map<String, Value>;
 const UNCOMPARED_SETTINGS: [&str; 8] =
     ["part", "parts", "version", "schema", "wording", "wording_file", "wording_text", "commits"];
 
-/// A longer value of a worker's setting is replaced by its hash, because each result carries the settings of its workers.
+/// A longer value of a worker's setting is replaced by its hash, because each result carries the settings of its
+/// workers.
 const MAX_VALUE_BYTES: usize = 200;
 
 /// The settings of a worker that change its results.
@@ -87,7 +88,8 @@ pub struct Statement {
     pub is_finished: bool,
     /// The settings in which the process differs from its run.
     pub differences: Vec<Difference>,
-    /// Whether the process does no work while it has differences. In a published statement, this is set only if it has some.
+    /// Whether the process does no work while it has differences. In a published statement, this is set only if it has
+    /// some.
     pub refuses: bool,
     /// Whether the process is a `submit` that may still be refused. No process is compared with such a statement.
     pub is_starting: bool,
@@ -179,8 +181,8 @@ impl Statement {
         found
     }
 
-    /// Returns the processes that have a say in what the run's settings are. These are the `submit`s and sinks of unfinished
-    /// runs that neither refuse to work nor were replaced. This process always has a say if it has a run.
+    /// Returns the processes that have a say in what the run's settings are. These are the `submit`s and sinks of
+    /// unfinished runs that neither refuse to work nor were replaced. This process always has a say if it has a run.
     fn voters<'a>(&'a self, others: &'a [Self]) -> Vec<&'a Self> {
         let finished_sinks = others.iter().filter(|other| other.is_finished);
         let finished_runs: Vec<&RunId> = finished_sinks.flat_map(|sink| &sink.run).map(|run| &run.run_id).collect();
@@ -303,8 +305,8 @@ impl Statement {
     }
 }
 
-/// Returns a copy of an identity that names its version of the rules for items. Runs of release 0.6.0 and older do not name
-/// it, and have version 1.
+/// Returns a copy of an identity that names its version of the rules for items. Runs of release 0.6.0 and older do not
+/// name it, and have version 1.
 fn with_item_rules(identity: &Settings) -> Settings {
     let mut identity = identity.clone();
     identity.entry(runtime::format::ITEM_RULES).or_insert(1.into());
@@ -318,7 +320,8 @@ type SettingsOf = fn(&Statement) -> Option<&Settings>;
 fn most_agreed_with<'a>(voters: &[&'a Statement], settings_of: SettingsOf) -> Option<&'a Statement> {
     voters.iter().copied().min_by_key(|voter| {
         let votes = count_agreeing_parts(voter, voters, settings_of);
-        // In a tie, an accepted process wins over one that is starting, then a sink over a `submit`, then the earlier one.
+        // In a tie, an accepted process wins over one that is starting, then a sink over a `submit`, then the earlier
+        // one.
         (Reverse(votes), voter.is_starting, !voter.is_sink(), voter.start_order())
     })
 }
@@ -337,8 +340,8 @@ fn count_agreeing_parts(candidate: &Statement, voters: &[&Statement], settings_o
     agreeing_parts.len()
 }
 
-/// Returns the settings in which `actual` differs from `expected`. `source` names who has the expected ones. Only settings
-/// that both sides have are compared, because another version may have more or fewer.
+/// Returns the settings in which `actual` differs from `expected`. `source` names who has the expected ones. Only
+/// settings that both sides have are compared, because another version may have more or fewer.
 pub fn differences(actual: &Settings, expected: &Settings, source: &str) -> Vec<Difference> {
     let mut found = Vec::new();
     for (name, actual_value) in actual {
@@ -356,7 +359,8 @@ pub fn differences(actual: &Settings, expected: &Settings, source: &str) -> Vec<
     found
 }
 
-/// Returns the value of a setting as JSON. A value that stands for input files is described by their number, size and hash.
+/// Returns the value of a setting as JSON. A value that stands for input files is described by their number, size and
+/// hash.
 fn describe(value: &Value) -> String {
     let arguments = &value["arguments"];
     if arguments.is_array()

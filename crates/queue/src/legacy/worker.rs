@@ -62,11 +62,11 @@ impl<'a> SingleRunWorker<'a> {
         }
     }
 
-    /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits until
-    /// the process is stopped.
+    /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits
+    /// until the process is stopped.
     ///
-    /// `settings` are JSON objects with the settings that change the results of the stage. `reached_limit` describes a limit
-    /// that holds the worker up, if there is one, and `case2code status` shows that text.
+    /// `settings` are JSON objects with the settings that change the results of the stage. `reached_limit` describes a
+    /// limit that holds the worker up, if there is one, and `case2code status` shows that text.
     pub async fn consume<S: Stage>(
         &self,
         (stage, settings): (Arc<S>, Vec<Value>),
@@ -89,8 +89,8 @@ impl<'a> SingleRunWorker<'a> {
         let loops = PartLoops { run, parts, stamp, stage: &stage, route, concurrency, metrics };
         let work = async {
             loops.run_while_settings_agree(settings_watch.subscribe(), &stop).await;
-            // If the process ended at a spending limit, Docker or Kubernetes would start it again, and it would spend as much
-            // once more.
+            // If the process ended at a spending limit, Docker or Kubernetes would start it again, and it would spend
+            // as much once more.
             self.process.stop.cancelled().await;
         };
         let problem = || reached_limit().or_else(|| stage.outage());
@@ -177,7 +177,8 @@ struct PartLoops<'a, S> {
 }
 
 impl<S: Stage> PartLoops<'_, S> {
-    /// Runs the loops until `stop` is cancelled. They are paused while the worker's `statement` says that it must not work.
+    /// Runs the loops until `stop` is cancelled. They are paused while the worker's `statement` says that it must not
+    /// work.
     async fn run_while_settings_agree(&self, mut statement: watch::Receiver<Statement>, stop: &CancellationToken) {
         while !stop.is_cancelled() {
             let is_stopped = stop.run_until_cancelled(statement.wait_for(may_work)).await.is_none();

@@ -17,7 +17,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often to check meanwhile whether the connection is blocked.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Detects alarms by publishing an empty message, because the broker tells only connections that publish about an alarm.
+/// Detects alarms by publishing an empty message, because the broker tells only connections that publish about an
+/// alarm.
 pub struct AlarmWatch {
     publisher: Publisher,
 }

@@ -1,7 +1,7 @@
 //! The stream in which coordinators announce their runs, and from which standing workers learn of them.
 //!
-//! Workers cannot find runs by themselves, because AMQP cannot list queues. A stream is used because it shows each message
-//! to every reader. A run is *live* while its coordinator keeps announcing it.
+//! Workers cannot find runs by themselves, because AMQP cannot list queues. A stream is used because it shows each
+//! message to every reader. A run is *live* while its coordinator keeps announcing it.
 
 use std::{
     collections::BTreeMap,
@@ -36,8 +36,8 @@ pub const MAX_SILENCE: Duration = Duration::from_secs(30);
 /// How far a new reader looks back.
 const LOOK_BACK: &str = "10s";
 
-/// A reader acts on announcements only after no further one has come for this long, because a later announcement may say
-/// that a run has ended.
+/// A reader acts on announcements only after no further one has come for this long, because a later announcement may
+/// say that a run has ended.
 const SETTLING_TIME: Duration = Duration::from_millis(100);
 
 /// If announcements keep coming without such a pause, the reader acts on them after this time.

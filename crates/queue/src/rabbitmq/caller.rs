@@ -58,8 +58,8 @@ pub struct Caller {
     request_queue: QueueName,
     pending: Arc<PendingRequests>,
     next_request_number: AtomicU64,
-    /// The name of the queue for replies. It is empty until that queue exists. Each time the reader sends a name, even the
-    /// same one, all pending requests are published again.
+    /// The name of the queue for replies. It is empty until that queue exists. Each time the reader sends a name, even
+    /// the same one, all pending requests are published again.
     reply_queue: watch::Receiver<String>,
     reader_task: JoinHandle<()>,
 }
@@ -81,7 +81,8 @@ impl Caller {
         Self { queue, request_queue, pending, next_request_number: AtomicU64::new(0), reply_queue, reader_task }
     }
 
-    /// Stops receiving replies. Call this before the run's queues are deleted, because the caller would declare them again.
+    /// Stops receiving replies. Call this before the run's queues are deleted, because the caller would declare them
+    /// again.
     pub fn stop(&self) {
         self.reader_task.abort();
     }
@@ -236,8 +237,8 @@ impl ReplyReader {
             tracing::warn!(queue = %self.request_queue, waiting = ready, "no worker takes requests of this run; waiting for one");
         }
 
-        // A request that may have crashed a worker waits in the isolated queue until a worker has run for a while. It must
-        // not count as lost, because its copy would crash the new worker before that.
+        // A request that may have crashed a worker waits in the isolated queue until a worker has run for a while. It
+        // must not count as lost, because its copy would crash the new worker before that.
         if self.request_queue == QueueName::Inputs && self.queue.depth(QueueName::InputsIsolated).await?.ready > 0 {
             *silent_since = Instant::now();
         }

@@ -13,8 +13,8 @@ pub(super) fn may_be_missing(name: QueueName) -> bool {
     name.is_of_role() || matches!(name, QueueName::Reports | QueueName::Owner)
 }
 
-/// Declares a queue that exists with the arguments of release 0.9.0 or older. The arguments of a queue cannot change, so the
-/// broker has refused the current ones, and has closed the channel. Returns a new channel.
+/// Declares a queue that exists with the arguments of release 0.9.0 or older. The arguments of a queue cannot change,
+/// so the broker has refused the current ones, and has closed the channel. Returns a new channel.
 pub(super) async fn declare_older_queue(
     connection: &Connection,
     queue: &ShortString,

@@ -25,8 +25,8 @@ use crate::{QueueError, QueueName, RETRY_PAUSE};
 const NO_BROKER_YET: &str = "cannot use the broker yet; trying again";
 
 impl RabbitQueue {
-    /// Connects to the broker and declares the run's queues. Waits up to `startup_wait` seconds for the broker. `role` is
-    /// the name of the program or command, such as `worker-llm`.
+    /// Connects to the broker and declares the run's queues. Waits up to `startup_wait` seconds for the broker. `role`
+    /// is the name of the program or command, such as `worker-llm`.
     pub async fn connect(settings: &BrokerSettings, role: &str) -> Result<Self, Failure> {
         Self::connect_and_list(settings, role, None).await
     }

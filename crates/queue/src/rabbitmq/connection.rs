@@ -34,8 +34,8 @@ const REACH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How many connections are made in order to meet each node behind a load balancer.
 const TRIES_BEHIND_BALANCER: usize = 8;
 
-/// The index of the node that this process has last reached. A new connection tries that node first, so a lost node costs
-/// no further timeouts.
+/// The index of the node that this process has last reached. A new connection tries that node first, so a lost node
+/// costs no further timeouts.
 static LAST_REACHED_NODE: AtomicUsize = AtomicUsize::new(0);
 
 /// One connection, which reconnects when needed.
@@ -63,7 +63,8 @@ impl BrokerConnection {
     }
 
     /// Returns the open connection. If there is none, tries once to connect to the next node of the cluster and to
-    /// declare the run's queues. When a broken connection is being replaced, all errors are [`QueueError::Unavailable`].
+    /// declare the run's queues. When a broken connection is being replaced, all errors are
+    /// [`QueueError::Unavailable`].
     ///
     /// The future is boxed so that lapin is not compiled again in each crate that awaits it.
     pub fn get(&self) -> BoxFuture<'_, Result<Arc<Connection>, QueueError>> {
@@ -102,8 +103,8 @@ impl BrokerConnection {
         self.get().await
     }
 
-    /// Returns how many new connections it takes to try each node. That may be more than there are URLs, because a URL may
-    /// lead to a load balancer, which chooses a node at random.
+    /// Returns how many new connections it takes to try each node. That may be more than there are URLs, because a URL
+    /// may lead to a load balancer, which chooses a node at random.
     pub fn tries_for_all_nodes(&self) -> usize {
         self.nodes.len().max(TRIES_BEHIND_BALANCER)
     }
@@ -176,8 +177,8 @@ fn is_open(connection: &Connection) -> bool {
     connection.status().connected()
 }
 
-/// Takes a lock by declaring an exclusive queue, which the broker deletes together with the connection. The process does
-/// its work on the same connection, so it never works without the lock.
+/// Takes a lock by declaring an exclusive queue, which the broker deletes together with the connection. The process
+/// does its work on the same connection, so it never works without the lock.
 async fn take_lock(connection: &Connection, lock: &str) -> lapin::Result<()> {
     let exclusive = QueueDeclareOptions { exclusive: true, ..QueueDeclareOptions::default() };
     let channel = connection.create_channel().await?;
@@ -209,8 +210,8 @@ pub(super) async fn reach_any_node(nodes: Vec<AMQPUri>) -> Result<(), QueueError
     last_result
 }
 
-/// Gives up a connection on which something is wrong. The connection that replaces it declares missing queues again, and
-/// may use another node.
+/// Gives up a connection on which something is wrong. The connection that replaces it declares missing queues again,
+/// and may use another node.
 pub async fn abandon(connection: &Connection) {
     // The broker's answer does not matter.
     let _ = timeout(Duration::from_secs(1), connection.close(200, "reconnecting".into())).await;

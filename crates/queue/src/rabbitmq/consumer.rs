@@ -30,8 +30,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Receives messages from one queue.
 pub struct RabbitConsumer {
     deliveries: mpsc::Receiver<Delivery>,
-    /// Talks to the broker and fills `deliveries`. It is a task of its own, so that cancelling `next` does not interrupt a
-    /// call to the broker.
+    /// Talks to the broker and fills `deliveries`. It is a task of its own, so that cancelling `next` does not
+    /// interrupt a call to the broker.
     task: JoinHandle<()>,
 }
 
@@ -98,7 +98,8 @@ struct Subscription<'a> {
 }
 
 impl<'a> Subscription<'a> {
-    /// Starts to consume. This must not be interrupted, or the broker would send messages to a consumer that nobody reads.
+    /// Starts to consume. This must not be interrupted, or the broker would send messages to a consumer that nobody
+    /// reads.
     async fn start(
         queue: &'a RabbitQueue,
         from: QueueName,
@@ -191,8 +192,8 @@ impl<'a> Subscription<'a> {
         abandon(&self.connection).await;
     }
 
-    /// Tells the broker to send no more messages, and requeues those that have arrived meanwhile. If the broker does not
-    /// answer, this gives up the whole connection and returns `Break`.
+    /// Tells the broker to send no more messages, and requeues those that have arrived meanwhile. If the broker does
+    /// not answer, this gives up the whole connection and returns `Break`.
     async fn cancel(&mut self) -> ControlFlow<()> {
         let cancelling = self.channel.basic_cancel(self.stream.tag(), BasicCancelOptions::default());
         let Ok(answer) = answer_in_time(cancelling).await else {
@@ -221,7 +222,8 @@ impl<'a> Subscription<'a> {
     async fn retire_channel(&self) {
         let mut retired_channels = self.queue.shared.retired_channels.lock().await;
 
-        // The lock is held meanwhile, because lapin ends the whole connection if two channels are closed at the same time.
+        // The lock is held meanwhile, because lapin ends the whole connection if two channels are closed at the same
+        // time.
         for unused in retired_channels.extract_if(.., |channel| has_no_receipts(channel)) {
             let _ = with_timeout(unused.close(200, "retired".into())).await;
         }

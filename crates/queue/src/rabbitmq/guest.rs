@@ -1,8 +1,8 @@
-//! Lets `eval`, `solve` and `serve` run their programs in a fleet. Such a command is a *guest*: it declares queues, invites
-//! the standing workers to them, and deletes the queues when it ends.
+//! Lets `eval`, `solve` and `serve` run their programs in a fleet. Such a command is a *guest*: it declares queues,
+//! invites the standing workers to them, and deletes the queues when it ends.
 //!
-//! The name of these queues may also be used by other guests, by a run, or by workers with `--run`. So a guest deletes the
-//! queues only if nobody else uses them.
+//! The name of these queues may also be used by other guests, by a run, or by workers with `--run`. So a guest deletes
+//! the queues only if nobody else uses them.
 
 use std::{convert::Infallible, time::Duration};
 

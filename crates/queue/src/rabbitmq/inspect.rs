@@ -1,7 +1,7 @@
 //! Looks into the queues of a run without removing their messages. The status of the run is also kept in a queue.
 //!
-//! AMQP has no way to just look at a message. So a reader takes messages, and never acknowledges them. Until it gives them
-//! back, the broker shows these messages to no other process.
+//! AMQP has no way to just look at a message. So a reader takes messages, and never acknowledges them. Until it gives
+//! them back, the broker shows these messages to no other process.
 
 use std::{
     collections::BTreeMap,
@@ -61,8 +61,8 @@ impl RabbitQueue {
         Ok(self.depth(QueueName::Owner).await?.consumers > 0)
     }
 
-    /// Returns how many records of this run the process has received and not yet acknowledged, by the name of their queue.
-    /// Queues without such records are left out.
+    /// Returns how many records of this run the process has received and not yet acknowledged, by the name of their
+    /// queue. Queues without such records are left out.
     pub fn held(&self) -> BTreeMap<String, u64> {
         let mut counts = BTreeMap::new();
         for (name, counter) in &self.shared.unacknowledged {
@@ -92,8 +92,8 @@ impl RabbitQueue {
         Ok(self.first_message(name).await?.map(|message| message.data))
     }
 
-    /// Returns the first message of a queue. A queue that seems empty is read several times, because another process may
-    /// just be reading its only message.
+    /// Returns the first message of a queue. A queue that seems empty is read several times, because another process
+    /// may just be reading its only message.
     async fn first_message(&self, name: QueueName) -> Result<Option<Delivery>, QueueError> {
         for pause_ms in REREAD_PAUSES_MS {
             if let Some(message) = self.read(name, 1).await?.pop() {

@@ -1,7 +1,7 @@
 //! The roles that only one process of a run can have at a time.
 //!
-//! The lock of a role is an exclusive queue. It belongs to the connection with which its holder works, so the lock and the
-//! work end together.
+//! The lock of a role is an exclusive queue. It belongs to the connection with which its holder works, so the lock and
+//! the work end together.
 
 use std::time::Duration;
 
@@ -38,8 +38,8 @@ impl LockedRole {
 }
 
 impl RabbitQueue {
-    /// Whether a process holds the lock of `role`, which is `submit` or `sink`. A `run --fleet` of release 0.8.0 holds the
-    /// lock of the sink.
+    /// Whether a process holds the lock of `role`, which is `submit` or `sink`. A `run --fleet` of release 0.8.0 holds
+    /// the lock of the sink.
     pub async fn is_locked(&self, role: &str) -> Result<bool, QueueError> {
         // Asking for a missing queue ruins a channel number for good. So the check has a connection of its own.
         let broker = BrokerConnection::new(&self.shared.amqp_url, "locks".into(), None, None)

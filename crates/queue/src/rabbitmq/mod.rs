@@ -36,7 +36,8 @@
 //! - [`processes`]: the status of each process
 //! - [`alarm`]: whether the broker blocks publishers
 //!
-//! The AMQP library, lapin, can recover connections by itself. That is off, because it can make a publish hang for ever.
+//! The AMQP library, lapin, can recover connections by itself. That is off, because it can make a publish hang for
+//! ever.
 
 pub mod alarm;
 pub mod announcements;
@@ -110,11 +111,11 @@ struct SharedQueueState {
     /// The connection for everything except publishing.
     consume_connection: BrokerConnection,
     other_parts: OtherParts,
-    /// The channels of retired consumers. They stay open for a while, because some of their messages may still have to be
-    /// acknowledged.
+    /// The channels of retired consumers. They stay open for a while, because some of their messages may still have to
+    /// be acknowledged.
     retired_channels: Mutex<Vec<Arc<Channel>>>,
-    /// How many messages of each queue are received and not yet acknowledged. The metrics cannot tell that, because they
-    /// add up all runs of the process.
+    /// How many messages of each queue are received and not yet acknowledged. The metrics cannot tell that, because
+    /// they add up all runs of the process.
     unacknowledged: HashMap<QueueName, AtomicU64>,
     metrics: BrokerMetrics,
     log_throttle: LogThrottle,

@@ -1,4 +1,5 @@
-//! Reads from the queues of the other *parts* of a run. A large run can be divided into parts, each with its own queues.
+//! Reads from the queues of the other *parts* of a run. A large run can be divided into parts, each with its own
+//! queues.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -12,12 +13,13 @@ use super::{
 };
 use crate::{QueueError, QueueName};
 
-/// The connection is renewed after this many channels. A connection has 2,047 channel numbers, which lapin uses in turn.
-/// If a channel has asked for a missing queue, its number never works again. So no number may come up a second time.
+/// The connection is renewed after this many channels. A connection has 2,047 channel numbers, which lapin uses in
+/// turn. If a channel has asked for a missing queue, its number never works again. So no number may come up a second
+/// time.
 const CHANNELS_PER_CONNECTION: usize = 1_000;
 
-/// The connection for the queues of other parts. These queues may not exist, so the connection is used for nothing else.
-/// It is opened only in a run with parts.
+/// The connection for the queues of other parts. These queues may not exist, so the connection is used for nothing
+/// else. It is opened only in a run with parts.
 pub(super) struct OtherParts {
     connection: BrokerConnection,
     opened_channels: AtomicUsize,
@@ -43,11 +45,12 @@ impl OtherParts {
 }
 
 impl RabbitQueue {
-    /// Returns the message with which `submit` has claimed this name of a run or part. `None` if it has not done so yet.
+    /// Returns the message with which `submit` has claimed this name of a run or part. `None` if it has not done so
+    /// yet.
     ///
     /// # Errors
-    /// Fails if that part has no queues, because it has not begun or is finished. The failure does not disturb the work of
-    /// this process.
+    /// Fails if that part has no queues, because it has not begun or is finished. The failure does not disturb the work
+    /// of this process.
     pub async fn claim_of(&self, part_name: &str) -> Result<Option<Vec<u8>>, QueueError> {
         let channel = self.shared.other_parts.open_channel().await?;
         let mut messages = read_and_close(channel, Topology::new(part_name).queue(QueueName::Run), 1).await?;

@@ -1,11 +1,11 @@
 //! Makes one coordinator at a time the owner of a run.
 //!
-//! The queue `.owner` gives all its messages to a single consumer, and that consumer owns the run. But AMQP 0-9-1 does not
-//! tell a consumer whether it is the chosen one. So each *candidate* consumes from the queue and publishes pings to it. The
-//! candidate that receives its own pings is the owner.
+//! The queue `.owner` gives all its messages to a single consumer, and that consumer owns the run. But AMQP 0-9-1 does
+//! not tell a consumer whether it is the chosen one. So each *candidate* consumes from the queue and publishes pings to
+//! it. The candidate that receives its own pings is the owner.
 //!
-//! An exclusive queue would be a simpler lock. But it lives on one node, and nobody can take it while that node is down.
-//! The queue `.owner` is replicated.
+//! An exclusive queue would be a simpler lock. But it lives on one node, and nobody can take it while that node is
+//! down. The queue `.owner` is replicated.
 
 use std::{
     convert::Infallible,
@@ -34,8 +34,8 @@ use crate::{QueueError, QueueName, RETRY_PAUSE, unique_id};
 
 const PING_INTERVAL: Duration = Duration::from_secs(2);
 
-/// A ping that comes back proves the ownership for this long after it was sent. A candidate that receives none of its pings
-/// for this long subscribes again, because the broker may have forgotten it.
+/// A ping that comes back proves the ownership for this long after it was sent. A candidate that receives none of its
+/// pings for this long subscribes again, because the broker may have forgotten it.
 const LEASE: Duration = Duration::from_secs(10);
 
 /// How many pings the broker sends before it waits for acknowledgements.
@@ -80,8 +80,8 @@ impl Ownership {
         Self { token, held_until, confirmed_until, task }
     }
 
-    /// Stops asking for the ownership, which then ends with the connection. Call this before the run's queues are deleted,
-    /// because a candidate would declare them again.
+    /// Stops asking for the ownership, which then ends with the connection. Call this before the run's queues are
+    /// deleted, because a candidate would declare them again.
     pub fn stop_seeking(&self) {
         self.task.abort();
     }
@@ -96,8 +96,8 @@ impl Ownership {
         Instant::now() < *self.held_until.borrow()
     }
 
-    /// Whether another process owns the run. That is the case if the broker confirms our pings, but they do not come back.
-    /// The number of consumers would not show a rival, because RabbitMQ 4 does not count those that wait.
+    /// Whether another process owns the run. That is the case if the broker confirms our pings, but they do not come
+    /// back. The number of consumers would not show a rival, because RabbitMQ 4 does not count those that wait.
     pub fn has_rival(&self) -> bool {
         !self.is_held() && Instant::now() < *self.confirmed_until.borrow()
     }
@@ -194,8 +194,8 @@ impl OwnerCandidate {
     async fn keep_pinging(self) -> Infallible {
         loop {
             let sent_at = Instant::now();
-            // `confirmed_until` is updated only after the pause. By then our own ping has come back if we own the run, so
-            // the owner does not seem to have a rival.
+            // `confirmed_until` is updated only after the pause. By then our own ping has come back if we own the run,
+            // so the owner does not seem to have a rival.
             let (is_confirmed, ()) = tokio::join!(self.publish_ping(), sleep(PING_INTERVAL));
             if is_confirmed {
                 self.confirmed_until.send_replace(sent_at + LEASE);
@@ -207,8 +207,8 @@ impl OwnerCandidate {
     async fn publish_ping(&self) -> bool {
         let body = serde_json::json!(Ping { token: self.token.clone(), sent: self.started.elapsed() }).to_string();
 
-        // Publishing has a task of its own, so that it is never cancelled. If it were, its confirmation would be mistaken
-        // for that of the next message on the channel.
+        // Publishing has a task of its own, so that it is never cancelled. If it were, its confirmation would be
+        // mistaken for that of the next message on the channel.
         let queue = self.queue.clone();
         let publishing = tokio::spawn(async move {
             let to = queue.topology().queue(QueueName::Owner);

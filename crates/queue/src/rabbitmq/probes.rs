@@ -35,8 +35,8 @@ pub async fn has_queues(settings: &BrokerSettings) -> Result<bool, Failure> {
     }
 }
 
-/// Whether the deletion of the run or its part was cut short. Then it lacks queues, but still has its exchange, which is
-/// deleted last.
+/// Whether the deletion of the run or its part was cut short. Then it lacks queues, but still has its exchange, which
+/// is deleted last.
 pub async fn is_half_deleted(settings: &BrokerSettings) -> Result<bool, Failure> {
     if has_queues(settings).await? {
         return Ok(false);

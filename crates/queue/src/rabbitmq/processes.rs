@@ -1,7 +1,7 @@
 //! Publishes and reads the status of each process of a fleet, for `case2code status`.
 //!
-//! The broker does not tell its clients which process holds messages, or why. So each process publishes its status to the queue
-//! `.processes`, where it expires soon.
+//! The broker does not tell its clients which process holds messages, or why. So each process publishes its status to
+//! the queue `.processes`, where it expires soon.
 
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
@@ -59,14 +59,15 @@ pub struct WorkerResources {
 
 /// Returns the name of this machine or container.
 pub fn host() -> String {
-    // The name of the pod is preferred. All pods of worker-exec are given the same host name, because the programs in their
-    // sandboxes can read it.
+    // The name of the pod is preferred. All pods of worker-exec are given the same host name, because the programs in
+    // their sandboxes can read it.
     let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
     host.unwrap_or_default().trim().to_owned()
 }
 
 impl RabbitQueue {
-    /// Publishes the status of this process every few seconds. `problem` says why the process cannot work, if it cannot.
+    /// Publishes the status of this process every few seconds. `problem` says why the process cannot work, if it
+    /// cannot.
     pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
         self.keep_reporting_servers(program, problem, Vec::new, WorkerResources::default).await
     }

@@ -117,7 +117,8 @@ impl Publisher {
             let published = self.publish_on(&pooled.channel, to, if_unroutable, body, properties).await;
             match published {
                 Ok(()) => Ok(()),
-                // The channel leaves the pool, so that a late answer is not mistaken for the answer to the next message.
+                // The channel leaves the pool, so that a late answer is not mistaken for the answer to the next
+                // message.
                 Err(problem) => Err(discard(Object::take(pooled), problem).await),
             }
         })
@@ -133,8 +134,8 @@ impl Publisher {
     ) -> Result<(), PublishProblem> {
         let mandatory = if_unroutable == IfUnroutable::Fail;
         let options = BasicPublishOptions { mandatory, ..BasicPublishOptions::default() };
-        // Tests count how often a failpoint is passed. Statuses and other messages that are not mandatory come at any time,
-        // and would shift that count.
+        // Tests count how often a failpoint is passed. Statuses and other messages that are not mandatory come at any
+        // time, and would shift that count.
         let pass_failpoint = |name: &str| {
             if mandatory {
                 failpoint::pass(name);
@@ -157,7 +158,8 @@ impl Publisher {
     }
 }
 
-/// Checks the broker's answer to a message. If no queue has taken a mandatory message, the answer contains that message.
+/// Checks the broker's answer to a message. If no queue has taken a mandatory message, the answer contains that
+/// message.
 fn check_confirmation(answer: lapin::Result<Confirmation>) -> Result<(), PublishProblem> {
     match answer {
         Ok(Confirmation::Ack(None)) => Ok(()),

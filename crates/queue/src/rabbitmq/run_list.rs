@@ -1,7 +1,8 @@
 //! Lists the runs that have queues. AMQP cannot list queues, so a stream gets an entry whenever the queues of a run are
 //! made or deleted.
 //!
-//! The stream keeps about the last 25,000 runs. An entry is only a hint: the queues themselves say whether a run exists.
+//! The stream keeps about the last 25,000 runs. An entry is only a hint: the queues themselves say whether a run
+//! exists.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -108,8 +109,8 @@ async fn write_entry(amqp_url: &str, entry: RunListEntry) -> Result<(), QueueErr
     publisher.connection().close().await
 }
 
-/// Returns the runs whose queues were made, and not deleted since. If a node has no replica of the stream, the other nodes
-/// are tried.
+/// Returns the runs whose queues were made, and not deleted since. If a node has no replica of the stream, the other
+/// nodes are tried.
 pub async fn read(amqp_url: &str) -> Result<Vec<ListedRun>, QueueError> {
     let broker = connection_to(amqp_url)?;
     let mut tries_left = broker.tries_for_all_nodes();
@@ -133,7 +134,8 @@ async fn read_from_node(connection: &Connection) -> Result<BTreeSet<ListedRun>, 
         return Ok(BTreeSet::new());
     }
 
-    // A stream does not tell a reader where it ends. So a first reader gets one of the last entries, which has its offset.
+    // A stream does not tell a reader where it ends. So a first reader gets one of the last entries, which has its
+    // offset.
     let (_end_channel, mut last_entries) = stream::consume(connection, STREAM, "last").await?;
     let first_received = timeout(EMPTY_TIMEOUT, last_entries.next()).await.ok().flatten();
     let Some(Ok(entry_near_end)) = first_received else { return Ok(BTreeSet::new()) };
@@ -142,7 +144,8 @@ async fn read_from_node(connection: &Connection) -> Result<BTreeSet<ListedRun>, 
     replay(&mut all_entries, offset_of(&entry_near_end)).await
 }
 
-/// Applies the entries in their order, until they pause at or after `offset_near_end`. Returns the runs that have queues.
+/// Applies the entries in their order, until they pause at or after `offset_near_end`. Returns the runs that have
+/// queues.
 async fn replay(entries: &mut Consumer, offset_near_end: Option<i64>) -> Result<BTreeSet<ListedRun>, QueueError> {
     let incomplete = || QueueError::Unavailable("the broker has not sent the whole list of runs".into());
     let mut runs = BTreeSet::new();

@@ -45,8 +45,8 @@ pub(super) async fn exists(connection: &Connection, name: &str) -> Result<bool, 
     with_timeout(checking).await
 }
 
-/// Starts to read a stream. `offset` says where: `first`, `last`, `next`, or a time to look back, such as `10s`. The reader
-/// must acknowledge each message.
+/// Starts to read a stream. `offset` says where: `first`, `last`, `next`, or a time to look back, such as `10s`. The
+/// reader must acknowledge each message.
 pub(super) async fn consume(
     connection: &Connection,
     name: &str,

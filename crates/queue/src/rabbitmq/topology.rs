@@ -28,10 +28,12 @@ const RETRY_AFTER_MS: i32 = 5_000;
 /// count attempts themselves. The broker's count also includes lost connections.
 const DELIVERY_LIMIT: i32 = 1_000;
 
-/// The delivery limit of queues whose messages are only looked at, and never acknowledged. Every look counts as a delivery.
+/// The delivery limit of queues whose messages are only looked at, and never acknowledged. Every look counts as a
+/// delivery.
 const NO_DELIVERY_LIMIT: i32 = i32::MAX;
 
-/// How long the status of a process, or the ping of a coordinator, is kept. A process publishes its status every five seconds.
+/// How long the status of a process, or the ping of a coordinator, is kept. A process publishes its status every five
+/// seconds.
 const SIGN_OF_LIFE_TTL_MS: i32 = 15_000;
 
 /// The broker refuses further messages when a queue is this long. `submit` keeps queues much shorter.
@@ -61,8 +63,8 @@ pub struct Topology {
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
-    /// Whether a coordinator has announced the run. The queues are then neither declared nor checked, because many workers
-    /// connect at once.
+    /// Whether a coordinator has announced the run. The queues are then neither declared nor checked, because many
+    /// workers connect at once.
     pub is_announced: bool,
     /// Whether to go on if the broker refuses to say whether the run exists. Only worker-exec has so few rights.
     pub may_be_unseen: bool,
@@ -108,7 +110,8 @@ impl Topology {
         format!("{}.{role}.lock", self.run)
     }
 
-    /// Declares the exchanges and all queues. A process that must not or may not create them only checks that they exist.
+    /// Declares the exchanges and all queues. A process that must not or may not create them only checks that they
+    /// exist.
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
         if self.is_announced {
             return Ok(());
@@ -123,7 +126,8 @@ impl Topology {
         // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
         let checked = self.check_all(connection).await;
         if is_access_refused(&checked) && self.may_be_unseen {
-            // From RabbitMQ 4.2.6 on, it may not check them either. Consuming and publishing then fail until they exist.
+            // From RabbitMQ 4.2.6 on, it may not check them either. Consuming and publishing then fail until they
+            // exist.
             return Ok(());
         }
         checked
@@ -169,7 +173,8 @@ impl Topology {
         Ok(())
     }
 
-    /// Declares and binds `queue`, with the arguments and bindings of `kind`. Replaces `channel` if the broker closes it.
+    /// Declares and binds `queue`, with the arguments and bindings of `kind`. Replaces `channel` if the broker closes
+    /// it.
     async fn create_queue(
         &self,
         connection: &Connection,

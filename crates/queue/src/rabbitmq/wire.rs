@@ -1,5 +1,5 @@
-//! Converts messages to AMQP properties and back. The body is the record as JSON, the property `type` names the type of the
-//! record, and headers contain the rest of the message.
+//! Converts messages to AMQP properties and back. The body is the record as JSON, the property `type` names the type of
+//! the record, and headers contain the rest of the message.
 //!
 //! A record of 2 KiB or more is compressed with zstd, unless it is a request or a reply.
 
@@ -31,13 +31,15 @@ const HISTORY_HEADER: &str = "history";
 /// The header with the settings of the workers that have processed the record, one worker on each line.
 const WORKERS_HEADER: &str = "workers";
 
-/// The most lines that are read from [`WORKERS_HEADER`]. All headers of a message together must fit into one AMQP frame.
+/// The most lines that are read from [`WORKERS_HEADER`]. All headers of a message together must fit into one AMQP
+/// frame.
 const MAX_WORKERS: usize = 8;
 
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
-/// The schema of a message whose body is compressed with zstd. Releases up to 0.4.0 move such a message to the dead letters.
+/// The schema of a message whose body is compressed with zstd. Releases up to 0.4.0 move such a message to the dead
+/// letters.
 const COMPRESSED_SCHEMA: u32 = SCHEMA + 1;
 const COMPRESSION_LEVEL: i32 = 1;
 
@@ -189,8 +191,8 @@ pub fn published(properties: &BasicProperties) -> Option<SystemTime> {
     UNIX_EPOCH.checked_add(Duration::from_millis(unix_ms))
 }
 
-/// Returns how many times a message was delivered before. Quorum queues count that in a header. If the header is missing,
-/// a message that is marked as redelivered counts as delivered once before.
+/// Returns how many times a message was delivered before. Quorum queues count that in a header. If the header is
+/// missing, a message that is marked as redelivered counts as delivered once before.
 pub fn delivery_count(delivery: &Delivery) -> u64 {
     let headers = delivery.properties.headers().as_ref();
     let counted_by_broker = headers.and_then(|headers| number(headers, "x-delivery-count"));

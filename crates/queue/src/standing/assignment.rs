@@ -40,7 +40,8 @@ impl Assignment {
 
     /// Takes over the latest announcement, which permits paid requests for a further [`MAX_SILENCE`].
     pub fn renew(&self, run: &LiveRun) {
-        // A run without allowances has no limit. If it has some, an assignment that is not listed may spend nothing yet.
+        // A run without allowances has no limit. If it has some, an assignment that is not listed may spend nothing
+        // yet.
         let allowances = run.announcement.allowances.as_ref();
         let max_tokens = allowances.map(|allowances| allowances.get(&self.id).copied().unwrap_or(0));
 

@@ -111,8 +111,8 @@ impl RunQueue {
 
     /// Gets rid of a message that is not for this worker.
     ///
-    /// If the worker has a plan, the message belongs to an earlier plan. It is dropped, because the coordinator publishes
-    /// its item again. If the worker has no plan, the message is requeued for a worker that has one.
+    /// If the worker has a plan, the message belongs to an earlier plan. It is dropped, because the coordinator
+    /// publishes its item again. If the worker has no plan, the message is requeued for a worker that has one.
     async fn skip(self, delivery: Delivery) -> Result<(), QueueError> {
         if self.plan_id.is_none() {
             self.queue.publish(QueueName::InputsRetry, &delivery.message).await?;

@@ -1,5 +1,5 @@
-//! The status of an *assignment*, which is the work of one standing worker for one run. The coordinator gets this status
-//! as a report, and `case2code status` gets it as part of the status of the process.
+//! The status of an *assignment*, which is the work of one standing worker for one run. The coordinator gets this
+//! status as a report, and `case2code status` gets it as part of the status of the process.
 
 use std::{
     convert::Infallible,
