@@ -1,100 +1,144 @@
-//! Makes the samples of a function whose examples and tests are chosen already.
+//! Makes the samples of a function whose shown examples and tests the caller has chosen. The crate `variants` uses this.
 
 use basics::random::Random;
 use records::{ExecutedFunction, Sample};
 
 use super::{
     assembler::Assembler,
-    candidate::Candidate,
-    examples::ExecutedExample,
+    candidate::SampleCandidate,
+    examples::all_examples,
+    executed_example::ExecutedExample,
     finish::{SampleDesign, finish},
-    program::Program,
-    render::{self, Rendered, code_block},
-    select::{self, Selection},
+    program::PreparedProgram,
+    program_samples::sample_id,
+    render::{self, Rendered},
+    select,
     settings::Task,
+    text::code_block,
 };
 
-/// What the prompt of an induction is made from.
+/// The parts from which the caller writes the prompt that asks for the function.
 pub struct PromptParts<'a> {
     /// The name of the function, which may be masked.
     pub function_name: &'a str,
-    /// Its first line.
+    /// The `def` line of the function.
     pub signature: &'a str,
-    /// The shown examples, worded.
+    /// The text of the shown examples.
     pub examples: &'a str,
 }
 
-/// The examples of an induction.
+/// Which examples a prompt shows, and how it writes them.
 #[derive(Clone, Copy)]
 pub struct Shown {
-    /// They are so many of the first executions.
+    /// The prompt shows the first `count` executions.
     pub count: usize,
-    /// Whether they get the shortest format, and not a random one.
+    /// Whether the examples get the shortest format instead of a random one.
     pub is_brief: bool,
 }
 
-/// A sample for each task and rendering, unless its prompt is too long. An induction shows its examples
-/// in the words of `prompt`. `shared` has the columns that do not depend on the examples.
+/// Makes a sample for each task and rendering, and leaves out those whose prompts are too long.
+///
+/// All samples get the traits, the meta data and the provenance of `shared`. `write_prompt` words the prompts that ask
+/// for the function.
 pub fn samples(
     shared: &Sample,
     executed: &ExecutedFunction,
-    Shown { count, is_brief }: Shown,
+    shown: Shown,
     assembler: &Assembler,
-    prompt: impl Fn(PromptParts, &mut Random) -> String,
+    write_prompt: impl Fn(PromptParts, &mut Random) -> String,
 ) -> Vec<Sample> {
     let settings = &assembler.settings;
-    let examples: Vec<ExecutedExample> =
-        executed.executions.iter().enumerate().filter_map(ExecutedExample::new).collect();
-    let program = Program::new(executed, &examples, settings);
-    let candidate = Candidate::new(executed, &program, &examples);
+    let examples = all_examples(executed);
+    let program = PreparedProgram::new(executed, &examples, settings);
+    let candidate = SampleCandidate::new(executed, &program, &examples);
+    let writer = ChosenSampleWriter { shared, candidate, shown, assembler, write_prompt };
+
     let mut samples = Vec::new();
-    for (task, rendering) in settings.task.iter().flat_map(|task| (0..settings.renderings).map(move |it| (*task, it))) {
-        let mut id = executed.function.id.clone();
-        if settings.task.len() > 1 || settings.renderings > 1 {
-            id += &format!("/{}/{rendering}", task.as_str());
+    for &task in &settings.task {
+        for rendering in 0..settings.renderings {
+            if let Some(sample) = writer.write(task, rendering) {
+                samples.push(sample);
+            }
         }
-        let mut random = Random::new(assembler.seed, &id);
-        let (shown, Rendered { prompt, completion }) = if task == Task::Induction {
-            let mut shown: Vec<usize> = (0..count).collect();
-            shown.sort_by_key(|at| examples[*at].size_bytes);
-            let listed: Vec<&ExecutedExample> = shown.iter().map(|at| &examples[*at]).collect();
-            let brief =
-                is_brief.then(|| render::shortest_examples(&executed.function, &program, &listed, &assembler.wording));
-            let text =
-                brief.flatten().unwrap_or_else(|| render::examples(&program, &listed, &assembler.wording, &mut random));
-            let (function_name, signature) = (&*program.function_name, &*program.signature.text);
-            let prompt = prompt(PromptParts { function_name, signature, examples: &text }, &mut random);
-            (shown, Rendered { prompt, completion: code_block(&program.answer) })
-        } else {
-            let wording =
-                if task == Task::Deduction { &assembler.wording.deduction } else { &assembler.wording.abduction };
-            // The first calls are those on which the rules act.
-            let mut order = Random::new(assembler.seed, &format!("{}/{}", executed.function.id, task.as_str()));
-            let Some(&asked) = select::askable(&examples[..count], &mut order).get(rendering as usize) else {
-                continue;
-            };
-            (vec![asked], render::question(&program, &examples[asked], wording, &mut random))
-        };
-        let sample = Sample {
-            id,
-            task: task.as_str().to_owned(),
-            prompt,
-            completion,
-            function_name: program.function_name.clone(),
-            code: program.source.clone(),
-            traits: shared.traits.clone(),
-            meta: shared.meta.clone(),
-            provenance: shared.provenance.clone(),
-            ..Sample::default()
-        };
-        let tests = (0..examples.len()).filter(|at| !shown.contains(at)).collect();
-        let plan = SampleDesign {
-            given: String::new(),
-            selection: Selection { shown, tests },
-            mutants: Vec::new(),
-            episodes_only: false,
-        };
-        samples.extend(finish(sample, &candidate, plan, settings));
     }
     samples
+}
+
+/// Holds what all samples of one call of [`samples`] have in common.
+struct ChosenSampleWriter<'a, F> {
+    shared: &'a Sample,
+    candidate: SampleCandidate<'a>,
+    shown: Shown,
+    assembler: &'a Assembler,
+    write_prompt: F,
+}
+
+impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
+    /// Returns `None` if the prompt is too long, or if no example is left to ask about.
+    fn write(&self, task: Task, rendering: u32) -> Option<Sample> {
+        let SampleCandidate { executed, program, examples, .. } = self.candidate;
+        let Assembler { settings, seed, .. } = self.assembler;
+        let id = sample_id(&executed.function.id, task, rendering, settings);
+        let mut random = Random::new(*seed, &id);
+
+        let (shown_indices, rendered) = match task {
+            Task::Induction => self.induction(&mut random),
+            Task::Deduction | Task::Abduction => self.question(task, rendering, &mut random)?,
+        };
+
+        let unfinished = Sample {
+            id,
+            task: task.as_str().to_owned(),
+            prompt: rendered.prompt,
+            completion: rendered.completion,
+            function_name: program.function_name.clone(),
+            code: program.source.clone(),
+            traits: self.shared.traits.clone(),
+            meta: self.shared.meta.clone(),
+            provenance: self.shared.provenance.clone(),
+            ..Sample::default()
+        };
+        let design = SampleDesign::testing_the_rest(shown_indices, examples.len());
+        finish(unfinished, &self.candidate, design, settings).ok()
+    }
+
+    /// Words a sample that asks for the function. Also returns the indices of the shown examples, the shortest first.
+    fn induction(&self, random: &mut Random) -> (Vec<usize>, Rendered) {
+        let SampleCandidate { program, examples, .. } = self.candidate;
+        let mut shown_indices: Vec<usize> = (0..self.shown.count).collect();
+        shown_indices.sort_by_key(|&index| examples[index].size_bytes);
+
+        let shown: Vec<&ExecutedExample> = shown_indices.iter().map(|&index| &examples[index]).collect();
+        let parts = PromptParts {
+            function_name: &program.function_name,
+            signature: &program.signature.text,
+            examples: &self.write_examples(&shown, random),
+        };
+
+        let prompt = (self.write_prompt)(parts, random);
+        (shown_indices, Rendered { prompt, completion: code_block(&program.answer) })
+    }
+
+    fn write_examples(&self, shown: &[&ExecutedExample], random: &mut Random) -> String {
+        let SampleCandidate { executed, program, .. } = self.candidate;
+        let wording = &self.assembler.wording;
+
+        if self.shown.is_brief
+            && let Some(text) = render::shortest_examples(&executed.function, program, shown, wording)
+        {
+            return text;
+        }
+        render::examples(program, shown, wording, random)
+    }
+
+    /// Words a sample that asks about one call. Also returns the index of that call, as the only shown example.
+    fn question(&self, task: Task, rendering: u32, random: &mut Random) -> Option<(Vec<usize>, Rendered)> {
+        let SampleCandidate { executed, program, examples, .. } = self.candidate;
+        // Only the first calls are asked about, because the rules of a variant act on those.
+        let first_examples = &examples[..self.shown.count];
+        let asked = select::asked_example(first_examples, &executed.function.id, task, rendering, self.assembler.seed)?;
+
+        let rendered = render::question(task, program, &examples[asked], &self.assembler.wording, random);
+        Some((vec![asked], rendered))
+    }
 }

@@ -1,91 +1,109 @@
-//! Writes the control of a prompt: the same text, with the outputs shuffled among the calls. It shows names, types and
-//! form, but no rule.
+//! Writes the *control* of a prompt: the same text, with the outputs shuffled among the calls. A control shows the
+//! names, the types and the form of the task, but not the rule that leads from inputs to outputs.
 
 use std::path::Path;
 
 use basics::{random::Random, usage::UsageError};
-use python::{answer::Arguments, literals::is_literal, presentation::signature, with_module};
+use python::{answer::Arguments, literals::is_literal, presentation::signature};
 use records::{Example, Execution, Function, Outcome, RaisedError};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    examples::ExecutedExample,
-    program::Program,
-    render::{self, Notation},
+    executed_example::ExecutedExample,
+    notation::Notation,
+    program::{PreparedProgram, parameters_of},
+    render,
     wording::{BaseWording, Wording},
 };
 
-/// What is needed of a sample. The fields are those of [`records::Sample`].
+/// The part of a sample that its control is made from. The fields are those of [`records::Sample`].
 #[derive(Deserialize)]
 pub struct ControlSource {
     prompt: String,
     function_name: String,
     code: String,
     given: String,
-    /// Only those that the prompt shows, in its order.
+    /// Only the examples that the prompt shows, in the order of the prompt.
     examples: Vec<Example>,
 }
 
 /// Two prompts that differ only in the order of their outputs.
 #[derive(Serialize)]
-pub struct Pair {
+pub struct PromptWithControl {
     prompt: String,
     control_prompt: String,
 }
 
-/// The wordings that a prompt may have. New prompts get the first.
-pub struct Controls([Wording; 4]);
+/// Writes the controls of prompts.
+pub struct Controls {
+    /// The wordings that a prompt may have. A prompt that has to be worded anew gets the first one.
+    wordings: [Wording; 4],
+}
 
 impl Controls {
-    /// Knows the built-in wordings, and that of the file.
+    /// Loads the wording of `file`, and the built-in wordings.
     ///
     /// # Errors
     /// The file is no valid wording.
     pub fn new(file: Option<&Path>) -> Result<Self, UsageError> {
-        let own = Wording::load(file, BaseWording::Strict).or_else(|_| Wording::load(file, BaseWording::Reference))?;
-        let built_in = |base| Wording::load(None, base);
-        Ok(Self([
-            own,
-            built_in(BaseWording::Strict)?,
-            built_in(BaseWording::TestSet)?,
-            built_in(BaseWording::Reference)?,
-        ]))
+        let preferred =
+            Wording::load(file, BaseWording::Strict).or_else(|_| Wording::load(file, BaseWording::Reference))?;
+        let strict = Wording::load(None, BaseWording::Strict)?;
+        let test_set = Wording::load(None, BaseWording::TestSet)?;
+        let reference = Wording::load(None, BaseWording::Reference)?;
+
+        Ok(Self { wordings: [preferred, strict, test_set, reference] })
     }
 
-    /// A prompt in an unknown notation is worded anew. Returns `None` if its examples or its code cannot be read.
-    pub fn pair(&self, request: &ControlSource) -> Option<Pair> {
-        let executions: Vec<Execution> = request.examples.iter().map(execution).collect::<Option<_>>()?;
-        let shown = Vec::from_iter(executions.iter().enumerate().filter_map(ExecutedExample::new));
-        if shown.is_empty() {
+    /// Returns the prompt of a sample with its control. A prompt in an unknown notation is worded anew.
+    ///
+    /// Returns `None` if the examples or the code of the sample cannot be read.
+    pub fn pair(&self, source: &ControlSource) -> Option<PromptWithControl> {
+        let executions: Vec<Execution> = source.examples.iter().map(to_execution).collect::<Option<_>>()?;
+        let examples: Vec<ExecutedExample> = executions.iter().enumerate().filter_map(ExecutedExample::new).collect();
+        if examples.is_empty() {
             return None;
         }
-        let shown = Vec::from_iter(&shown);
-        let with_control = |prompt: String| {
-            let (notation, text) = Notation::find(&prompt, &request.function_name, &shown, &self.0)?;
-            let shuffled = shuffled(&shown, &mut Random::of(&prompt));
-            let control_prompt = prompt.replacen(&text, &notation.write(&Vec::from_iter(&shuffled)), 1);
-            Some(Pair { prompt, control_prompt })
-        };
-        with_control(request.prompt.clone()).or_else(|| with_control(self.new_prompt(request, &shown)?))
+        let shown: Vec<&ExecutedExample> = examples.iter().collect();
+
+        if let Some(pair) = self.with_control(source.prompt.clone(), &source.function_name, &shown) {
+            return Some(pair);
+        }
+        let new_prompt = self.new_prompt(source, &shown)?;
+        self.with_control(new_prompt, &source.function_name, &shown)
     }
 
-    fn new_prompt(&self, request: &ControlSource, shown: &[&ExecutedExample]) -> Option<String> {
-        let ControlSource { function_name, code, given, .. } = request;
-        let parameters = with_module(code, |module| {
-            let definition = module.definitions().into_iter().rfind(|it| it.name == *function_name)?;
-            Some(definition.parameters)
-        });
-        let function = Function { parameters: parameters.ok()??, ..Function::default() };
-        let program = Program {
+    /// Returns `None` if the prompt does not contain the examples in a known notation.
+    fn with_control(
+        &self,
+        prompt: String,
+        function_name: &str,
+        shown: &[&ExecutedExample],
+    ) -> Option<PromptWithControl> {
+        let (notation, examples_text) = Notation::find(&prompt, function_name, shown, &self.wordings)?;
+
+        let shuffled = with_shuffled_outputs(shown, &mut Random::of(&prompt));
+        let shuffled_text = notation.write(&Vec::from_iter(&shuffled));
+        let control_prompt = prompt.replacen(&examples_text, &shuffled_text, 1);
+        Some(PromptWithControl { prompt, control_prompt })
+    }
+
+    fn new_prompt(&self, source: &ControlSource, shown: &[&ExecutedExample]) -> Option<String> {
+        let ControlSource { function_name, code, given, .. } = source;
+        let function = Function { parameters: parameters_of(code, function_name)?, ..Function::default() };
+        let program = PreparedProgram {
             function_name: function_name.clone(),
             signature: signature(code, function_name)?,
-            ..Program::default()
+            ..PreparedProgram::default()
         };
-        Some(render::induction(&function, &program, given, shown, &self.0[0], &mut Random::of(code)).prompt)
+
+        let rendered = render::induction(&function, &program, given, shown, &self.wordings[0], &mut Random::of(code));
+        Some(rendered.prompt)
     }
 }
 
-fn execution(example: &Example) -> Option<Execution> {
+/// Turns an example of a finished sample back into an execution, without measurements.
+fn to_execution(example: &Example) -> Option<Execution> {
     let outcome = match &example.error {
         None => Outcome::Return(example.output.clone()?),
         Some(error) => {
@@ -93,6 +111,7 @@ fn execution(example: &Example) -> Option<Execution> {
             Outcome::Error(RaisedError { class: class.into(), message: message.into(), explicit: true })
         }
     };
+
     Some(Execution {
         input: example.input.clone(),
         arguments: Arguments::parse(&example.input)?.without_brackets(),
@@ -107,13 +126,25 @@ fn execution(example: &Example) -> Option<Execution> {
     })
 }
 
-/// Some outputs may stay. If each had to move, a predicate would turn into its opposite, which is a rule too.
-fn shuffled<'a>(shown: &[&ExecutedExample<'a>], random: &mut Random) -> Vec<ExecutedExample<'a>> {
-    let can_differ = shown.windows(2).any(|pair| pair[0].outcome_key != pair[1].outcome_key);
-    let mut sources = shown.to_vec();
-    while can_differ && sources.iter().zip(shown).all(|(source, call)| source.outcome_key == call.outcome_key) {
-        random.shuffle(&mut sources);
+/// Shuffles the outcomes among the calls until at least one call has another outcome.
+///
+/// Some calls may keep their outcomes. If every outcome had to change, a predicate would turn into its opposite, which
+/// is a rule too.
+fn with_shuffled_outputs<'a>(shown: &[&ExecutedExample<'a>], random: &mut Random) -> Vec<ExecutedExample<'a>> {
+    let has_different_outcomes = shown.windows(2).any(|pair| pair[0].outcome_key != pair[1].outcome_key);
+    let changes_nothing = |donors: &[&ExecutedExample]| {
+        donors.iter().zip(shown).all(|(donor, call)| donor.outcome_key == call.outcome_key)
+    };
+
+    // Each call gets the outcome of the donor at its position.
+    let mut donors = shown.to_vec();
+    while has_different_outcomes && changes_nothing(&donors) {
+        random.shuffle(&mut donors);
     }
-    let pairs = shown.iter().zip(sources);
-    pairs.map(|(call, source)| ExecutedExample { arguments: call.arguments, ..source.clone() }).collect()
+
+    shown
+        .iter()
+        .zip(donors)
+        .map(|(call, donor)| ExecutedExample { arguments: call.arguments, ..donor.clone() })
+        .collect()
 }

@@ -5,11 +5,11 @@ use std::ops::Range;
 use fixedbitset::FixedBitSet;
 use python::CodeSpan;
 
-use super::{examples::ExecutedExample, program::Program};
+use super::{executed_example::ExecutedExample, program::PreparedProgram};
 
-/// The points of a function are its statements, followed by its branches. They are identified by their index.
-pub(crate) struct Coverage {
-    /// For each example, the points that it reaches.
+/// The *points* that each example reaches. The points of a function are its statements, followed by its branches, and
+/// they are identified by their indices in that order.
+pub(crate) struct ExampleCoverage {
     points_by_example: Vec<FixedBitSet>,
     pub statement_count: usize,
     pub branch_count: usize,
@@ -17,57 +17,90 @@ pub(crate) struct Coverage {
     is_measured: bool,
 }
 
-impl Coverage {
-    pub fn new(program: &Program, examples: &[ExecutedExample]) -> Self {
-        let anatomy = &program.anatomy;
-        let reached_points = examples.iter().map(|example| {
-            let ran = |code: &CodeSpan| has_run(code, example.lines.unwrap_or_default(), example, program);
-            let mut reached = FixedBitSet::with_capacity(anatomy.statements.len() + anatomy.branches.len());
-            let points = anatomy.statements.iter().chain(&anatomy.branches).enumerate();
-            reached
-                .extend(points.filter(|(_, it)| ran(&it.code) && !it.unless.as_ref().is_some_and(ran)).map(|it| it.0));
-            reached
-        });
+impl ExampleCoverage {
+    pub fn new(program: &PreparedProgram, examples: &[ExecutedExample]) -> Self {
         Self {
-            points_by_example: reached_points.collect(),
-            statement_count: anatomy.statements.len(),
-            branch_count: anatomy.branches.len(),
+            points_by_example: examples.iter().map(|example| reached_points(program, example)).collect(),
+            statement_count: program.anatomy.statements.len(),
+            branch_count: program.anatomy.branches.len(),
             is_measured: !examples.is_empty() && examples.iter().all(|example| example.lines.is_some()),
         }
     }
 
-    /// The points that an example reaches.
+    /// Returns the points that the example with this index reaches.
     pub fn points(&self, example: usize) -> &FixedBitSet {
         &self.points_by_example[example]
     }
 
-    /// The share of the statements that at least one example reaches. `None` if lines were not recorded.
+    /// Returns the share of the statements that at least one example reaches, or `None` if lines were not recorded.
     pub fn statement_share(&self) -> Option<f64> {
-        let reached = self.reached_by(self.points_by_example.iter()).count_ones(..self.statement_count);
-        (self.is_measured && self.statement_count > 0).then(|| reached as f64 / self.statement_count as f64)
+        if !self.is_measured || self.statement_count == 0 {
+            return None;
+        }
+
+        let reached = self.reached_by(0..self.points_by_example.len());
+        let reached_statements = reached.count_ones(..self.statement_count);
+        Some(reached_statements as f64 / self.statement_count as f64)
     }
 
-    /// The statements that none of these examples runs. There are none if lines were not recorded.
+    /// Returns the statements that none of these examples runs. The list is empty if lines were not recorded.
     pub fn unreached_statements(&self, examples: &[usize]) -> Vec<usize> {
-        let reached = self.reached_by(examples.iter().map(|index| self.points(*index)));
-        (0..self.statement_count).filter(|point| self.is_measured && !reached.contains(*point)).collect()
+        if !self.is_measured {
+            return Vec::new();
+        }
+
+        let reached = self.reached_by(examples.iter().copied());
+        (0..self.statement_count).filter(|&statement| !reached.contains(statement)).collect()
     }
 
-    fn reached_by<'a>(&self, points: impl Iterator<Item = &'a FixedBitSet>) -> FixedBitSet {
-        let mut all = FixedBitSet::with_capacity(self.statement_count + self.branch_count);
-        points.for_each(|points| all.union_with(points));
-        all
+    fn reached_by(&self, examples: impl Iterator<Item = usize>) -> FixedBitSet {
+        let mut reached = FixedBitSet::with_capacity(self.statement_count + self.branch_count);
+        for example in examples {
+            reached.union_with(self.points(example));
+        }
+        reached
     }
 }
 
-/// Whether an example has run this code. `lines` are those that it ran, in ascending order.
-///
-/// A block on the line of its header, as in `if a: return 1`, has run if the example kills one of its mutants.
-pub(crate) fn has_run(code: &CodeSpan, lines: &[u32], example: &ExecutedExample, program: &Program) -> bool {
-    let kills_mutant = |block: &Range<u32>| {
-        let mut inside = (0..).zip(&program.mutants).filter(|(_, it)| block.contains(&it.offset)).peekable();
-        inside.peek().is_none() || inside.any(|(index, _)| example.killed.contains(&index))
-    };
-    lines.get(lines.partition_point(|line| line < code.lines.start())).is_some_and(|line| code.lines.contains(line))
-        && code.inline_block.as_ref().is_none_or(kills_mutant)
+fn reached_points(program: &PreparedProgram, example: &ExecutedExample) -> FixedBitSet {
+    let anatomy = &program.anatomy;
+    let ran = |code: &CodeSpan| has_run(code, example.lines.unwrap_or_default(), example, program);
+
+    let mut reached = FixedBitSet::with_capacity(anatomy.statements.len() + anatomy.branches.len());
+    for (index, point) in anatomy.statements.iter().chain(&anatomy.branches).enumerate() {
+        // A point with `unless` is reached only if that other code has not run.
+        if ran(&point.code) && !point.unless.as_ref().is_some_and(ran) {
+            reached.insert(index);
+        }
+    }
+    reached
+}
+
+/// Whether an example has run this code. `executed_lines` are the lines that the example ran, in ascending order.
+pub(crate) fn has_run(
+    code: &CodeSpan,
+    executed_lines: &[u32],
+    example: &ExecutedExample,
+    program: &PreparedProgram,
+) -> bool {
+    let lines_before_code = executed_lines.partition_point(|line| line < code.lines.start());
+    let has_run_a_line = executed_lines.get(lines_before_code).is_some_and(|line| code.lines.contains(line));
+    if !has_run_a_line {
+        return false;
+    }
+
+    match &code.inline_block {
+        Some(block) => has_run_inline_block(block, example, program),
+        None => true,
+    }
+}
+
+/// Lines cannot tell whether a block has run that shares the line of its header, as in `if a: return 1`. Such a block
+/// counts as run if the example kills one of its mutants, or if it has no mutants.
+fn has_run_inline_block(block_bytes: &Range<u32>, example: &ExecutedExample, program: &PreparedProgram) -> bool {
+    let mut mutants_in_block =
+        program.numbered_mutants().filter(|(_, mutant)| block_bytes.contains(&mutant.offset)).peekable();
+
+    let has_no_mutants = mutants_in_block.peek().is_none();
+    has_no_mutants || mutants_in_block.any(|(index, _)| example.killed.contains(&index))
 }

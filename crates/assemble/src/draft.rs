@@ -1,87 +1,164 @@
-//! A plan that is being checked, and the rules about its mutants and its tests.
+//! Checks a choice of examples: whether the shown ones kill enough mutants, and whether the tests are strong enough.
 
 use std::collections::BTreeSet;
 
 use python::{literals::Value, presentation::Given};
 use records::Mutant;
 
-use super::{candidate::Candidate, evidence::Evidence, select::Selection, settings::MIN_EXAMPLES};
+use super::{
+    candidate::SampleCandidate, executed_example::ExecutedExample, facts::RevealedFacts, select::ExampleSelection,
+    settings::MIN_EXAMPLES,
+};
 
-/// An answer that only remembers the prompt fails at least this many tests.
+/// An answer that only remembers the prompt must fail at least this many tests.
 const MIN_FAILED_TESTS: usize = 2;
-/// Helpers stay a part of the task only if they are this short, and if the shown examples kill this share of their mutants.
+
+/// Helpers stay a part of the task only if at most this many of their statements have mutants.
 const MAX_HELPER_STATEMENTS: usize = 6;
+
+/// Helpers stay a part of the task only if the shown examples kill this share of their mutants.
 const MIN_HELPER_SCORE: f64 = 0.95;
 
-/// A plan that is being checked. Each check returns the detail of a rejection if it fails.
-pub(crate) struct Draft<'a> {
-    pub candidate: &'a Candidate<'a>,
+/// Rewards may allow floats to differ by this much.
+const FLOAT_TOLERANCE: f64 = 1e-6;
+
+/// The design of a sample while it is being checked. A check that fails returns the detail of a rejection.
+pub(crate) struct DesignDraft<'a> {
+    pub candidate: &'a SampleCandidate<'a>,
+    /// The code that the prompt gives, so that an answer need not contain it.
     pub given: &'a Given,
-    pub evidence: &'a Evidence,
-    pub selection: &'a Selection,
+    pub facts: &'a RevealedFacts,
+    pub selection: &'a ExampleSelection,
 }
 
-impl Draft<'_> {
-    /// The mutants of the code that is not given, and whether a shown example kills each.
-    pub fn mutants(&self) -> impl Iterator<Item = (&Mutant, bool)> + Clone {
-        let Candidate { program, examples, .. } = self.candidate;
-        self.evidence.mutants.iter().filter_map(|index| {
-            let is_killed = self.selection.shown.iter().any(|shown| examples[*shown].killed.contains(index));
-            Some((program.mutants.get(*index as usize)?, is_killed))
+/// A mutant of the code that an answer has to contain.
+pub(crate) struct CheckedMutant<'a> {
+    pub mutant: &'a Mutant,
+    /// Whether a shown example kills it.
+    pub is_killed: bool,
+}
+
+impl DesignDraft<'_> {
+    pub fn shown(&self) -> impl Iterator<Item = &ExecutedExample<'_>> {
+        self.selection.shown.iter().map(|&index| &self.candidate.examples[index])
+    }
+
+    fn tests(&self) -> impl Iterator<Item = &ExecutedExample<'_>> {
+        self.selection.tests.iter().map(|&index| &self.candidate.examples[index])
+    }
+
+    /// Returns the mutants of the code that the prompt does not give.
+    pub fn mutants(&self) -> impl Iterator<Item = CheckedMutant<'_>> {
+        self.facts.mutants.iter().filter_map(|index| {
+            let mutant = self.candidate.program.mutants.get(*index as usize)?;
+            let is_killed = self.shown().any(|example| example.killed.contains(index));
+            Some(CheckedMutant { mutant, is_killed })
         })
     }
 
-    pub fn shows_helpers(&self) -> bool {
-        let Candidate { executed, program, .. } = self.candidate;
+    /// Returns the mutants that no shown example kills.
+    pub fn survivors(&self) -> impl Iterator<Item = &Mutant> {
+        self.mutants().filter(|checked| !checked.is_killed).map(|checked| checked.mutant)
+    }
+
+    /// Whether the helpers are so short, and the shown examples reveal them so well, that the prompt need not give them.
+    pub fn reveals_helpers(&self) -> bool {
+        let SampleCandidate { executed, program, .. } = self.candidate;
+        // The helpers are in the context, which is the part of the program before the function.
         let context_bytes = executed.function.context.trim_end().len();
-        let in_helpers = self.mutants().filter(|(mutant, _)| (mutant.offset as usize) < context_bytes);
-        let statement = |offset: u32| program.anatomy.context.partition_point(|it| it.code.bytes.start <= offset);
-        let statements: BTreeSet<usize> = in_helpers.clone().map(|(mutant, _)| statement(mutant.offset)).collect();
-        let killed = in_helpers.clone().filter(|(_, is_killed)| *is_killed).count();
-        statements.len() <= MAX_HELPER_STATEMENTS && killed as f64 >= MIN_HELPER_SCORE * in_helpers.count() as f64
+        let helper_mutants: Vec<CheckedMutant> =
+            self.mutants().filter(|checked| (checked.mutant.offset as usize) < context_bytes).collect();
+
+        let statement_at =
+            |offset: u32| program.anatomy.context.partition_point(|statement| statement.code.bytes.start <= offset);
+        let statements: BTreeSet<usize> =
+            helper_mutants.iter().map(|checked| statement_at(checked.mutant.offset)).collect();
+        let killed = helper_mutants.iter().filter(|checked| checked.is_killed).count();
+
+        statements.len() <= MAX_HELPER_STATEMENTS && killed as f64 >= MIN_HELPER_SCORE * helper_mutants.len() as f64
     }
 
+    /// Fails if the shown examples kill a smaller share of the mutants than `min_score`.
     pub fn undetermined(&self, min_score: f64) -> Option<String> {
-        let alive: Vec<&Mutant> = self.mutants().filter(|(_, is_killed)| !is_killed).map(|(it, _)| it).collect();
-        let (Mutant { line, code, .. }, alive, count) = (alive.first()?, alive.len(), self.evidence.mutants.len());
-        (((count - alive) as f64) < min_score * count as f64)
-            .then(|| format!("{alive} of {count} mutants survive the shown examples, such as line {line}: {code}"))
+        let survivors: Vec<&Mutant> = self.survivors().collect();
+        let Mutant { line, code, .. } = survivors.first()?;
+
+        let total = self.facts.mutants.len();
+        let alive = survivors.len();
+        let kills_too_few = ((total - alive) as f64) < min_score * total as f64;
+        kills_too_few
+            .then(|| format!("{alive} of {total} mutants survive the shown examples, such as line {line}: {code}"))
     }
 
+    /// Fails if an answer could pass the tests without having found the function.
     pub fn weak_tests(&self) -> Option<String> {
-        let (examples, Selection { shown, tests }) = (self.candidate.examples, self.selection);
-        if shown.len().min(tests.len()) < MIN_EXAMPLES {
-            return Some(format!(
-                "{} examples can be shown and {} are fair tests; {MIN_EXAMPLES} of each are needed",
-                shown.len(),
-                tests.len()
-            ));
+        self.too_few_examples()
+            .or_else(|| self.untested_kind_of_result())
+            .or_else(|| self.constant_answer_passes())
+            .or_else(|| self.returning_an_argument_passes())
+    }
+
+    fn too_few_examples(&self) -> Option<String> {
+        let shown = self.selection.shown.len();
+        let tests = self.selection.tests.len();
+        if shown >= MIN_EXAMPLES && tests >= MIN_EXAMPLES {
+            return None;
         }
-        let tests = || tests.iter().map(|index| &examples[*index]);
-        let to_test = shown.iter().map(|it| &examples[*it]).filter(|it| !self.candidate.is_sole_refusal(it));
-        // A generator makes only valid calls, so the shown examples may be the only ones that raise.
-        let to_test = to_test.filter(|it| it.returns() || self.candidate.executed.review.is_none());
-        if let Some(kind) = to_test.map(|it| it.kind()).find(|kind| tests().all(|it| it.kind() != *kind)) {
-            return Some(format!("no fair test has the result {kind}"));
+        Some(format!("{shown} examples can be shown and {tests} are fair tests; {MIN_EXAMPLES} of each are needed"))
+    }
+
+    /// Fails if the prompt shows a kind of result, such as `None` or a `ValueError`, that no test has.
+    fn untested_kind_of_result(&self) -> Option<String> {
+        for example in self.shown() {
+            // The tests of a reviewed function come from its generator, which makes only valid calls. So the shown
+            // examples may be the only ones that raise.
+            let raises_after_review = !example.returns() && self.candidate.is_reviewed();
+            if raises_after_review || self.candidate.is_sole_refusal(example) {
+                continue;
+            }
+
+            let kind = example.kind();
+            if !self.tests().any(|test| test.kind() == kind) {
+                return Some(format!("no fair test has the result {kind}"));
+            }
         }
-        // Such an answer has a table of the shown examples, and a default for all other inputs.
-        let is_enough = |passed: usize| tests().count() - passed >= MIN_FAILED_TESTS;
-        let outputs: Vec<Value> = tests().filter_map(|it| it.result.ok()).map(Value::parse_as_number).collect();
-        let most_equal = outputs.iter().map(|a| outputs.iter().filter(|b| a.equals(b, TOLERANCE)).count()).max();
-        if outputs.len() < MIN_FAILED_TESTS || !is_enough(most_equal.unwrap_or(0)) {
+        None
+    }
+
+    /// Fails if an answer nearly passes that remembers the shown examples, and returns one constant for all other inputs.
+    fn constant_answer_passes(&self) -> Option<String> {
+        let outputs: Vec<Value> =
+            self.tests().filter_map(|test| test.result.ok()).map(Value::parse_as_number).collect();
+        let count_equal =
+            |constant: &Value| outputs.iter().filter(|output| constant.equals(output, FLOAT_TOLERANCE)).count();
+        let passed_by_best_constant = outputs.iter().map(count_equal).max().unwrap_or(0);
+
+        if outputs.len() < MIN_FAILED_TESTS || self.fails_too_few_tests(passed_by_best_constant) {
             return Some("nearly all fair tests have the same result".into());
         }
-        self.candidate.executed.function.parameters.iter().find_map(|parameter| {
-            let unchanged = tests().filter(|test| {
-                let argument = test.arguments.iter().find(|(name, _)| name == parameter);
-                argument.zip(test.result.ok()).is_some_and(|((_, it), output)| {
-                    Value::parse_as_number(it).equals(&Value::parse_as_number(output), TOLERANCE)
-                })
-            });
-            (!is_enough(unchanged.count())).then(|| format!("nearly all fair tests return `{parameter}` unchanged"))
-        })
+        None
+    }
+
+    /// Fails if an answer nearly passes that remembers the shown examples, and otherwise returns one of its arguments.
+    fn returning_an_argument_passes(&self) -> Option<String> {
+        for parameter in &self.candidate.executed.function.parameters {
+            let passed = self.tests().filter(|test| returns_unchanged(test, parameter)).count();
+            if self.fails_too_few_tests(passed) {
+                return Some(format!("nearly all fair tests return `{parameter}` unchanged"));
+            }
+        }
+        None
+    }
+
+    fn fails_too_few_tests(&self, passed_tests: usize) -> bool {
+        self.selection.tests.len() - passed_tests < MIN_FAILED_TESTS
     }
 }
 
-/// Rewards may allow floats to differ by this much.
-const TOLERANCE: f64 = 1e-6;
+/// Whether the example returns the value that it got for this parameter.
+fn returns_unchanged(example: &ExecutedExample, parameter: &str) -> bool {
+    let Some((_, argument)) = example.arguments.iter().find(|(name, _)| name == parameter) else { return false };
+    let Ok(output) = example.result else { return false };
+
+    Value::parse_as_number(argument).equals(&Value::parse_as_number(output), FLOAT_TOLERANCE)
+}

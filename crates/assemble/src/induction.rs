@@ -1,92 +1,155 @@
-//! Plans a sample that asks for the function: what its prompt gives and shows, and what tests an answer.
+//! Designs an *induction*, which is a sample that asks for the function. The design says which code the prompt gives,
+//! which examples it shows, and which examples test an answer.
 //!
-//! A plan that fails a check is mended first, with other examples and by giving the helpers.
+//! If a design fails a check, other examples are tried. If that does not help, the prompt also gives the function's
+//! helpers.
 
 use basics::random::Random;
 use python::presentation::{Given, given, imports_of_results, readable_imports, with_imports};
 use records::reason::Reason;
 
 use super::{
-    candidate::Candidate,
-    draft::Draft,
-    evidence::Evidence,
-    examples::code_in,
+    candidate::SampleCandidate,
+    draft::DesignDraft,
+    executed_example::values_with_code,
+    facts::RevealedFacts,
     finish::SampleDesign,
-    not_inferable::{not_inferable, secret},
+    not_inferable::{has_secret, not_inferable},
+    rules::FailedCheck,
     select,
     settings::AssembleSettings,
 };
 
-/// Number of selections that are tried for the same given code.
+/// This many selections of examples are tried for the same given code.
 const ATTEMPTS: usize = 6;
-/// Guessed inputs need a higher mutation score. Their survivors are more often cases that real callers have. One
-/// survivor is allowed, because some mutants cannot differ.
+
+/// If all inputs are guessed, the required mutation score is multiplied by this. A mutant that survives guessed inputs
+/// more often stands for a case that real callers have.
 const FACTOR_FOR_GUESSES: f64 = 1.2;
 
-/// The reason and the detail of a rejection.
-type Problem = (Reason, String);
+/// Whether the prompt gives the helper functions, or an answer has to contain them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Helpers {
+    Given,
+    PartOfTask,
+}
 
-/// Plans a sample that passes all checks except the `skipped` ones. A derived function may have more rules than a prompt
-/// can show, as long as it has no secret. Its sample is then fit only for episodes.
-pub(crate) fn plan(
-    candidate: &Candidate,
+/// Designs a sample that passes all checks except the `skipped` ones.
+///
+/// If no design passes, a function that a model has derived may still get one that is fit only for episodes. In an
+/// episode, the model calls the function itself, so the function may do more than a prompt can show.
+pub(crate) fn design(
+    candidate: &SampleCandidate,
     settings: &AssembleSettings,
     skipped: &[Reason],
     random: &mut Random,
-) -> Result<SampleDesign, Problem> {
-    let (mut problem, mut for_episodes) = (None, None);
-    let mut choices = vec![given_code(candidate, false), given_code(candidate, true)];
-    choices.dedup_by(|a, b| a.source == b.source);
-    for (nth, given) in choices.iter().enumerate() {
-        let evidence = Evidence::new(candidate, given);
+) -> Result<SampleDesign, FailedCheck> {
+    let mut last_failure = None;
+    let mut design_for_episodes = None;
+
+    let choices = choices_of_given_code(candidate);
+    for (position, given) in choices.iter().enumerate() {
+        let can_give_more = position + 1 < choices.len();
+        let facts = RevealedFacts::new(candidate, given);
+
         for _ in 0..ATTEMPTS {
-            let selection = select::strict(candidate, &evidence, settings.shown, random);
-            let draft = Draft { candidate, given, evidence: &evidence, selection: &selection };
-            if nth + 1 < choices.len() && !draft.shows_helpers() {
+            let selection = select::strict(candidate, &facts, settings.shown, random);
+            let draft = DesignDraft { candidate, given, facts: &facts, selection: &selection };
+            if can_give_more && !draft.reveals_helpers() {
                 break;
             }
-            let checks: [(Reason, &dyn Fn() -> Option<String>); 4] = [
-                (Reason::Undetermined, &|| draft.undetermined(settings.min_mutation_score)),
-                (Reason::GuessedInputs, &|| {
-                    draft.undetermined((settings.min_mutation_score * FACTOR_FOR_GUESSES).min(1.0)).filter(|_| {
-                        candidate.has_guessed_inputs()
-                            && draft.mutants().filter(|(_, is_killed)| !is_killed).count() > 1
-                            && !skipped.contains(&Reason::Undetermined)
-                    })
-                }),
-                (Reason::NotInferable, &|| not_inferable(&draft)),
-                (Reason::WeakTests, &|| draft.weak_tests()),
-            ];
-            let mut checks = checks.iter().filter(|(reason, _)| !skipped.contains(reason));
-            problem = checks.find_map(|(reason, check)| Some((*reason, check()?)));
-            if problem.is_none() {
-                return Ok(SampleDesign {
-                    given: given.source.clone(),
-                    selection,
-                    mutants: evidence.mutants,
-                    episodes_only: false,
-                });
+
+            match check(&draft, settings.min_mutation_score, skipped) {
+                Ok(()) => return Ok(design_of(&draft)),
+                Err(failure) => last_failure = Some(failure),
             }
-            let is_derived = candidate.executed.function.lineage.is_some();
-            if is_derived && for_episodes.is_none() && secret(&draft).is_none() && draft.weak_tests().is_none() {
-                let (given, mutants) = (given.source.clone(), evidence.mutants.clone());
-                for_episodes = Some(SampleDesign { given, selection, mutants, episodes_only: true });
+            if design_for_episodes.is_none() && is_fit_for_episodes(&draft) {
+                design_for_episodes = Some(SampleDesign { episodes_only: true, ..design_of(&draft) });
             }
         }
     }
-    for_episodes.ok_or_else(|| problem.expect("the last choice is always checked"))
+
+    design_for_episodes.ok_or_else(|| last_failure.expect("the last choice is always checked"))
 }
 
-/// The source is that of the answer. The rest is that of the program that ran.
-pub(crate) fn given_code(candidate: &Candidate, with_helpers: bool) -> Given {
-    let Candidate { executed, program, examples, .. } = candidate;
-    let (texts, with_code) = (code_in(examples), examples.iter().filter(|it| !it.has_literal_arguments));
-    let mut arguments: Vec<String> = with_code.flat_map(|it| it.arguments).map(|(_, source)| source.clone()).collect();
-    let source = given(&program.answer, &program.function_name, &texts, with_helpers).source;
-    let imports = readable_imports(&program.source, &mut arguments)
-        + &imports_of_results(examples.iter().filter_map(|example| example.result.ok()), &program.source);
-    Given {
-        source: with_imports(&source, &imports),
-        ..given(&executed.function.program(), &executed.function.name, &texts, with_helpers)
+/// Returns the given code without the helpers, followed by the given code with them if that differs.
+fn choices_of_given_code(candidate: &SampleCandidate) -> Vec<Given> {
+    let without_helpers = given_code(candidate, Helpers::PartOfTask);
+    let with_helpers = given_code(candidate, Helpers::Given);
+
+    if with_helpers.source == without_helpers.source {
+        vec![without_helpers]
+    } else {
+        vec![without_helpers, with_helpers]
     }
+}
+
+/// Runs the checks that are not `skipped`, and stops at the first one that fails.
+fn check(draft: &DesignDraft, min_score: f64, skipped: &[Reason]) -> Result<(), FailedCheck> {
+    let run = |reason: Reason, find_problem: &dyn Fn() -> Option<String>| {
+        if skipped.contains(&reason) {
+            return Ok(());
+        }
+        match find_problem() {
+            Some(detail) => Err(FailedCheck { reason, detail }),
+            None => Ok(()),
+        }
+    };
+
+    run(Reason::Undetermined, &|| draft.undetermined(min_score))?;
+    if !skipped.contains(&Reason::Undetermined) {
+        run(Reason::GuessedInputs, &|| undetermined_by_guesses(draft, min_score))?;
+    }
+    run(Reason::NotInferable, &|| not_inferable(draft))?;
+    run(Reason::WeakTests, &|| draft.weak_tests())
+}
+
+/// Fails if all inputs are guessed, and they miss the higher mutation score that guesses need.
+fn undetermined_by_guesses(draft: &DesignDraft, min_score: f64) -> Option<String> {
+    // One survivor is allowed, because some mutants cannot differ from the function.
+    if !draft.candidate.has_guessed_inputs() || draft.survivors().count() <= 1 {
+        return None;
+    }
+    draft.undetermined((min_score * FACTOR_FOR_GUESSES).min(1.0))
+}
+
+fn is_fit_for_episodes(draft: &DesignDraft) -> bool {
+    let is_derived = draft.candidate.executed.function.lineage.is_some();
+    is_derived && !has_secret(draft) && draft.weak_tests().is_none()
+}
+
+fn design_of(draft: &DesignDraft) -> SampleDesign {
+    SampleDesign {
+        given: draft.given.source.clone(),
+        selection: draft.selection.clone(),
+        mutants: draft.facts.mutants.clone(),
+        episodes_only: false,
+    }
+}
+
+/// Returns the code that the prompt gives, such as classes and constants.
+///
+/// Its `source` is taken from the answer, because the prompt prints it. Its other fields are taken from the program that
+/// ran, because mutants and coverage refer to positions in that program.
+pub(crate) fn given_code(candidate: &SampleCandidate, helpers: Helpers) -> Given {
+    let SampleCandidate { executed, program, examples, .. } = candidate;
+    let with_helpers = helpers == Helpers::Given;
+    let example_code = values_with_code(examples);
+
+    let in_answer = given(&program.answer, &program.function_name, &example_code, with_helpers);
+    let source = with_imports(&in_answer.source, &imports_of_examples(candidate));
+
+    let in_executed_program = given(&executed.function.program(), &executed.function.name, &example_code, with_helpers);
+    Given { source, ..in_executed_program }
+}
+
+/// Returns the imports that the arguments and the outputs of the examples need.
+fn imports_of_examples(candidate: &SampleCandidate) -> String {
+    let SampleCandidate { program, examples, .. } = candidate;
+    let with_code = examples.iter().filter(|example| !example.has_literal_arguments);
+    let mut arguments: Vec<String> =
+        with_code.flat_map(|example| example.arguments).map(|(_, source)| source.clone()).collect();
+    let outputs = examples.iter().filter_map(|example| example.result.ok());
+
+    readable_imports(&program.source, &mut arguments) + &imports_of_results(outputs, &program.source)
 }

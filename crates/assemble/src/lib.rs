@@ -1,18 +1,30 @@
 //! Turns an executed function into samples, or rejects it.
 //!
-//! The steps, in the order in which [`assemble`] takes them:
+//! An *example* is one call of the function with its outcome. A sample's prompt *shows* some examples, and the others
+//! are the *tests* of an answer. A *mutant* is a copy of the function with one small change. An example *kills* a mutant
+//! if the mutant has another outcome for it.
+//!
+//! [`assemble`] is in `samples`, which chooses between the original function, its mended version and its rewrite.
+//! `program_samples` then takes these steps for the chosen program:
 //!
 //! 1. `examples` drops calls that show nothing, such as repeated inputs.
 //! 2. `program` parses the function and prepares the text of the answer.
 //! 3. `rules` and `side_effects` reject functions that would make bad samples.
-//! 4. `coverage` finds out which statements and branches each example reaches, and `select` uses this to choose the
-//!    examples that the prompt shows. `draft` and `not_inferable` have the rules that check this choice.
-//! 5. `render` writes prompt and answer. The phrases come from `wording`, which reads `prompts/samples.toml`.
+//! 4. `induction` designs the sample. `coverage` and `facts` find out what each example reveals, and `select` uses this
+//!    to choose the shown examples and the tests. `draft` and `not_inferable` have the rules that check this choice.
+//! 5. `render` and `notation` write prompt and answer. The phrases come from `wording`, which reads
+//!    `prompts/samples.toml`.
 //! 6. `finish` adds the examples and the measurements.
 //!
-//! [`with_counterexample`] improves a finished sample by the same rules. [`review`] prepares a function for a model.
-//! [`episode`] makes a task in which the model may call the function. [`chosen`] words examples that are chosen already.
-//! [`control`] shuffles the outputs of a prompt.
+//! The crate has these further entry points:
+//!
+//! - [`with_counterexample`] improves a finished sample by the same rules.
+//! - [`review`] prepares a function for a reviewing model.
+//! - [`episode`] makes a task in which the model may call the function.
+//! - [`chosen`] makes samples from examples that the caller has chosen.
+//! - [`control`] shuffles the outputs of a prompt.
+//!
+//! `compat` has all logic for the records and runs of older releases.
 //!
 //! Rules read the syntax tree and the kinds of mutants, never the layout or the names of locals. All random choices
 //! come from the run's seed and the sample's id.
@@ -20,21 +32,30 @@
 mod assembler;
 mod candidate;
 pub mod chosen;
+mod compat;
 pub mod control;
 mod counterexample;
 mod coverage;
 mod draft;
 pub mod episode;
-mod evidence;
 mod examples;
+mod executed_example;
+mod facts;
 mod finish;
+mod forms;
 mod induction;
 mod inputs;
 mod lengths;
+mod listing;
+mod masking;
 mod not_inferable;
+mod notation;
 mod program;
+mod program_samples;
+mod provenance;
 pub mod published;
 mod published_columns;
+mod readable;
 mod render;
 pub mod review;
 mod rules;
@@ -42,9 +63,11 @@ mod samples;
 mod select;
 mod settings;
 mod side_effects;
+mod text;
 mod wording;
 
-pub use assembler::{Assembler, LICENCE_COLUMNS, OfVariants, provenance};
+pub use assembler::{Assembler, OfVariants};
 pub use counterexample::with_counterexample;
+pub use provenance::{LICENCE_COLUMNS, provenance};
 pub use samples::assemble;
 pub use settings::{AnswerForm, AssembleSettings, Format, Names, ShownRange, Task};

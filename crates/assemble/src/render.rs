@@ -1,19 +1,17 @@
-//! Writes the prompt and the answer of a sample.
+//! Writes the prompt and the answer of a sample, with phrases that it draws from the wording.
 
-use std::borrow::Cow;
-
-use python::{
-    literals::{repr, strings},
-    presentation::Signature,
-};
+use basics::random::Random;
+use python::presentation::Signature;
 use records::Function;
 
 use super::{
-    examples::ExecutedExample,
-    program::Program,
-    wording::{ArgumentForm, ExampleFormat, PromptPart, QuestionWording, Quoting, Wording},
+    executed_example::ExecutedExample,
+    notation::{Notation, suits, write_arguments, write_outcome},
+    program::PreparedProgram,
+    settings::Task,
+    text::{code_block, fill_template},
+    wording::{ArgumentForm, ExampleFormat, PromptPart, Quoting, Wording},
 };
-use basics::random::Random;
 
 /// The columns `prompt` and `completion` of a sample.
 pub(crate) struct Rendered {
@@ -21,298 +19,241 @@ pub(crate) struct Rendered {
     pub completion: String,
 }
 
-/// Shows examples and asks for the function.
+/// Writes a sample that shows examples and asks for the function. `given` is the code that the prompt gives.
 pub(crate) fn induction(
     function: &Function,
-    program: &Program,
+    program: &PreparedProgram,
     given: &str,
     shown: &[&ExecutedExample],
     wording: &Wording,
     random: &mut Random,
 ) -> Rendered {
-    let signature = &program.signature;
-    // Every sample makes the same number of random choices in the same order, even if it does not use them all.
-    let order = &wording.order;
-    let prefers_positional = random.with_probability(order.positional);
-    let format = choose_format(&wording.formats, shown, random);
-    let names = [("signature", signature.text.as_str()), ("name", &program.function_name)];
-    let instruction = fill_template(wording.instructions.choose(random), &names);
-    let mut function_header = fill_template(wording.function_headers.choose(random), &names);
-    if !given.is_empty() {
-        let introduction = wording.given_headers.as_ref().map_or("Given:", |texts| texts.choose(random));
-        function_header = format!("{introduction}\n\n{}\n\n{function_header}", code_block(given));
-    }
-    let header = wording.headers.choose(random);
-    let has_header = random.with_probability(order.header) && !header.is_empty();
-    let arrangement = random.choose_weighted(&order.arrangements, |arrangement| arrangement.weight);
-    let parts = arrangement.map(|arrangement| arrangement.parts.as_slice()).unwrap_or_default();
-    let separators = [&order.separators, &order.separators, &order.ends].map(|texts| texts.choose(random));
-    let answer = wording.answers.choose(random);
-    // This choice is the last, so that `order.quoted` changes nothing but the notation.
-    let format = choose_quoted_format(wording, shown, random).unwrap_or(format);
+    let style = PromptStyle::draw(wording, given, shown, random);
+    let notation = Notation {
+        function_name: &program.function_name,
+        format: style.format,
+        quoting: wording.quoting,
+        is_positional: style.prefers_positional && allows_positional(function, &program.signature, shown, style.format),
+    };
 
-    let positional = prefers_positional && allows_positional(function, signature, shown, format);
-    let writer = ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
-    let mut examples = writer.examples(shown, format);
-    if has_header {
-        let gap = order.after_header.as_deref().unwrap_or("\n\n");
-        // Some built-in headers bring their own line breaks, which those of a user may lack.
-        let gap = if gap.is_empty() && !header.ends_with('\n') { "\n" } else { gap };
-        examples = format!("{}{gap}{examples}", fill_template(header, &names));
-    }
-    examples.push_str(&format.after);
-    let mut prompt = String::new();
-    for (part, separator) in parts.iter().zip(separators) {
-        if *part == PromptPart::Function && function_header.is_empty() {
-            continue;
-        }
-        prompt.push_str(match part {
-            PromptPart::Instruction => &instruction,
-            PromptPart::Function => &function_header,
-            PromptPart::Examples => &examples,
-        });
-        prompt.push_str(separator);
-    }
-    let (fence, code) = (code_block(&program.answer), program.answer.trim_end());
-    let completion = fill_template(answer, &[("fence", &fence), ("code", code)]);
+    let names = [("signature", program.signature.text.as_str()), ("name", &program.function_name)];
+    let instruction = fill_template(style.instruction, &names);
+    let function_part = style.function_part(given, &names);
+    let examples_part = style.examples_part(notation.write(shown), wording, &names);
+    let prompt = style.arrange(&instruction, &function_part, &examples_part);
+
+    let fenced_answer = code_block(&program.answer);
+    let completion = fill_template(style.answer, &[("fence", &fenced_answer), ("code", program.answer.trim_end())]);
     Rendered { prompt, completion }
 }
 
-/// The examples alone, in one of the formats.
+/// The random choices for the wording of one induction. The texts are templates.
+struct PromptStyle<'a> {
+    prefers_positional: bool,
+    format: &'a ExampleFormat,
+    instruction: &'a str,
+    function_header: &'a str,
+    /// The line that introduces the given code. It is `None` if the prompt gives no code.
+    given_header: Option<&'a str>,
+    /// The line that introduces the examples, if they have one.
+    examples_header: Option<&'a str>,
+    /// The order of the three parts of the prompt.
+    parts: &'a [PromptPart],
+    /// The text that follows each part.
+    separators: [&'a str; 3],
+    answer: &'a str,
+}
+
+impl<'a> PromptStyle<'a> {
+    /// The choices are drawn in a fixed order, also those that this prompt will not use. Changing the order would change
+    /// the prompts of every run.
+    fn draw(wording: &'a Wording, given: &str, shown: &[&ExecutedExample], random: &mut Random) -> Self {
+        let order = &wording.order;
+        let prefers_positional = random.with_probability(order.positional);
+        let unquoted_format = choose_unquoted_format(&wording.formats, shown, random);
+        let instruction = wording.instructions.choose(random);
+        let function_header = wording.function_headers.choose(random);
+        let given_header = if given.is_empty() { None } else { Some(choose_given_header(wording, random)) };
+
+        let header = wording.headers.choose(random);
+        let wants_header = random.with_probability(order.header);
+        let examples_header = if wants_header && !header.is_empty() { Some(header) } else { None };
+
+        let arrangement = random.choose_weighted(&order.arrangements, |arrangement| arrangement.weight);
+        let parts = arrangement.map(|arrangement| arrangement.parts.as_slice()).unwrap_or_default();
+        let separators = [order.separators.choose(random), order.separators.choose(random), order.ends.choose(random)];
+        let answer = wording.answers.choose(random);
+
+        // This choice is the last, so that `order.quoted` changes nothing but the notation.
+        let format = choose_quoted_format(wording, shown, random).unwrap_or(unquoted_format);
+
+        Self {
+            prefers_positional,
+            format,
+            instruction,
+            function_header,
+            given_header,
+            examples_header,
+            parts,
+            separators,
+            answer,
+        }
+    }
+
+    /// Writes the part of the prompt that has the given code and names the function.
+    fn function_part(&self, given: &str, names: &[(&str, &str)]) -> String {
+        let function_header = fill_template(self.function_header, names);
+        match self.given_header {
+            Some(given_header) => format!("{given_header}\n\n{}\n\n{function_header}", code_block(given)),
+            None => function_header,
+        }
+    }
+
+    /// Puts the header before the written examples, and the closing text of their format after them.
+    fn examples_part(&self, mut examples: String, wording: &Wording, names: &[(&str, &str)]) -> String {
+        if let Some(header) = self.examples_header {
+            let mut gap = wording.order.after_header.as_deref().unwrap_or("\n\n");
+            // Some built-in headers end with their own line breaks and need no gap. A user's header may lack them.
+            if gap.is_empty() && !header.ends_with('\n') {
+                gap = "\n";
+            }
+            examples = format!("{}{gap}{examples}", fill_template(header, names));
+        }
+
+        examples + &self.format.after
+    }
+
+    /// Joins the three parts of the prompt in the drawn order.
+    fn arrange(&self, instruction: &str, function_part: &str, examples_part: &str) -> String {
+        let mut prompt = String::new();
+        for (part, separator) in self.parts.iter().zip(self.separators) {
+            let text = match part {
+                PromptPart::Instruction => instruction,
+                PromptPart::Function if function_part.is_empty() => continue,
+                PromptPart::Function => function_part,
+                PromptPart::Examples => examples_part,
+            };
+            prompt.push_str(text);
+            prompt.push_str(separator);
+        }
+        prompt
+    }
+}
+
+/// Writes a sample that shows the program and asks about one call. A deduction asks for the output of the call, and an
+/// abduction for its input.
+pub(crate) fn question(
+    task: Task,
+    program: &PreparedProgram,
+    example: &ExecutedExample,
+    wording: &Wording,
+    random: &mut Random,
+) -> Rendered {
+    let name = program.function_name.as_str();
+    let input = write_arguments(example, ArgumentForm::Named, Quoting::Python);
+    let call = format!("{name}({input})");
+    let output = write_outcome(example, Quoting::Python);
+    let values = [("name", name), ("call", &call), ("input", &input), ("output", &output)];
+
+    let phrases = if task == Task::Deduction { &wording.deduction } else { &wording.abduction };
+    let instruction = fill_template(phrases.instructions.choose(random), &values);
+    let question = fill_template(phrases.questions.choose(random), &values);
+    let completion = fill_template(phrases.answers.choose(random), &values);
+
+    let prompt = format!("{instruction}\n\n{}\n\n{question}\n", code_block(&program.answer));
+    Rendered { prompt, completion }
+}
+
+/// Writes only the examples, in a random format.
 pub(crate) fn examples(
-    program: &Program,
+    program: &PreparedProgram,
     shown: &[&ExecutedExample],
     wording: &Wording,
     random: &mut Random,
 ) -> String {
-    let writer = ExampleWriter { function_name: &program.function_name, positional: false, quoting: wording.quoting };
-    writer.examples(shown, choose_format(&wording.formats, shown, random))
+    let format = choose_unquoted_format(&wording.formats, shown, random);
+    let notation =
+        Notation { function_name: &program.function_name, format, quoting: wording.quoting, is_positional: false };
+    notation.write(shown)
 }
 
-/// The same in the shortest format that shows the calls, if one suits them.
+/// Writes only the examples, in the shortest format that shows whole calls. Returns `None` if no such format suits them.
 pub(crate) fn shortest_examples(
     function: &Function,
-    program: &Program,
+    program: &PreparedProgram,
     shown: &[&ExecutedExample],
     wording: &Wording,
 ) -> Option<String> {
-    let write = |format| {
-        let positional = allows_positional(function, &program.signature, shown, format);
-        ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting }
-            .examples(shown, format)
+    let is_usable =
+        |format: &&ExampleFormat| format.weight > 0 && format.shows_call() && !format.quoted && suits(format, shown);
+    let write_in = |format| {
+        let is_positional = allows_positional(function, &program.signature, shown, format);
+        Notation { function_name: &program.function_name, format, quoting: wording.quoting, is_positional }.write(shown)
     };
-    let formats =
-        wording.formats.iter().filter(|it| it.weight > 0 && it.returns.contains("{call}") && suits(it, shown));
-    formats.filter(|it| !it.quoted).map(write).min_by_key(String::len)
+
+    wording.formats.iter().filter(is_usable).map(write_in).min_by_key(String::len)
 }
 
+/// Adds the last example of `shown` to a prompt that has all others. Returns `None` if the notation of the prompt is
+/// unknown, or does not suit the new example.
+pub(crate) fn with_last_example(
+    prompt: &str,
+    function: &Function,
+    program: &PreparedProgram,
+    shown: &[&ExecutedExample],
+    wording: &Wording,
+) -> Option<String> {
+    let earlier = &shown[..shown.len() - 1];
+    let (notation, old_text) = Notation::find(prompt, &program.function_name, earlier, std::slice::from_ref(wording))?;
+
+    if !suits(notation.format, shown) {
+        return None;
+    }
+    if notation.is_positional && !allows_positional(function, &program.signature, shown, notation.format) {
+        return None;
+    }
+    Some(prompt.replacen(&old_text, &notation.write(shown), 1))
+}
+
+/// Whether the examples can be written without the names of their arguments.
 fn allows_positional(
     function: &Function,
     signature: &Signature,
     shown: &[&ExecutedExample],
     format: &ExampleFormat,
 ) -> bool {
-    let is_in_order = |example: &&ExecutedExample| {
-        let arguments = example.arguments.iter().map(|(name, _)| name);
-        arguments.eq(function.parameters.iter().take(example.arguments.len()))
-    };
-    // Without the call around them, several values would not show which parameter each belongs to.
-    let is_clear = |example: &&ExecutedExample| format.returns.contains("{call}") || example.arguments.len() < 2;
-    signature.allows_positional
-        && !format.quoted
-        && shown.iter().all(|example| is_in_order(example) && is_clear(example))
-}
-
-/// Adds the last of `shown` to a prompt that has the others. Returns `None` if its format does not suit that example.
-pub(crate) fn with_last_example(
-    prompt: &str,
-    function: &Function,
-    program: &Program,
-    shown: &[&ExecutedExample],
-    wording: &Wording,
-) -> Option<String> {
-    let earlier = &shown[..shown.len() - 1];
-    let (notation, old) = Notation::find(prompt, &program.function_name, earlier, std::slice::from_ref(wording))?;
-    let Notation { writer, format } = &notation;
-    (suits(format, shown) && (!writer.positional || allows_positional(function, &program.signature, shown, format)))
-        .then(|| prompt.replacen(&old, &notation.write(shown), 1))
-}
-
-/// How a prompt writes its examples.
-pub(crate) struct Notation<'a> {
-    writer: ExampleWriter<'a>,
-    format: &'a ExampleFormat,
-}
-
-impl<'a> Notation<'a> {
-    /// Writes the examples in every notation. Returns the one with the longest text that the prompt contains, and that text.
-    pub fn find(
-        prompt: &str,
-        function_name: &'a str,
-        shown: &[&ExecutedExample],
-        wordings: &'a [Wording],
-    ) -> Option<(Self, String)> {
-        let mut found = Vec::new();
-        for Wording { formats, quoting, .. } in wordings {
-            for (format, positional) in formats.iter().flat_map(|format| [(format, false), (format, true)]) {
-                let notation = Self { writer: ExampleWriter { function_name, positional, quoting: *quoting }, format };
-                let text = notation.write(shown);
-                if prompt.contains(&text) {
-                    found.push((notation, text));
-                }
-            }
-        }
-        found.into_iter().min_by_key(|(_, text)| std::cmp::Reverse(text.len()))
+    if !signature.allows_positional || format.quoted {
+        return false;
     }
 
-    pub fn write(&self, shown: &[&ExecutedExample]) -> String {
-        self.writer.examples(shown, self.format)
+    shown.iter().all(|example| {
+        let names = example.arguments.iter().map(|(name, _)| name);
+        let passes_first_parameters = names.eq(function.parameters.iter().take(example.arguments.len()));
+        // Without the call around them, several values would not show which parameter each belongs to.
+        let is_clear = format.shows_call() || example.arguments.len() < 2;
+        passes_first_parameters && is_clear
+    })
+}
+
+fn choose_given_header<'a>(wording: &'a Wording, random: &mut Random) -> &'a str {
+    match &wording.given_headers {
+        Some(headers) => headers.choose(random),
+        None => "Given:",
     }
 }
 
-/// Shows the program and asks about one call: for its output, or for an input.
-pub(crate) fn question(
-    program: &Program,
-    example: &ExecutedExample,
-    wording: &QuestionWording,
-    random: &mut Random,
-) -> Rendered {
-    let writer = ExampleWriter { function_name: &program.function_name, positional: false, quoting: Quoting::Python };
-    let (call, input) = writer.call(example, ArgumentForm::Named);
-    let output = example.result.map_or_else(|raised| one_line(&raised.text()).into(), repr::to_source);
-    let values = [("name", program.function_name.as_str()), ("call", &call), ("input", &input), ("output", &output)];
-    let instruction = fill_template(wording.instructions.choose(random), &values);
-    let question = fill_template(wording.questions.choose(random), &values);
-    let completion = fill_template(wording.answers.choose(random), &values);
-    let prompt = format!("{instruction}\n\n{}\n\n{question}\n", code_block(&program.answer));
-    Rendered { prompt, completion }
-}
-
-/// A Markdown code block. Its fence is longer than any row of backticks in the code.
-pub(crate) fn code_block(code: &str) -> String {
-    let mut fence = "```".to_owned();
-    // Most code has no backtick, which a search for a single character finds out quickly.
-    while code.contains('`') && code.contains(&fence) {
-        fence.push('`');
-    }
-    format!("{fence}python\n{}\n{fence}", code.trim_end())
-}
-
-/// Writes all examples of a sample in the same way.
-struct ExampleWriter<'a> {
-    function_name: &'a str,
-    /// Whether arguments are passed by position instead of by name.
-    positional: bool,
-    quoting: Quoting,
-}
-
-impl ExampleWriter<'_> {
-    /// The form depends on nothing but the call and the format, so that [`Notation::find`] can write a prompt again.
-    fn form_of(&self, example: &ExecutedExample, format: &ExampleFormat) -> ArgumentForm {
-        if format.arguments.is_empty() {
-            return if self.positional { ArgumentForm::Positional } else { ArgumentForm::Named };
-        }
-        let (call, _) = self.call(example, ArgumentForm::Named);
-        *Random::of(&format!("{} {call}", format.name)).pick(&format.arguments)
-    }
-
-    /// Returns the call, `name(a=1)`, and its arguments alone, `a=1`.
-    fn call(&self, example: &ExecutedExample, form: ArgumentForm) -> (String, String) {
-        if example.is_positional() {
-            let input = example.keyword_arguments();
-            return (format!("{}({input})", self.function_name), input);
-        }
-        let mut input = String::with_capacity(example.size_bytes);
-        for (name, source) in example.arguments {
-            let text = (self.quoting == Quoting::Json).then(|| strings::value(source)).flatten();
-            let separator = if input.is_empty() { "" } else { ", " };
-            let (name, equals) = match form {
-                ArgumentForm::Positional => ("", ""),
-                ArgumentForm::Colon => (name.as_str(), ":"),
-                ArgumentForm::Named | ArgumentForm::Dict => (name.as_str(), "="),
-            };
-            input.extend([
-                separator,
-                name,
-                equals,
-                &text.map_or(Cow::from(source), |text| strings::json_ascii(&text).into()),
-            ]);
-        }
-        if form == ArgumentForm::Dict {
-            input = format!("dict({input})");
-        }
-        (format!("{}({input})", self.function_name), input)
-    }
-
-    fn examples(&self, shown: &[&ExecutedExample], format: &ExampleFormat) -> String {
-        let write = |(index, example): (usize, &&ExecutedExample)| {
-            let (call, mut input) = self.call(example, self.form_of(example, format));
-            if input.is_empty() && self.quoting == Quoting::Python {
-                "(no arguments)".clone_into(&mut input);
-            }
-            let (template, key) =
-                if example.returns() { (&format.returns, "output") } else { (&format.raises, "error") };
-            let value = match (example.result, self.quoting) {
-                (Ok(repr), Quoting::Python) => repr::to_source(repr),
-                (Ok(repr), Quoting::Json) => strings::json_ascii(repr).into(),
-                (Err(raised), Quoting::Python) => one_line(&raised.text()).into(),
-                (Err(raised), Quoting::Json) => {
-                    strings::json_ascii(&format!("<class '{}'>: {}", raised.class, raised.message)).into()
-                }
-            };
-            let number = (index + 1).to_string();
-            let values = [
-                ("call", call.as_str()),
-                ("input", &input),
-                ("n", &number),
-                ("name", self.function_name),
-                (key, &value),
-            ];
-            fill_template(template, &values)
-        };
-        let text = shown.iter().enumerate().map(write).collect::<Vec<_>>().join(&format.between);
-        let text = if format.fenced { code_block(&text) } else { text };
-        match &format.note {
-            Some(note) => format!("{note}\n{text}"),
-            None => text,
-        }
-    }
-}
-
-/// Joins the lines of an error message, because prompts show it in a comment.
-pub(crate) fn one_line(error: &str) -> String {
-    let error = error.strip_prefix("__main__.").unwrap_or(error);
-    error.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")
-}
-
-fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
-    if !format.arguments.is_empty() {
-        return true;
-    }
-    let is_literal = |it: &&ExecutedExample| it.has_literal_arguments && (it.has_literal_output || !it.returns());
-    let has_backtick = |it: &&ExecutedExample| {
-        it.arguments.iter().any(|(_, source)| source.contains('`')) || it.outcome_key.contains('`')
-    };
-    // Between quotes, a reader could not tell whether these characters are escaped.
-    let needs_escapes = |it: &&ExecutedExample| it.result.is_ok_and(|repr| repr.contains(['"', '\\', '\n']));
-    !(format.asserts && !shown.iter().all(is_literal)
-        || format.quoted && shown.iter().any(|it| needs_escapes(it) || it.arguments.is_empty())
-        || !format.returns.contains("{call}") && shown.iter().any(|example| example.is_positional())
-        || format.returns.contains('`') && shown.iter().any(has_backtick)
-        // An interactive Python session prints nothing for None.
-        || format.returns.starts_with(">>>") && shown.iter().any(|example| example.outcome_key == "None"))
-}
-
-/// Chooses a format without quotes that suits the values of all examples.
-fn choose_format<'a>(
+/// Chooses a format that puts no quotes around outputs, and that suits the values of all examples.
+fn choose_unquoted_format<'a>(
     formats: &'a [ExampleFormat],
     shown: &[&ExecutedExample],
     random: &mut Random,
 ) -> &'a ExampleFormat {
     let weight = |format: &ExampleFormat| if !format.quoted && suits(format, shown) { format.weight } else { 0 };
-    let chosen = random.choose_weighted(formats, weight);
-    let fallback = || formats.iter().find(|format| format.is_fallback());
-    chosen.or_else(fallback).expect("`Wording::load` has checked that there is a fallback")
+    if let Some(format) = random.choose_weighted(formats, weight) {
+        return format;
+    }
+
+    formats.iter().find(|format| format.is_fallback()).expect("`Wording::load` has checked that there is a fallback")
 }
 
 /// With the probability `order.quoted`, chooses a format with quotes that suits the values of all examples.
@@ -322,21 +263,13 @@ fn choose_quoted_format<'a>(
     random: &mut Random,
 ) -> Option<&'a ExampleFormat> {
     // JSON strings have quotes already.
-    if wording.quoting == Quoting::Json || !random.with_probability(wording.order.quoted) {
+    if wording.quoting == Quoting::Json {
         return None;
     }
+    if !random.with_probability(wording.order.quoted) {
+        return None;
+    }
+
     let weight = |format: &ExampleFormat| if format.quoted && suits(format, shown) { format.weight } else { 0 };
     random.choose_weighted(&wording.formats, weight)
-}
-
-/// Replaces each `{key}` by its value. Braces inside the values stay as they are.
-fn fill_template(template: &str, values: &[(&str, &str)]) -> String {
-    let mut parts = template.split('{');
-    let mut text = String::with_capacity(template.len() + values.iter().map(|(_, value)| value.len()).sum::<usize>());
-    text.push_str(parts.next().unwrap_or_default());
-    for part in parts {
-        let filled = values.iter().find_map(|(key, value)| Some([*value, part.strip_prefix(key)?.strip_prefix('}')?]));
-        text.extend(filled.unwrap_or(["{", part]));
-    }
-    text
 }

@@ -8,133 +8,178 @@ use python::{
 };
 use records::{Outcome, reason::Reason};
 
-use super::{candidate::Candidate, program::Program, settings::MIN_EXAMPLES, side_effects::side_effects};
+use super::{candidate::SampleCandidate, program::PreparedProgram, settings::MIN_EXAMPLES, side_effects::side_effects};
 
-pub(crate) struct Rule {
+pub(crate) struct RejectionRule {
     /// The reason of the rejection. It is also the rule's name in `--skip-filters`.
     pub reason: Reason,
     /// Returns the detail of the rejection if the rule applies.
-    pub check: fn(&Candidate<'_>) -> Option<String>,
+    pub check: fn(&SampleCandidate<'_>) -> Option<String>,
+}
+
+/// The reason and the detail for the rejection of a function.
+pub(crate) struct FailedCheck {
+    pub reason: Reason,
+    pub detail: String,
 }
 
 /// The rules of the strict profile, without those that depend on what a prompt shows.
-const STRICT: [Rule; 12] = [
-    Rule { reason: Reason::NothingReturned, check: nothing_returned },
-    Rule { reason: Reason::UndefinedName, check: undefined_name },
-    Rule { reason: Reason::GlobalState, check: global_state },
-    Rule { reason: Reason::Unstable, check: unstable },
-    Rule { reason: Reason::TooFewExamples, check: too_few_examples },
-    Rule { reason: Reason::ConstantOutput, check: constant_output },
-    Rule { reason: Reason::OnlyNone, check: only_none },
-    Rule { reason: Reason::Identity, check: identity },
-    Rule { reason: Reason::Trivial, check: |it| triviality(&it.program.source, &it.program.function_name) },
-    Rule { reason: Reason::SideEffects, check: side_effects },
-    Rule { reason: Reason::GuessedInputs, check: guessed_inputs },
-    Rule { reason: Reason::Unmeasured, check: unmeasured },
+const STRICT: [RejectionRule; 12] = [
+    RejectionRule { reason: Reason::NothingReturned, check: nothing_returned },
+    RejectionRule { reason: Reason::UndefinedName, check: undefined_name },
+    RejectionRule { reason: Reason::GlobalState, check: global_state },
+    RejectionRule { reason: Reason::Unstable, check: unstable },
+    RejectionRule { reason: Reason::TooFewExamples, check: too_few_examples },
+    RejectionRule { reason: Reason::ConstantOutput, check: constant_output },
+    RejectionRule { reason: Reason::OnlyNone, check: only_none },
+    RejectionRule { reason: Reason::Identity, check: identity },
+    RejectionRule { reason: Reason::Trivial, check: trivial },
+    RejectionRule { reason: Reason::SideEffects, check: side_effects },
+    RejectionRule { reason: Reason::GuessedInputs, check: guessed_inputs },
+    RejectionRule { reason: Reason::Unmeasured, check: unmeasured },
 ];
 
 /// The only rule of the published dataset.
-const REFERENCE: [Rule; 1] = [Rule { reason: Reason::NothingReturned, check: nothing_returned }];
+const REFERENCE: [RejectionRule; 1] = [RejectionRule { reason: Reason::NothingReturned, check: nothing_returned }];
 
-pub(crate) fn rules_of(profile: Profile) -> &'static [Rule] {
+pub(crate) fn rules_of(profile: Profile) -> &'static [RejectionRule] {
     match profile {
         Profile::Strict => &STRICT,
         Profile::Reference => &REFERENCE,
     }
 }
 
-/// Checks all executions, because an example may have been dropped although it returned a value.
-fn nothing_returned(candidate: &Candidate<'_>) -> Option<String> {
+/// Applies if no call returns a value. It reads all executions, because an example may have been dropped although it
+/// returned one.
+fn nothing_returned(candidate: &SampleCandidate<'_>) -> Option<String> {
     let executions = &candidate.executed.executions;
-    let has_returned = executions.iter().any(|execution| matches!(execution.outcome, Outcome::Return(_)));
-    let first = || match executions.first().map(|execution| &execution.outcome) {
-        Some(Outcome::Error(error)) => format!("; the first one raised {:.200}", error.text()),
-        _ => String::new(),
-    };
-    (!has_returned).then(|| format!("none of {} examples returned a value{}", executions.len(), first()))
-}
-
-fn undefined_name(candidate: &Candidate<'_>) -> Option<String> {
-    if let Some(name) = candidate.program.undefined_names.first() {
-        return Some(format!("the answer reads `{name}`, which nothing in it defines"));
-    }
-    candidate.executed.executions.iter().find_map(|execution| match &execution.outcome {
-        Outcome::Error(error)
-            if !error.explicit
-                && matches!(error.class.as_str(), "NameError" | "ImportError" | "ModuleNotFoundError") =>
-        {
-            Some(format!("{}: {}", error.class, error.message))
-        }
-        _ => None,
-    })
-}
-
-fn global_state(candidate: &Candidate<'_>) -> Option<String> {
-    let names = &candidate.program.assigned_globals;
-    (!names.is_empty()).then(|| format!("assigns the global `{}`", names.join("`, `")))
-}
-
-fn unstable(candidate: &Candidate<'_>) -> Option<String> {
-    let is_unstable = candidate.executed.stable == Some(false);
-    is_unstable
-        .then(|| "a second execution under other conditions gave other outcomes".to_owned())
-        .or_else(|| Some(format!("`{}` depends on the interpreter", interpreter_detail(&candidate.program.source)?)))
-}
-
-/// An exception counts as an example only if the function raises it itself.
-fn too_few_examples(candidate: &Candidate<'_>) -> Option<String> {
-    let returning = candidate.returning_examples().count();
-    let explicit = candidate.explicit_error_count();
-    if returning > 0 && returning + explicit >= MIN_EXAMPLES {
+    if executions.iter().any(|call| matches!(call.outcome, Outcome::Return(_))) {
         return None;
     }
-    let mut detail = format!("{returning} distinct examples return and {explicit} raise on purpose; 3 are needed");
-    for (reason, count) in &candidate.dropped {
-        detail.push_str(&format!("; {count} dropped: {}", reason.as_str()));
+
+    let mut detail = format!("none of {} examples returned a value", executions.len());
+    if let Some(first) = executions.first()
+        && let Outcome::Error(error) = &first.outcome
+    {
+        detail += &format!("; the first one raised {:.200}", error.text());
     }
     Some(detail)
 }
 
-fn constant_output(candidate: &Candidate<'_>) -> Option<String> {
-    let mut examples = candidate.returning_examples();
-    let first = examples.next()?;
-    let is_constant =
-        examples.all(|example| example.outcome_key == first.outcome_key) && candidate.explicit_error_count() == 0;
-    is_constant.then(|| format!("all {} outputs are the same", candidate.returning_examples().count()))
+/// Applies if the syntax tree or a crashed call shows that a name or a module is missing.
+fn undefined_name(candidate: &SampleCandidate<'_>) -> Option<String> {
+    if let Some(name) = candidate.program.undefined_names.first() {
+        return Some(format!("the answer reads `{name}`, which nothing in it defines"));
+    }
+
+    for call in &candidate.executed.executions {
+        let Outcome::Error(error) = &call.outcome else { continue };
+        let is_about_name = matches!(error.class.as_str(), "NameError" | "ImportError" | "ModuleNotFoundError");
+        if is_about_name && !error.explicit {
+            return Some(format!("{}: {}", error.class, error.message));
+        }
+    }
+    None
 }
 
-fn only_none(candidate: &Candidate<'_>) -> Option<String> {
-    let is_none = candidate.returning_examples().all(|example| example.outcome_key == "None");
-    is_none.then(|| format!("all {} outputs are None", candidate.returning_examples().count()))
+fn global_state(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let names = &candidate.program.assigned_globals;
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!("assigns the global `{}`", names.join("`, `")))
+}
+
+fn unstable(candidate: &SampleCandidate<'_>) -> Option<String> {
+    if candidate.executed.stable == Some(false) {
+        return Some("a second execution under other conditions gave other outcomes".to_owned());
+    }
+
+    let detail = interpreter_detail(&candidate.program.source)?;
+    Some(format!("`{detail}` depends on the interpreter"))
+}
+
+/// An exception counts as an example only if the function raises it itself.
+fn too_few_examples(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let returning = candidate.returning_examples().count();
+    let raising = candidate.explicit_error_count();
+    if returning > 0 && returning + raising >= MIN_EXAMPLES {
+        return None;
+    }
+
+    let mut detail = format!("{returning} distinct examples return and {raising} raise on purpose; 3 are needed");
+    for (reason, count) in &candidate.dropped {
+        detail += &format!("; {count} dropped: {}", reason.as_str());
+    }
+    Some(detail)
+}
+
+/// Applies if all examples return the same value, and none raises an exception on purpose.
+fn constant_output(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let mut examples = candidate.returning_examples();
+    let first = examples.next()?;
+    let has_other_output = examples.any(|example| example.outcome_key != first.outcome_key);
+    if has_other_output || candidate.explicit_error_count() > 0 {
+        return None;
+    }
+
+    Some(format!("all {} outputs are the same", candidate.returning_examples().count()))
+}
+
+fn only_none(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let returns_only_none = candidate.returning_examples().all(|example| example.outcome_key == "None");
+    returns_only_none.then(|| format!("all {} outputs are None", candidate.returning_examples().count()))
 }
 
 /// Applies if every example that returns a value returns the same parameter unchanged.
-fn identity(candidate: &Candidate<'_>) -> Option<String> {
-    let parameters = candidate.returning_examples().map(|example| example.arguments.len()).min()?;
-    let is_returned = |parameter: usize| {
-        let mut examples = candidate.returning_examples();
-        examples.all(|example| repr::canonical(&example.arguments[parameter].1) == example.outcome_key)
+fn identity(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let fewest_arguments = candidate.returning_examples().map(|example| example.arguments.len()).min()?;
+    let is_always_returned = |&position: &usize| {
+        candidate.returning_examples().all(|example| {
+            let (_, source) = &example.arguments[position];
+            repr::canonical(source) == example.outcome_key
+        })
     };
-    let parameter = (0..parameters).find(|parameter| is_returned(*parameter))?;
-    let name = &candidate.returning_examples().next()?.arguments[parameter].0;
+    let position = (0..fewest_arguments).find(is_always_returned)?;
+
+    let (name, _) = &candidate.returning_examples().next()?.arguments[position];
     Some(format!("`{name}` comes back unchanged in all {} examples", candidate.returning_examples().count()))
 }
 
-/// Applies if rules cannot know what a caller passes.
-fn guessed_inputs(candidate: &Candidate<'_>) -> Option<String> {
-    let Candidate { examples, program: Program { source, function_name, .. }, .. } = candidate;
+fn trivial(candidate: &SampleCandidate<'_>) -> Option<String> {
+    triviality(&candidate.program.source, &candidate.program.function_name)
+}
+
+/// Applies if all inputs are guessed, and the built-in writer cannot know what real callers pass for some parameter.
+fn guessed_inputs(candidate: &SampleCandidate<'_>) -> Option<String> {
     if !candidate.has_guessed_inputs() {
         return None;
     }
-    let unused = unused_parameters(source, function_name);
-    let parameters = parameter_types(source, function_name).unwrap_or_default();
-    let unknown = parameters.iter().find(|it| !it.is_optional && (it.needs_stand_in() || unused.contains(&it.name)));
-    let is_stand_in = |source: &str| !is_literal(source) && has_stand_in(source);
-    let stand_in = examples.iter().flat_map(|example| example.arguments).find(|(_, source)| is_stand_in(source));
-    let name = unknown.map(|parameter| &parameter.name).or(stand_in.map(|(name, _)| name))?;
+
+    let name = parameter_of_unknown_type(candidate.program).or_else(|| parameter_with_stand_in(candidate))?;
     Some(format!("rules cannot tell what callers pass as `{name}`"))
 }
 
-fn unmeasured(candidate: &Candidate<'_>) -> Option<String> {
-    candidate.executed.mutants.as_ref()?.is_empty().then(|| "no mutant could be run".to_owned())
+/// Finds a required parameter that the code does not use, or that needs a *stand-in*: an object that the built-in
+/// writer makes up.
+fn parameter_of_unknown_type(program: &PreparedProgram) -> Option<String> {
+    let unused = unused_parameters(&program.source, &program.function_name);
+    let parameters = parameter_types(&program.source, &program.function_name).unwrap_or_default();
+
+    let mut required = parameters.into_iter().filter(|parameter| !parameter.is_optional);
+    let unknown = required.find(|parameter| parameter.needs_stand_in() || unused.contains(&parameter.name))?;
+    Some(unknown.name)
+}
+
+/// Finds a parameter for which some example passes a stand-in.
+fn parameter_with_stand_in(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let mut arguments = candidate.examples.iter().flat_map(|example| example.arguments);
+    let (name, _) = arguments.find(|(_, source)| !is_literal(source) && has_stand_in(source))?;
+    Some(name.clone())
+}
+
+/// Applies if the run asked for mutants, but none could be measured.
+fn unmeasured(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let mutants = candidate.executed.mutants.as_ref()?;
+    mutants.is_empty().then(|| "no mutant could be run".to_owned())
 }

@@ -1,123 +1,245 @@
 //! Makes the samples of an executed function, with what its review has found.
+//!
+//! A review can leave two further versions of a function. In the *mended* version, the reviewer has fixed a bug. The
+//! *rewrite* is a cleaner program with the same results. This module decides which version the samples get.
 
-use basics::profile::Profile;
 use python::presentation::with_imports;
 use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, reason::Reason, review::Review};
 
 use super::{
-    assembler::{Assembled, Assembler, samples_of},
-    examples::make_readable,
+    assembler::Assembler,
+    compat,
     finish::with_imports_of_results,
     program::mask_name,
+    program_samples::{AssembledSample, samples_of},
+    readable::make_readable,
     settings::{AnswerForm, Task},
 };
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
 pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
-    if executed.lacks_verdict && executed.original.is_none() && assembler.needs_verdicts() {
-        let detail = format!("the review gave no usable verdict{}--skip-filters unreviewed", Rejection::FLAG_HINT);
-        return Err(Box::new(Rejection::of(&executed, Reason::Unreviewed, detail)));
-    }
+    reject_if_verdict_is_missing(&executed, assembler)?;
+
     if executed.variants.is_some() {
-        let unknown = || Box::new(Rejection::of(&executed, Reason::BadSwitches, "this command makes no variants"));
-        return assembler.of_variants.ok_or_else(unknown)?(&executed, assembler);
+        return assemble_variants(&executed, assembler);
     }
     if let Some(original) = executed.original.take() {
-        let Some(mut samples) = assembler.mends().then(|| assemble(executed, assembler).ok()).flatten() else {
-            return assemble(*original, assembler);
-        };
+        return assemble_mended(executed, *original, assembler);
+    }
+
+    reject_if_own_answer_failed(&executed, assembler)?;
+    let samples = assemble_calls(executed.in_use(), assembler)?;
+    Ok(samples.into_iter().map(|assembled| assembled.sample).collect())
+}
+
+/// Makes the samples of a record whose dropped calls have been removed.
+pub(crate) fn assemble_calls(
+    mut executed: ExecutedFunction,
+    assembler: &Assembler,
+) -> Result<Vec<AssembledSample>, Box<Rejection>> {
+    forget_stale_choice_of_examples(&mut executed, assembler);
+    compat::convert_marks_of_format_4(&mut executed);
+
+    let rewritten = usable_rewrite(&executed, assembler);
+    let traits = traits_of(&executed, rewritten.is_some());
+    let review = take_review(&mut executed, assembler);
+    reject_if_reviewer_found_fault(&executed, &review, assembler)?;
+
+    let imports = if assembler.is_strict() { make_readable(&mut executed) } else { String::new() };
+    let samples = match rewritten {
+        None => samples_of(&executed, &imports, assembler)?,
+        Some(rewritten) => {
+            let samples = samples_from_rewrite(&executed, rewritten, assembler)?;
+            match with_original_code(samples, &executed, &imports) {
+                Some(samples) => samples,
+                None => return assemble_without_rewrite(executed, review, assembler),
+            }
+        }
+    };
+
+    Ok(with_traits(samples, &traits))
+}
+
+fn reject_if_verdict_is_missing(executed: &ExecutedFunction, assembler: &Assembler) -> Result<(), Box<Rejection>> {
+    // A mended function is checked again in `assemble_mended`, where its original can take its place.
+    let is_mended = executed.original.is_some();
+    if executed.lacks_verdict && !is_mended && assembler.needs_verdicts() {
+        let detail = format!("the review gave no usable verdict{}--skip-filters unreviewed", Rejection::FLAG_HINT);
+        return Err(Box::new(Rejection::of(executed, Reason::Unreviewed, detail)));
+    }
+    Ok(())
+}
+
+fn assemble_variants(executed: &ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+    match assembler.assemble_variants {
+        Some(make_samples) => make_samples(executed, assembler),
+        None => Err(Box::new(Rejection::of(executed, Reason::BadSwitches, "this command makes no variants"))),
+    }
+}
+
+/// Makes the samples of a mended function. Falls back on the original if the settings allow no mending, or if the
+/// mended function is rejected.
+fn assemble_mended(
+    mended: ExecutedFunction,
+    original: ExecutedFunction,
+    assembler: &Assembler,
+) -> Result<Vec<Sample>, Box<Rejection>> {
+    if assembler.mends()
+        && let Ok(mut samples) = assemble(mended, assembler)
+    {
         for sample in &mut samples {
             sample.traits.mended = true;
             sample.traits.original_code = Some(original.function.program());
         }
         return Ok(samples);
     }
-    if let Some(mismatch) = executed.mismatch.as_ref().filter(|_| assembler.checks_answers()) {
-        return Err(Box::new(Rejection::of(&executed, Reason::AnswerMismatch, mismatch)));
-    }
-    Ok(assemble_calls(executed.in_use(), assembler)?.into_iter().map(|(sample, _)| sample).collect())
+
+    assemble(original, assembler)
 }
 
-/// `original` has no dropped calls.
-pub(crate) fn assemble_calls(
-    mut original: ExecutedFunction,
-    assembler: &Assembler,
-) -> Result<Vec<Assembled>, Box<Rejection>> {
-    let is_strict = assembler.settings.profile == Profile::Strict;
-    // The reader's examples are too many or too few for another range.
-    if original.review.as_ref().is_some_and(|it| it.shown != String::from(assembler.settings.shown)) {
-        original.executions.iter_mut().for_each(|it| _ = it.mark.take_if(|mark| *mark == Mark::Shown));
+/// Rejects the function if the last step of the review found that the sample's own answer fails its examples.
+fn reject_if_own_answer_failed(executed: &ExecutedFunction, assembler: &Assembler) -> Result<(), Box<Rejection>> {
+    if let Some(mismatch) = &executed.mismatch
+        && assembler.checks_answers()
+    {
+        return Err(Box::new(Rejection::of(executed, Reason::AnswerMismatch, mismatch)));
     }
-    settle_format_4(&mut original);
-    let rewritten = original.rewritten().filter(|_| assembler.settings.answer_form() == AnswerForm::Clean);
-    // The rules need to know only that there was a review, and what it says about the name.
-    let review = original.review.as_mut().map(|review| {
-        let for_rules = Box::new(Review { masks_name: review.masks_name, ..Review::default() });
-        std::mem::replace(review, for_rules)
-    });
-    let lineage = original.function.lineage.as_ref();
-    let traits = Traits {
-        parent: lineage.map(|it| it.parent.clone()),
-        level: lineage.map_or(0, |it| it.level),
-        family: lineage.map(|it| it.family.clone()),
-        // At the first level, the examples that answer the reader are enough.
-        episodes_only: lineage.is_some_and(|it| it.level > 1) && review.as_ref().is_some_and(|it| it.is_open),
-        behaviour: original.behaviour.clone(),
-        prints: original.executions.iter().any(|it| it.effects.prints),
-        changes_arguments: original.executions.iter().any(|it| !it.effects.changes.is_empty()),
-        reviewed: review.is_some(),
-        rewritten: rewritten.is_some(),
-        mended: lineage.is_some_and(|it| it.is_mended),
-        blind_attempt: review.as_ref().map(|it| it.attempt).unwrap_or_default(),
-        generator: review.as_ref().and_then(|it| it.generator.clone()),
-        ..Traits::default()
-    };
-    let review = review.filter(|_| is_strict).unwrap_or_default();
-    if let Some(fault) = review.fault.as_ref().filter(|it| !assembler.skipped_rules.contains(&it.reason)) {
-        return Err(Box::new(Rejection::of(&original, fault.reason, format!("review: {}", fault.sentence))));
+    Ok(())
+}
+
+/// The review chose the shown examples for one value of `--shown`. With another value, their marks are removed, so that
+/// the examples are chosen again.
+fn forget_stale_choice_of_examples(executed: &mut ExecutedFunction, assembler: &Assembler) {
+    let Some(review) = &executed.review else { return };
+    if review.shown == String::from(assembler.settings.shown) {
+        return;
     }
-    let imports = if is_strict { make_readable(&mut original) } else { String::new() };
-    let samples = match rewritten {
-        None => samples_of(&original, &imports, assembler)?,
-        Some(mut rewritten) => {
-            let own_imports = make_readable(&mut rewritten);
-            let samples = samples_of(&rewritten, &own_imports, assembler).map_err(|it| {
-                Rejection::of(&original, it.reason, format!("as the review has rewritten it: {}", it.detail))
-            })?;
-            let code = with_imports(&original.function.program(), &imports);
-            let with_code = |(sample, executions): Assembled| {
-                let code = match sample.function_name == original.function.name {
-                    true => code.clone(),
-                    false => mask_name(&code, &original.function.name).filter(|it| it.1 == sample.function_name)?.0,
-                };
-                Some((Sample { code: with_imports_of_results(&code, &sample.examples), ..sample }, executions))
-            };
-            // Both programs must have the name that the prompt asks for.
-            let Some(samples) = samples.into_iter().map(with_code).collect() else {
-                original.review = Some(Box::new(Review { rewrite: None, ..*review }));
-                return assemble_calls(original, assembler);
-            };
-            samples
+
+    for call in &mut executed.executions {
+        if call.mark == Some(Mark::Shown) {
+            call.mark = None;
         }
-    };
-    let with_traits = |(sample, executions): Assembled| {
-        let episodes_only =
-            sample.traits.episodes_only || traits.episodes_only && sample.task == Task::Induction.as_str();
-        (
-            Sample { traits: Traits { episodes_only, masked: sample.traits.masked, ..traits.clone() }, ..sample },
-            executions,
-        )
-    };
-    Ok(samples.into_iter().map(with_traits).collect())
+    }
 }
 
-/// A record of format 4 only says on which calls its blind attempt differs. The prompt shows the shortest of them.
-fn settle_format_4(executed: &mut ExecutedFunction) {
-    let differing = executed.executions.iter_mut();
-    let mut differing: Vec<_> =
-        differing.filter(|it| matches!(it.mark, Some(Mark::Counterexample | Mark::FailedTest))).collect();
-    differing.sort_by_key(|it| it.input.len());
-    for (place, execution) in differing.into_iter().enumerate() {
-        execution.mark = Some(if place == 0 { Mark::Needed } else { Mark::Test });
+/// Returns the record with the rewrite in place of the function, if there is a rewrite and `--answer` wants it.
+fn usable_rewrite(executed: &ExecutedFunction, assembler: &Assembler) -> Option<ExecutedFunction> {
+    if assembler.settings.answer_form() == AnswerForm::Clean { executed.rewritten() } else { None }
+}
+
+/// Returns the traits that all samples of the function share.
+fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
+    let review = executed.review.as_ref();
+    // Only a function that a model has derived from another one has a lineage.
+    let lineage = executed.function.lineage.as_ref();
+
+    // A prompt is ambiguous if the blind reader's last attempt fitted it, and still differed from the function. Up to
+    // the first level of derivation, the examples that were added for the reader are enough to settle that.
+    let is_ambiguous = review.is_some_and(|review| review.is_open);
+    let is_above_first_level = lineage.is_some_and(|lineage| lineage.level > 1);
+
+    Traits {
+        parent: lineage.map(|lineage| lineage.parent.clone()),
+        level: lineage.map_or(0, |lineage| lineage.level),
+        family: lineage.map(|lineage| lineage.family.clone()),
+        episodes_only: is_above_first_level && is_ambiguous,
+        behaviour: executed.behaviour.clone(),
+        prints: executed.executions.iter().any(|call| call.effects.prints),
+        changes_arguments: executed.executions.iter().any(|call| !call.effects.changes.is_empty()),
+        reviewed: review.is_some(),
+        rewritten: is_rewritten,
+        mended: lineage.is_some_and(|lineage| lineage.is_mended),
+        blind_attempt: review.map(|review| review.attempt).unwrap_or_default(),
+        generator: review.and_then(|review| review.generator.clone()),
+        ..Traits::default()
     }
+}
+
+/// Takes the review out of the record. A stub stays behind with all that the rules need to know: that there was a
+/// review, and whether it masks the name.
+///
+/// Returns an empty review if there is none, or if the profile is `reference`, which ignores the reviewer's verdict.
+fn take_review(executed: &mut ExecutedFunction, assembler: &Assembler) -> Review {
+    let Some(review) = executed.review.take() else { return Review::default() };
+    executed.review = Some(Box::new(Review { masks_name: review.masks_name, ..Review::default() }));
+
+    if assembler.is_strict() { *review } else { Review::default() }
+}
+
+fn reject_if_reviewer_found_fault(
+    executed: &ExecutedFunction,
+    review: &Review,
+    assembler: &Assembler,
+) -> Result<(), Box<Rejection>> {
+    if let Some(fault) = &review.fault
+        && !assembler.skips(fault.reason)
+    {
+        return Err(Box::new(Rejection::of(executed, fault.reason, format!("review: {}", fault.sentence))));
+    }
+    Ok(())
+}
+
+/// Makes samples whose answer is the rewrite. If the rules reject the rewrite, the rejection holds the original.
+fn samples_from_rewrite(
+    original: &ExecutedFunction,
+    mut rewritten: ExecutedFunction,
+    assembler: &Assembler,
+) -> Result<Vec<AssembledSample>, Box<Rejection>> {
+    let imports = make_readable(&mut rewritten);
+
+    samples_of(&rewritten, &imports, assembler).map_err(|rejection| {
+        let detail = format!("as the review has rewritten it: {}", rejection.detail);
+        Box::new(Rejection::of(original, rejection.reason, detail))
+    })
+}
+
+/// Puts the original program into the column `code` of samples that were made from its rewrite.
+///
+/// Both programs must have the name that the prompt asks for. Returns `None` if the name of the rewrite is masked, and
+/// the original cannot get the same name.
+fn with_original_code(
+    mut samples: Vec<AssembledSample>,
+    original: &ExecutedFunction,
+    imports: &str,
+) -> Option<Vec<AssembledSample>> {
+    let original_code = with_imports(&original.function.program(), imports);
+    let original_name = &original.function.name;
+
+    for AssembledSample { sample, .. } in &mut samples {
+        if sample.function_name == *original_name {
+            sample.code = with_imports_of_results(&original_code, &sample.examples);
+            continue;
+        }
+
+        let masked = mask_name(&original_code, original_name)?;
+        if masked.function_name != sample.function_name {
+            return None;
+        }
+        sample.code = with_imports_of_results(&masked.source, &sample.examples);
+    }
+    Some(samples)
+}
+
+/// Puts the review back into the record without its rewrite, and starts again.
+fn assemble_without_rewrite(
+    mut executed: ExecutedFunction,
+    review: Review,
+    assembler: &Assembler,
+) -> Result<Vec<AssembledSample>, Box<Rejection>> {
+    executed.review = Some(Box::new(Review { rewrite: None, ..review }));
+    assemble_calls(executed, assembler)
+}
+
+/// Gives each sample the traits of its function. A sample keeps what its own design has decided: whether its name is
+/// masked, and whether it is fit only for episodes.
+fn with_traits(mut samples: Vec<AssembledSample>, function_traits: &Traits) -> Vec<AssembledSample> {
+    for AssembledSample { sample, .. } in &mut samples {
+        let is_ambiguous_induction = function_traits.episodes_only && sample.task == Task::Induction.as_str();
+        sample.traits = Traits {
+            episodes_only: sample.traits.episodes_only || is_ambiguous_induction,
+            masked: sample.traits.masked,
+            ..function_traits.clone()
+        };
+    }
+    samples
 }

@@ -1,3 +1,7 @@
+//! Declares the flags that decide which functions become samples, and what the samples look like.
+//!
+//! The doc comments of the flags and of their values are the text of `--help`.
+
 use std::path::PathBuf;
 
 use basics::{profile::Profile, usage::UsageError};
@@ -10,7 +14,7 @@ use super::wording::{self, BaseWording};
 /// Under the strict profile, a sample needs at least this many examples.
 pub(crate) const MIN_EXAMPLES: usize = 3;
 
-/// With fewer examples, many functions could be another one as well.
+/// The lower end of the range if `--shown` is a single number. Fewer examples often fit several functions.
 const DEFAULT_MIN_SHOWN: usize = 5;
 
 /// The format of the files in `data/` and `rejected/`.
@@ -111,19 +115,25 @@ impl std::str::FromStr for ShownRange {
 
     /// Reads a range such as `4..6`. A single number is the maximum: `8` means `5..8`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let number = |text: &str| {
-            text.trim().parse::<usize>().map_err(|_| format!("`{text}` is not a number, or a range such as `4..6`"))
+        let parse_number = |part: &str| {
+            part.trim().parse::<usize>().map_err(|_| format!("`{part}` is not a number, or a range such as `4..6`"))
         };
-        let (min, max) = match text.split_once("..") {
-            Some((min, max)) => (number(min)?, number(max.trim_start_matches('='))?),
-            None => (DEFAULT_MIN_SHOWN.min(number(text)?), number(text)?),
+
+        let range = match text.split_once("..") {
+            // `4..=6` means the same as `4..6`.
+            Some((min, max)) => Self { min: parse_number(min)?, max: parse_number(max.trim_start_matches('='))? },
+            None => {
+                let max = parse_number(text)?;
+                Self { min: DEFAULT_MIN_SHOWN.min(max), max }
+            }
         };
-        if min < MIN_EXAMPLES || max < min {
+
+        if range.min < MIN_EXAMPLES || range.max < range.min {
             return Err(format!(
                 "give a number such as `8` or a range such as `4..6`, with at least {MIN_EXAMPLES} examples"
             ));
         }
-        Ok(Self { min, max })
+        Ok(range)
     }
 }
 
@@ -200,11 +210,11 @@ pub struct AssembleSettings {
     /// Take the wording of prompts from this file. prompts/samples.toml is the default and explains the format
     #[arg(long, value_name = "FILE")]
     pub wording: Option<PathBuf>,
-    /// The text of that file, for a process that cannot read it.
+    /// The text of the file that `--wording` names, for a process that cannot read the file. This is no flag.
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wording_text: Option<String>,
-    /// See [`Self::for_run`].
+    /// Whether 0.8.0 or an older release has begun the run. This is no flag: [`Self::for_run`] sets it.
     #[arg(skip)]
     #[serde(skip)]
     pub is_of_older_run: bool,
@@ -223,19 +233,7 @@ impl Default for AssembleSettings {
 }
 
 impl AssembleSettings {
-    /// The same for the run with this identity. If 0.8.0 or an older release has begun it, the reference profile keeps
-    /// the wording of the test set, and shows at most ten examples.
-    pub fn for_run(&self, identity: &Value) -> Self {
-        Self { is_of_older_run: identity["item_rules"].as_u64() < Some(4), ..self.with_names_of_run(identity) }
-    }
-
-    /// The same for the run with this identity. If 0.9.0 or an older release has begun it, no column could mark the names
-    /// that a reviewer masks, so they stay.
-    pub fn with_names_of_run(&self, identity: &Value) -> Self {
-        let keeps_names = self.names == Names::Auto && identity["first_format"].as_u64() < Some(11);
-        Self { names: if keeps_names { Names::Keep } else { self.names }, ..self.clone() }
-    }
-
+    /// Returns the built-in wording that these settings use. A file of `--wording` overrides its keys.
     pub(crate) fn base_wording(&self) -> BaseWording {
         match self.profile {
             Profile::Strict => BaseWording::Strict,
@@ -244,44 +242,58 @@ impl AssembleSettings {
         }
     }
 
-    /// The value of `--answer`, or the default of the profile.
+    /// Returns the value of `--answer`, or the default of the profile.
     pub fn answer_form(&self) -> AnswerForm {
-        self.answer.unwrap_or(match self.profile {
-            Profile::Strict if self.docstrings => AnswerForm::NoComments, // a rewrite has none
+        let default = match self.profile {
+            // `clean` would use the reviewer's rewrite, which has no docstrings.
+            Profile::Strict if self.docstrings => AnswerForm::NoComments,
             Profile::Strict => AnswerForm::Clean,
             Profile::Reference => AnswerForm::Source,
-        })
+        };
+        self.answer.unwrap_or(default)
     }
 
-    /// The settings with this [`Self::identity`], with the built-in wording unless `wording_text` is added. Missing ones have their defaults.
-    ///
-    /// # Errors
-    /// A setting has a value that this version does not know.
-    pub fn from_identity(identity: &Map<String, Value>) -> serde_json::Result<Self> {
-        let mut settings = json!(Self::default());
-        identity.iter().filter(|(name, _)| *name != "wording").for_each(|(name, value)| settings[name] = value.clone());
-        serde_json::from_value(settings)
-    }
-
-    /// The same settings with the text of `--wording` in place of its path.
+    /// Returns a copy with the text of `--wording` in place of its path, so that another machine can use it.
     ///
     /// # Errors
     /// The file cannot be read.
     pub fn portable(&self) -> Result<Self, UsageError> {
         let Some(file) = &self.wording else { return Ok(self.clone()) };
+
         let text = wording::read_text(Some(file), self.base_wording())?;
         Ok(Self { wording: None, wording_text: Some(text.into_owned()), ..self.clone() })
     }
 
-    /// All settings that change the output. They are part of the run's identity: a run can only be continued with the
-    /// same ones. If the file of `--wording` cannot be read, its hash is null, and [`super::Assembler::new`] reports
-    /// the error.
+    /// Returns all settings that change the output. They are part of the run's *identity*: a run can only be continued
+    /// with the same ones.
+    ///
+    /// The wording is represented by its hash. If the file of `--wording` cannot be read, the hash is null, and
+    /// [`super::Assembler::new`] reports the error.
     pub fn identity(&self) -> Value {
-        let wording = wording::read_text(self.wording.as_deref(), self.base_wording()).ok();
+        let wording_text = wording::read_text(self.wording.as_deref(), self.base_wording()).ok();
+        let wording_hash = wording_text.map(|text| blake3::hash(text.as_bytes()).to_hex().to_string());
+
         let mut identity = json!(self);
         identity["answer"] = json!(self.answer_form());
-        identity["wording"] = json!(wording.map(|text| blake3::hash(text.as_bytes()).to_hex().to_string()));
+        identity["wording"] = json!(wording_hash);
         identity
+    }
+
+    /// Reads the settings back from their [`Self::identity`]. A setting that the identity lacks gets its default.
+    ///
+    /// An identity has only the hash of the wording. So the result uses the built-in wording, unless the caller has added
+    /// `wording_text`.
+    ///
+    /// # Errors
+    /// A setting has a value that this version does not know.
+    pub fn from_identity(identity: &Map<String, Value>) -> serde_json::Result<Self> {
+        let mut settings = json!(Self::default());
+        for (name, value) in identity {
+            if name != "wording" {
+                settings[name] = value.clone();
+            }
+        }
+        serde_json::from_value(settings)
     }
 }
 

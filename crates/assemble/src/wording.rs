@@ -1,22 +1,37 @@
-//! Reads the wording of prompts: `prompts/samples.toml`, or the file that `--wording` names.
+//! Reads and checks the *wording*: the phrases and formats from which prompts and answers are put together. It comes from
+//! `prompts/samples.toml`, or from the file that `--wording` names.
 
 use std::{borrow::Cow, path::Path};
 
-use basics::usage::UsageError;
+use basics::{random::Random, usage::UsageError};
 use serde::{Deserialize, Deserializer, de::Error as _};
-
-use basics::random::Random;
 
 const STRICT: &str = include_str!("../../../prompts/samples.toml");
 const REFERENCE: &str = include_str!("../../../prompts/samples-reference.toml");
 const TEST_SET: &str = include_str!("../../../prompts/samples-test-set.toml");
 
+/// The weight 1. Weights are stored as whole multiples of `1 / WEIGHT_ONE`, so that random choices need no rounding.
+const WEIGHT_ONE: usize = 1 << 16;
+
 /// A built-in wording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BaseWording {
+    /// The wording of the strict profile.
     Strict,
+    /// The wording of the published training data.
     Reference,
+    /// The wording of the published test set.
     TestSet,
+}
+
+impl BaseWording {
+    fn text(self) -> &'static str {
+        match self {
+            Self::Strict => STRICT,
+            Self::Reference => REFERENCE,
+            Self::TestSet => TEST_SET,
+        }
+    }
 }
 
 /// The content of a wording file. `prompts/samples.toml` documents each key. Each sample chooses one text from each list.
@@ -52,15 +67,22 @@ pub(crate) enum Quoting {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Order {
     pub arrangements: Vec<Arrangement>,
+    /// The probability that the examples get a header.
     pub header: f64,
+    /// The text between that header and the examples.
     pub after_header: Option<String>,
+    /// The probability that arguments are written without their names, where that is possible.
     pub positional: f64,
+    /// The probability of a format that puts quotes around outputs.
     #[serde(default)]
     pub quoted: f64,
+    /// The texts between two parts of a prompt.
     pub separators: Texts,
+    /// The texts after the last part.
     pub ends: Texts,
 }
 
+/// One order of the parts of a prompt.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Arrangement {
@@ -84,10 +106,14 @@ pub(crate) struct ExampleFormat {
     pub name: String,
     #[serde(default = "default_weight", deserialize_with = "read_weight")]
     pub weight: usize,
+    /// The template for an example that returns a value.
     pub returns: String,
+    /// The template for an example that raises an exception.
     pub raises: String,
+    /// The text between two examples.
     #[serde(default = "newline")]
     pub between: String,
+    /// The text after the last example.
     #[serde(default)]
     pub after: String,
     /// Ways to write arguments. Each example draws one. If the list is empty, `order.positional` decides for the whole prompt.
@@ -117,7 +143,12 @@ pub(crate) enum ArgumentForm {
 }
 
 impl ExampleFormat {
-    /// Whether it can be used when no format suits the examples.
+    /// Whether an example is written as a whole call, and not just as its arguments.
+    pub fn shows_call(&self) -> bool {
+        self.returns.contains("{call}")
+    }
+
+    /// Whether this format can be used when no format suits the examples.
     pub fn is_fallback(&self) -> bool {
         !self.asserts && !self.quoted && self.weight > 0
     }
@@ -155,19 +186,42 @@ impl Text {
     }
 
     fn weight(&self) -> usize {
-        if let Self::Weighted { weight, .. } = self { *weight } else { default_weight() }
+        match self {
+            Self::Plain(_) => WEIGHT_ONE,
+            Self::Weighted { weight, .. } => *weight,
+        }
     }
 }
 
 impl Texts {
+    /// Chooses a text by the weights.
     pub fn choose(&self, random: &mut Random) -> &str {
-        random.choose_weighted(&self.0, Text::weight).map_or("", Text::text)
+        let Self(texts) = self;
+        random.choose_weighted(texts, Text::weight).map_or("", Text::text)
+    }
+
+    /// Checks that a text can be chosen, and that every text contains one of the `placeholders`, if there are any.
+    /// `key` names the list in the error.
+    fn check(&self, key: &str, placeholders: &[&str]) -> Result<(), String> {
+        let Self(texts) = self;
+        if texts.iter().all(|text| text.weight() == 0) {
+            return Err(format!("{key}: at least one text is needed"));
+        }
+        if placeholders.is_empty() {
+            return Ok(());
+        }
+
+        for text in texts.iter().map(Text::text) {
+            if !placeholders.iter().any(|placeholder| text.contains(placeholder)) {
+                return Err(format!("{key}: `{text}` needs {}", placeholders.join(" or ")));
+            }
+        }
+        Ok(())
     }
 }
 
-/// The weight 1. Weights are kept as whole multiples of a small fraction, so that choices need no rounding.
 fn default_weight() -> usize {
-    1 << 16
+    WEIGHT_ONE
 }
 
 fn read_weight<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
@@ -175,23 +229,21 @@ fn read_weight<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::E
     if !(0.0..=f64::from(u32::MAX)).contains(&weight) {
         return Err(D::Error::custom(format!("the weight {weight} is not between 0 and {}", u32::MAX)));
     }
-    Ok((weight * default_weight() as f64).ceil() as usize)
+    Ok((weight * WEIGHT_ONE as f64).ceil() as usize)
 }
 
 fn newline() -> String {
     "\n".to_owned()
 }
 
-/// Reads the wording `file`. Without one, reads `base`.
+/// Returns the text of the wording `file`, or that of `base` if there is no file.
 pub(crate) fn read_text(file: Option<&Path>, base: BaseWording) -> Result<Cow<'static, str>, UsageError> {
-    match (file, base) {
-        (Some(path), _) => std::fs::read_to_string(path)
-            .map(|text| text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into())
-            .map_err(|error| UsageError(format!("--wording {}: {error}", path.display()))),
-        (None, BaseWording::Strict) => Ok(Cow::Borrowed(STRICT)),
-        (None, BaseWording::Reference) => Ok(Cow::Borrowed(REFERENCE)),
-        (None, BaseWording::TestSet) => Ok(Cow::Borrowed(TEST_SET)),
-    }
+    let Some(path) = file else { return Ok(Cow::Borrowed(base.text())) };
+
+    let text =
+        std::fs::read_to_string(path).map_err(|error| UsageError(format!("--wording {}: {error}", path.display())))?;
+    // An editor on Windows may have added a byte order mark and carriage returns.
+    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into())
 }
 
 impl Wording {
@@ -203,75 +255,86 @@ impl Wording {
         Self::parse(&read_text(file, base)?, file, base)
     }
 
-    /// Like [`Self::load`], with the text of the file.
+    /// Does the same as [`Self::load`] for a file that has been read already. `file` only names it in errors.
     pub fn parse(text: &str, file: Option<&Path>, base: BaseWording) -> Result<Self, UsageError> {
         let invalid_file = |mistake: String| {
-            let file = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
-            UsageError(format!("{file}: {mistake}"))
+            let file_name = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
+            UsageError(format!("{file_name}: {mistake}"))
         };
-        let source = |text: &str| config::File::from_str(text, config::FileFormat::Toml);
-        let own = source(text);
-        let alone = config::Config::builder().add_source(own.clone()).build();
-        // A complete file stands alone, so that the optional keys which it leaves out keep their meaning.
-        let is_complete = alone.and_then(config::Config::try_deserialize::<Self>).is_ok();
-        let built_in = if is_complete { Cow::Borrowed("") } else { read_text(None, base)? };
-        let wording: Self = config::Config::builder()
-            .add_source(source(&built_in))
-            .add_source(own)
-            .build()
-            .and_then(config::Config::try_deserialize)
-            .map_err(|error| invalid_file(error.to_string()))?;
+
+        // A complete file gets no values from `base`, so that the optional keys which it leaves out keep their meaning.
+        let is_complete = Self::from_layers(&[text]).is_ok();
+        let defaults = if is_complete { "" } else { base.text() };
+        let wording = Self::from_layers(&[defaults, text]).map_err(|error| invalid_file(error.to_string()))?;
+
         wording.check(base).map_err(invalid_file)?;
         Ok(wording)
     }
 
-    fn check(&self, base: BaseWording) -> Result<(), String> {
-        // In each of these lists, every text needs one of the placeholders.
-        let signature: &[&str] = if base == BaseWording::Strict { &["{signature}"] } else { &[""] };
-        let lists: [(&str, &Texts, &[&str]); 12] = [
-            ("instructions", &self.instructions, &[""]),
-            ("headers", &self.headers, &[""]),
-            ("function_headers", &self.function_headers, signature),
-            ("answers", &self.answers, &["{fence}", "{code}"]),
-            ("order.separators", &self.order.separators, &[""]),
-            ("order.ends", &self.order.ends, &[""]),
-            ("deduction.instructions", &self.deduction.instructions, &[""]),
-            ("deduction.questions", &self.deduction.questions, &[""]),
-            ("deduction.answers", &self.deduction.answers, &["{output}"]),
-            ("abduction.instructions", &self.abduction.instructions, &[""]),
-            ("abduction.questions", &self.abduction.questions, &[""]),
-            ("abduction.answers", &self.abduction.answers, &["{call}", "{input}"]),
-        ];
-        for (name, Texts(texts), placeholders) in lists {
-            if texts.iter().all(|text| text.weight() == 0) {
-                return Err(format!("{name}: at least one text is needed"));
-            }
-            if let Some(text) =
-                texts.iter().map(Text::text).find(|text| !placeholders.iter().any(|it| text.contains(it)))
-            {
-                return Err(format!("{name}: `{text}` needs {}", placeholders.join(" or ")));
-            }
+    /// Reads TOML texts, of which each overrides the keys of those before it.
+    fn from_layers(texts: &[&str]) -> Result<Self, config::ConfigError> {
+        let mut builder = config::Config::builder();
+        for text in texts {
+            builder = builder.add_source(config::File::from_str(text, config::FileFormat::Toml));
         }
+        builder.build()?.try_deserialize()
+    }
+
+    fn check(&self, base: BaseWording) -> Result<(), String> {
+        self.check_texts(base)?;
+        self.check_order()?;
+        self.check_formats()
+    }
+
+    fn check_texts(&self, base: BaseWording) -> Result<(), String> {
+        let in_function_headers: &[&str] = if base == BaseWording::Strict { &["{signature}"] } else { &[] };
+
+        self.instructions.check("instructions", &[])?;
+        self.headers.check("headers", &[])?;
+        self.function_headers.check("function_headers", in_function_headers)?;
+        self.answers.check("answers", &["{fence}", "{code}"])?;
+        self.order.separators.check("order.separators", &[])?;
+        self.order.ends.check("order.ends", &[])?;
+
+        self.deduction.instructions.check("deduction.instructions", &[])?;
+        self.deduction.questions.check("deduction.questions", &[])?;
+        self.deduction.answers.check("deduction.answers", &["{output}"])?;
+
+        self.abduction.instructions.check("abduction.instructions", &[])?;
+        self.abduction.questions.check("abduction.questions", &[])?;
+        self.abduction.answers.check("abduction.answers", &["{call}", "{input}"])
+    }
+
+    fn check_order(&self) -> Result<(), String> {
+        let Order { arrangements, header, positional, quoted, .. } = &self.order;
+
         let all_parts = [PromptPart::Instruction, PromptPart::Function, PromptPart::Examples];
-        let is_complete = |arrangement: &Arrangement| all_parts.iter().all(|part| arrangement.parts.contains(part));
-        let arrangements = &self.order.arrangements;
-        if !arrangements.iter().any(|it| it.weight > 0) || !arrangements.iter().all(is_complete) {
+        let has_all_parts = |arrangement: &Arrangement| all_parts.iter().all(|part| arrangement.parts.contains(part));
+        let can_choose_one = arrangements.iter().any(|arrangement| arrangement.weight > 0);
+        if !can_choose_one || !arrangements.iter().all(has_all_parts) {
             return Err("each arrangement needs the parts instruction, function and examples, each once".into());
         }
-        let Order { header, positional, quoted, .. } = self.order;
+
         for (name, probability) in [("header", header), ("positional", positional), ("quoted", quoted)] {
-            if !(0.0..=1.0).contains(&probability) {
+            if !(0.0..=1.0).contains(probability) {
                 return Err(format!("order.{name} is {probability}; it must be a probability from 0 to 1"));
             }
         }
+        Ok(())
+    }
+
+    fn check_formats(&self) -> Result<(), String> {
         if !self.formats.iter().any(ExampleFormat::is_fallback) {
             return Err(
                 "formats: at least one without `asserts` and `quoted` is needed, which can show any value".into()
             );
         }
-        match self.formats.iter().find(|it| !it.returns.contains("{output}") || !it.raises.contains("{error}")) {
-            Some(it) => Err(format!("format `{}` needs {{output}} in `returns` and {{error}} in `raises`", it.name)),
-            None => Ok(()),
+
+        for ExampleFormat { name, returns, raises, .. } in &self.formats {
+            if !returns.contains("{output}") || !raises.contains("{error}") {
+                return Err(format!("format `{name}` needs {{output}} in `returns` and {{error}} in `raises`"));
+            }
         }
+        Ok(())
     }
 }

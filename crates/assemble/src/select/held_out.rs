@@ -1,62 +1,91 @@
-//! Chooses the tests of a sample.
+//! Chooses the tests of a sample among the examples that its prompt does not show.
 
 use fixedbitset::FixedBitSet;
 use records::{Mark, Origin};
 
-use super::pool::{MIN_HELD_OUT, Pool};
-use crate::examples::ExecutedExample;
+use super::pool::{ExamplePool, MIN_HELD_OUT};
+use crate::executed_example::{ExecutedExample, ORDINARY_VALUE};
 
+/// Beyond this number of ordinary tests, a sample gains only necessary ones.
 const MAX_HELD_OUT: usize = 24;
-/// Few tests raise the same exception, so that they do not dominate a partial reward.
+
+/// Only a few tests may raise the same exception, so that they do not dominate a partial reward.
 const MAX_TESTS_PER_ERROR: usize = 3;
-/// Few tests have an empty input or result, because those say little and are often accidents.
+
+/// Only a few tests may have an empty input or result, because those say little and are often accidents.
 const MAX_EMPTY_TESTS: usize = 3;
 
-/// Chooses among the `others` and the wide examples. A test needs nothing that the `shown` ones do not reveal.
-pub(super) fn choose(pool: &Pool, shown: &[usize], mut others: Vec<usize>) -> Vec<usize> {
-    let revealed = pool.evidence.of(shown);
-    others.retain(|index| is_fair(pool, *index, &revealed));
-    others.sort_by(|a, b| pool.costs[*a].total_cmp(&pool.costs[*b]));
-    let mut tests = without_surplus(pool, others);
-    tests.extend(pool.wide.iter().filter(|index| pool.evidence.facts[**index].is_subset(&revealed)));
-    pool.lengths.add_tests(shown, &mut tests);
+/// Chooses the tests among the `others` and the wide examples. Each test is *fair*: it depends on no fact that the
+/// `shown` examples do not reveal.
+pub(super) fn choose(pool: &ExamplePool, shown: &[usize], others: Vec<usize>) -> Vec<usize> {
+    let revealed = pool.facts.revealed_by(shown);
+
+    let mut fair = others;
+    fair.retain(|&index| is_fair(pool, index, &revealed));
+    fair.sort_by(|&left, &right| pool.costs[left].total_cmp(&pool.costs[right]));
+    let mut tests = without_surplus(pool, fair);
+
+    let fair_wide = pool.wide.iter().filter(|&&index| pool.facts.by_example[index].is_subset(&revealed));
+    tests.extend(fair_wide);
+    pool.lengths.add_long_tests(shown, &mut tests);
     tests
 }
 
-fn is_fair(pool: &Pool, index: usize, revealed: &FixedBitSet) -> bool {
+fn is_fair(pool: &ExamplePool, index: usize, revealed: &FixedBitSet) -> bool {
     match pool.examples[index].mark {
         Some(Mark::Unfair) => false,
-        Some(Mark::Test) => pool.essential_facts(index).all(|it| revealed.contains(it)),
-        _ => pool.evidence.facts[index].is_subset(revealed),
+        // The review wants this test, so only its facts about the code must be revealed, and not its forms.
+        Some(Mark::Test) => pool.essential_facts(index).all(|fact| revealed.contains(fact)),
+        _ => pool.facts.by_example[index].is_subset(revealed),
     }
 }
 
-/// Keeps each example that is marked or tests something new, and further ones while there is room.
-fn without_surplus(pool: &Pool, fair: Vec<usize>) -> Vec<usize> {
+/// Goes through the fair examples in their order. Keeps each one that the review has marked or that tests a new fact,
+/// and further ones while there is room.
+fn without_surplus(pool: &ExamplePool, fair: Vec<usize>) -> Vec<usize> {
     let mut tests: Vec<usize> = Vec::new();
-    let mut times_tested = pool.count_facts(&tests);
+    let mut tests_by_fact = pool.count_facts(&tests);
+
     for index in fair {
         let example = &pool.examples[index];
-        let least_tested = pool.essential_facts(index).map(|fact| times_tested[fact]).min().unwrap_or(0);
-        let is_necessary = least_tested == 0 || example.mark == Some(Mark::Test);
-        let is_surplus =
-            example.is_empty() && tests.iter().filter(|it| pool.examples[**it].is_empty()).count() >= MAX_EMPTY_TESTS;
-        let has_room = tests.len() < MAX_HELD_OUT && !is_surplus;
-        if is_necessary || has_room && (least_tested == 1 || pool.count_of_kind(&tests, index) < max_of_kind(example)) {
-            pool.essential_facts(index).for_each(|fact| times_tested[fact] += 1);
+        let tests_of_rarest_fact = pool.essential_facts(index).map(|fact| tests_by_fact[fact]).min().unwrap_or(0);
+
+        let is_necessary = tests_of_rarest_fact == 0 || example.mark == Some(Mark::Test);
+        let is_second_test_of_a_fact = tests_of_rarest_fact == 1;
+        let is_welcome = is_second_test_of_a_fact || pool.count_same_kind(&tests, index) < max_of_kind(example);
+
+        if is_necessary || (is_welcome && has_room_for(example, &tests, pool)) {
+            for fact in pool.essential_facts(index) {
+                tests_by_fact[fact] += 1;
+            }
             tests.push(index);
         }
     }
     tests
 }
 
-/// With so many tests of its kind, an example is not wanted any more.
+fn has_room_for(example: &ExecutedExample, tests: &[usize], pool: &ExamplePool) -> bool {
+    if tests.len() >= MAX_HELD_OUT {
+        return false;
+    }
+    if !example.is_empty() {
+        return true;
+    }
+
+    let empty_tests = tests.iter().filter(|&&test| pool.examples[test].is_empty()).count();
+    empty_tests < MAX_EMPTY_TESTS
+}
+
+/// Returns the number of tests with the example's kind of result at which the example is no longer wanted.
 fn max_of_kind(example: &ExecutedExample) -> usize {
+    if !example.returns() {
+        return MAX_TESTS_PER_ERROR;
+    }
+
     match example.origin {
-        _ if !example.returns() => MAX_TESTS_PER_ERROR,
-        // The finds of the search are corner cases, in which reasonable answers differ most.
+        // The search finds corner cases, in which reasonable answers differ most. So few of them become tests.
         Some(Origin::Search) => MIN_HELD_OUT,
-        Some(Origin::Generator) if example.kind() == "a value" => MAX_HELD_OUT,
+        Some(Origin::Generator) if example.kind() == ORDINARY_VALUE => MAX_HELD_OUT,
         _ => MAX_HELD_OUT / 2,
     }
 }

@@ -1,4 +1,7 @@
 //! Chooses the examples that a prompt shows, and the held-out ones that test an answer.
+//!
+//! Examples are named by their indices throughout. `pool` holds what is known about them, `prompt` chooses the shown
+//! ones, and `held_out` chooses the tests.
 
 mod held_out;
 mod pool;
@@ -8,23 +11,36 @@ use basics::random::Random;
 use records::Mark;
 
 use self::{
-    pool::{MIN_HELD_OUT, Pool},
-    prompt::Size,
+    pool::{ExamplePool, MIN_HELD_OUT},
+    prompt::{DividedExamples, PromptSize},
 };
-use super::{candidate::Candidate, evidence::Evidence, examples::ExecutedExample, settings::ShownRange};
+use super::{
+    candidate::SampleCandidate,
+    executed_example::{ExecutedExample, ORDINARY_VALUE},
+    facts::RevealedFacts,
+    settings::{MIN_EXAMPLES, ShownRange, Task},
+};
 
-/// How many examples a prompt of the reference profile shows. Only the runs of older releases have the maximum.
-const REFERENCE: ShownRange = ShownRange { min: 3, max: 10 };
+/// How many examples a prompt of the reference profile shows. The maximum applies only to runs that an older release has
+/// begun.
+const REFERENCE_RANGE: ShownRange = ShownRange { min: 3, max: 10 };
 
-/// The examples of a sample, by their indices. Others are left out.
-pub(crate) struct Selection {
-    /// In the order of the prompt.
+/// The examples of a sample. An example that is in neither list is left out.
+#[derive(Clone)]
+pub(crate) struct ExampleSelection {
+    /// The shown examples, in the order of the prompt.
     pub shown: Vec<usize>,
     pub tests: Vec<usize>,
 }
 
-impl Selection {
-    /// The shown examples and the tests, in the order of the column `examples`.
+impl ExampleSelection {
+    /// Returns a selection in which all examples that are not `shown` are tests.
+    pub fn testing_the_rest(shown: Vec<usize>, example_count: usize) -> Self {
+        let tests = (0..example_count).filter(|index| !shown.contains(index)).collect();
+        Self { shown, tests }
+    }
+
+    /// Returns the shown examples and the tests, in the order of the column `examples`.
     pub fn all(&self) -> Vec<usize> {
         let mut all = [&self.shown[..], &self.tests].concat();
         all.sort_unstable();
@@ -32,57 +48,82 @@ impl Selection {
     }
 }
 
-/// Chooses the examples of the strict profile.
-pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRange, random: &mut Random) -> Selection {
-    let pool = Pool::new(candidate.examples, evidence, random);
+/// Chooses the shown examples and the tests for the strict profile.
+pub(crate) fn strict(
+    candidate: &SampleCandidate,
+    facts: &RevealedFacts,
+    range: ShownRange,
+    random: &mut Random,
+) -> ExampleSelection {
+    let pool = ExamplePool::new(candidate.examples, facts, random);
     let size = prompt_size(&pool, range, random);
-    let (mut shown, mut others) = prompt::choose(candidate, &pool, size);
-    let awaits_marks = candidate.executed.review.is_some() && pool.count_marked(Mark::Shown) == 0;
-    if awaits_marks {
+    let DividedExamples { mut shown, mut others } = prompt::choose(candidate, &pool, size);
+
+    // A review marks the examples of the first prompt as shown, and later prompts keep the marked ones.
+    let is_first_prompt_of_review = candidate.is_reviewed() && pool.count_marked(Mark::Shown) == 0;
+    if is_first_prompt_of_review {
         if !pool.wide.is_empty() {
-            pool.lengths.reveal(&mut shown, &mut others);
+            pool.lengths.show_more_for_long_tests(&mut shown, &mut others);
         }
-        // This is the order that they will have once they are marked, so the blind reader gets the final prompt.
+        // Marked examples enter the shuffle in ascending order. Sorting now gives the first prompt that same order.
         shown.sort_unstable();
     }
     random.shuffle(&mut shown);
+
     let tests = held_out::choose(&pool, &shown, others);
-    Selection { shown, tests }
+    ExampleSelection { shown, tests }
 }
 
-fn prompt_size(pool: &Pool, range: ShownRange, random: &mut Random) -> Size {
-    let ordinary = pool.ordinary.len();
-    let available = ordinary.saturating_sub(MIN_HELD_OUT).max(ordinary.min(3));
-    // Truth values say little, so a prompt needs many of them.
-    let says_little = pool.examples.iter().all(|it| it.kind() != "a value");
-    let drawn = random_count(if says_little { range.min.midpoint(range.max) } else { range.min }, range.max, random);
-    Size {
-        range,
-        target: if pool.count_marked(Mark::Shown) > 0 { range.min } else { drawn },
-        max: available.min(range.max + pool.count_marked(Mark::Needed)),
-    }
+fn prompt_size(pool: &ExamplePool, range: ShownRange, random: &mut Random) -> PromptSize {
+    // Truth values say little, so a prompt that has no other results needs many examples.
+    let results_say_little = pool.examples.iter().all(|example| example.kind() != ORDINARY_VALUE);
+    let fewest = if results_say_little { range.min.midpoint(range.max) } else { range.min };
+    let drawn = random_count(fewest, range.max, random);
+
+    // Once a review has chosen the shown examples, the prompt is only filled up to the minimum.
+    let target = if pool.count_marked(Mark::Shown) > 0 { range.min } else { drawn };
+
+    // Some examples are left for tests, unless the prompt would then have too few.
+    let showable = pool.ordinary.len();
+    let available = showable.saturating_sub(MIN_HELD_OUT).max(showable.min(MIN_EXAMPLES));
+    let max = available.min(range.max + pool.count_marked(Mark::Needed));
+
+    PromptSize { range, target, max }
 }
 
-/// The examples that a prompt of the reference profile shows: a random choice.
+/// Chooses the shown examples for the reference profile, at random.
 pub(crate) fn reference(examples: &[ExecutedExample], has_maximum: bool, random: &mut Random) -> Vec<usize> {
-    let max = if has_maximum { REFERENCE.max.min(examples.len()) } else { examples.len() };
-    let count = random_count(REFERENCE.min.min(examples.len()), max, random);
-    let mut order: Vec<usize> = (0..examples.len()).collect();
-    random.shuffle(&mut order);
-    order.truncate(count);
-    order
+    let min = REFERENCE_RANGE.min.min(examples.len());
+    let max = if has_maximum { REFERENCE_RANGE.max.min(examples.len()) } else { examples.len() };
+    let count = random_count(min, max, random);
+
+    let mut shown: Vec<usize> = (0..examples.len()).collect();
+    random.shuffle(&mut shown);
+    shown.truncate(count);
+    shown
 }
 
-/// The examples that a sample can ask about, in random order. Their arguments and their output are literals.
-pub(crate) fn askable(examples: &[ExecutedExample], random: &mut Random) -> Vec<usize> {
-    let is_askable =
-        |example: &ExecutedExample| example.returns() && example.has_literal_output && example.has_literal_arguments;
-    let mut order: Vec<usize> = (0..examples.len()).filter(|index| is_askable(&examples[*index])).collect();
-    order.retain(|index| !examples[*index].is_wide());
-    random.shuffle(&mut order);
-    order
+/// Chooses the example that a deduction or an abduction asks about. Its arguments and its output must be literals.
+///
+/// Each rendering of a task gets another example. Returns `None` if none is left for this rendering.
+pub(crate) fn asked_example(
+    examples: &[ExecutedExample],
+    function_id: &str,
+    task: Task,
+    rendering: u32,
+    run_seed: u64,
+) -> Option<usize> {
+    let is_askable = |example: &ExecutedExample| {
+        example.returns() && example.has_literal_output && example.has_literal_arguments && !example.is_wide()
+    };
+    let mut askable: Vec<usize> = (0..examples.len()).filter(|&index| is_askable(&examples[index])).collect();
+
+    // The order does not depend on the rendering, so no two renderings pick the same example.
+    Random::new(run_seed, &format!("{function_id}/{}", task.as_str())).shuffle(&mut askable);
+    askable.get(rendering as usize).copied()
 }
 
+/// Returns a number from `min` to `max`, including both.
 fn random_count(min: usize, max: usize, random: &mut Random) -> usize {
     min + random.below(max.saturating_sub(min) + 1)
 }

@@ -1,63 +1,81 @@
-//! The examples to choose from.
+//! Holds the examples of a function, with all that is needed to choose the shown ones and the tests.
 
 use basics::random::Random;
 use records::{Mark, Origin};
 
-use crate::{evidence::Evidence, examples::ExecutedExample, lengths::Lengths};
+use crate::{executed_example::ExecutedExample, facts::RevealedFacts, lengths::ArgumentLengths};
 
-/// So many examples are left for tests, if enough others remain to be shown.
+/// This many examples are left for tests, if enough others remain to be shown.
 pub(super) const MIN_HELD_OUT: usize = 4;
 
-/// The examples of a function, and what both choices must know about them. Examples are named by their indices.
-pub(super) struct Pool<'a> {
+/// The cost of an example is raised by a random percentage below this one, so that the samples of a function differ.
+const NOISE_PERCENT: usize = 30;
+
+/// An example of this length costs twice as much as an empty one.
+const BYTES_THAT_DOUBLE_COST: f64 = 120.0;
+
+/// The examples to choose from. They are named by their indices in `examples`.
+pub(super) struct ExamplePool<'a> {
     pub examples: &'a [ExecutedExample<'a>],
-    pub evidence: &'a Evidence,
-    pub lengths: Lengths<'a>,
-    /// Those that a prompt may show.
+    pub facts: &'a RevealedFacts,
+    pub lengths: ArgumentLengths<'a>,
+    /// The examples that a prompt may show.
     pub ordinary: Vec<usize>,
-    /// Those that can only be tests.
+    /// The examples that go beyond the ordinary ones, and can only be tests.
     pub wide: Vec<usize>,
-    /// The [`cost`] of each, with some noise, so that the samples of a function differ.
+    /// The [`cost`] of each example, with noise.
     pub costs: Vec<f64>,
 }
 
-impl<'a> Pool<'a> {
-    pub fn new(examples: &'a [ExecutedExample<'a>], evidence: &'a Evidence, random: &mut Random) -> Self {
-        let (wide, ordinary) = (0..examples.len()).partition(|at| examples[*at].is_wide());
-        let costs = examples.iter().map(|it| cost(it) * (1.0 + random.below(30) as f64 / 100.0)).collect();
-        Self { examples, evidence, lengths: Lengths::new(examples, evidence), ordinary, wide, costs }
+impl<'a> ExamplePool<'a> {
+    pub fn new(examples: &'a [ExecutedExample<'a>], facts: &'a RevealedFacts, random: &mut Random) -> Self {
+        let (wide, ordinary) = (0..examples.len()).partition(|&index| examples[index].is_wide());
+
+        let mut costs = Vec::with_capacity(examples.len());
+        for example in examples {
+            let noise = random.below(NOISE_PERCENT) as f64 / 100.0;
+            costs.push(cost(example) * (1.0 + noise));
+        }
+
+        Self { examples, facts, lengths: ArgumentLengths::new(examples, facts), ordinary, wide, costs }
     }
 
     pub fn count_marked(&self, mark: Mark) -> usize {
-        self.examples.iter().filter(|it| it.mark == Some(mark)).count()
+        self.examples.iter().filter(|example| example.mark == Some(mark)).count()
     }
 
-    /// How many of `indices` have the same kind of result as the example `like`.
-    pub fn count_of_kind(&self, indices: &[usize], like: usize) -> usize {
-        indices.iter().filter(|it| self.examples[**it].kind() == self.examples[like].kind()).count()
+    /// Counts the examples in `group` that have the same kind of result as the example `index`.
+    pub fn count_same_kind(&self, group: &[usize], index: usize) -> usize {
+        let kind = self.examples[index].kind();
+        group.iter().filter(|&&other| self.examples[other].kind() == kind).count()
     }
 
-    /// For each fact, how many of `indices` reveal it.
-    pub fn count_facts(&self, indices: &[usize]) -> Vec<usize> {
-        let mut counts = vec![0; self.evidence.of(&self.ordinary).len()];
-        for fact in indices.iter().flat_map(|index| self.evidence.facts[*index].ones()) {
-            counts[fact] += 1;
+    /// Counts for each fact how many examples in `group` reveal it.
+    pub fn count_facts(&self, group: &[usize]) -> Vec<usize> {
+        let fact_count = self.facts.revealed_by(&self.ordinary).len();
+
+        let mut counts = vec![0; fact_count];
+        for &index in group {
+            for fact in self.facts.by_example[index].ones() {
+                counts[fact] += 1;
+            }
         }
         counts
     }
 
+    /// Returns the facts about the code that an example reveals.
     pub fn essential_facts(&self, index: usize) -> impl Iterator<Item = usize> {
-        self.evidence.facts[index].intersection(&self.evidence.essential)
+        self.facts.by_example[index].intersection(&self.facts.essential)
     }
 }
 
-/// How unwelcome an example is to a reader. Short inputs that people wrote are best.
+/// Estimates how unwelcome an example is to a reader. Short inputs that people or a model wrote are best.
 fn cost(example: &ExecutedExample) -> f64 {
-    let by_origin = match example.origin {
+    let origin_factor = match example.origin {
         Some(Origin::Search) => 2.5,
         Some(Origin::Rules) => 1.4,
         Some(Origin::Generator) => 1.2,
         _ => 1.0,
     };
-    by_origin * (1.0 + example.size_bytes as f64 / 120.0)
+    origin_factor * (1.0 + example.size_bytes as f64 / BYTES_THAT_DOUBLE_COST)
 }
