@@ -50,8 +50,8 @@ impl<'a> SampleCandidate<'a> {
     /// Whether the function refuses this call, with an exception or `None`, and no other call in the same way. Such an
     /// example may be shown although no test has its kind of result.
     ///
-    /// This needs a review, because a reviewer adds calls for each kind of result. If a refusal still has only one call,
-    /// there probably is no other, as for an empty list.
+    /// This needs a review, because a reviewer adds calls for each kind of result. If a refusal still has only one
+    /// call, there probably is no other, as for an empty list.
     pub fn is_sole_refusal(&self, example: &ExecutedExample) -> bool {
         let is_refusal = !example.returns() || example.kind() == "None";
         if !self.is_reviewed() || !is_refusal {

@@ -1,4 +1,5 @@
-//! Makes the samples of a function whose shown examples and tests the caller has chosen. The crate `variants` uses this.
+//! Makes the samples of a function whose shown examples and tests the caller has chosen. The crate `variants` uses
+//! this.
 
 use basics::random::Random;
 use records::{ExecutedFunction, Sample};

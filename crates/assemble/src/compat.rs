@@ -42,8 +42,8 @@ pub(crate) fn retired_rule(name: &str) -> Option<Reason> {
 
 /// Gives a record of format 4 the marks that a review leaves today.
 ///
-/// Such a record only says on which calls the blind reader's attempt differs from the function. The prompt must show the
-/// shortest of these calls, and the others become tests.
+/// Such a record only says on which calls the blind reader's attempt differs from the function. The prompt must show
+/// the shortest of these calls, and the others become tests.
 pub(crate) fn convert_marks_of_format_4(executed: &mut ExecutedFunction) {
     let mut differing: Vec<&mut Execution> = executed
         .executions

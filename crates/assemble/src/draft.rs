@@ -61,7 +61,8 @@ impl DesignDraft<'_> {
         self.mutants().filter(|checked| !checked.is_killed).map(|checked| checked.mutant)
     }
 
-    /// Whether the helpers are so short, and the shown examples reveal them so well, that the prompt need not give them.
+    /// Whether the helpers are so short, and the shown examples reveal them so well, that the prompt need not give
+    /// them.
     pub fn reveals_helpers(&self) -> bool {
         let SampleCandidate { executed, program, .. } = self.candidate;
         // The helpers are in the context, which is the part of the program before the function.
@@ -125,7 +126,8 @@ impl DesignDraft<'_> {
         None
     }
 
-    /// Fails if an answer nearly passes that remembers the shown examples, and returns one constant for all other inputs.
+    /// Fails if an answer nearly passes that remembers the shown examples, and returns one constant for all other
+    /// inputs.
     fn constant_answer_passes(&self) -> Option<String> {
         let outputs: Vec<Value> =
             self.tests().filter_map(|test| test.result.ok()).map(Value::parse_as_number).collect();

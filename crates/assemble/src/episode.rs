@@ -19,7 +19,8 @@ pub fn is_callable(sample: &Sample) -> bool {
     2 * writable_inputs > sample.examples.len()
 }
 
-/// Returns the indices of up to `count` examples that show how the function is called. At least one example stays a test.
+/// Returns the indices of up to `count` examples that show how the function is called. At least one example stays a
+/// test.
 pub fn first_examples(sample: &Sample, count: usize) -> Vec<usize> {
     let examples = &sample.examples;
     let wanted = count.min(examples.len().saturating_sub(1));
@@ -51,8 +52,8 @@ fn is_edge_case(example: &Example) -> bool {
     has_empty_argument || output == "None" || is_empty(output)
 }
 
-/// Writes the first message of an episode. It has the shown examples of the sample, and tells the model how many `calls`
-/// of the function and how many `checks` of an answer it may use.
+/// Writes the first message of an episode. It has the shown examples of the sample, and tells the model how many
+/// `calls` of the function and how many `checks` of an answer it may use.
 ///
 /// # Errors
 /// The sample's code does not define its function.

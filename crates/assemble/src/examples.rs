@@ -229,7 +229,8 @@ fn find_undefined_names(executed: &ExecutedFunction, imports: &str, examples: &[
 
 /// Tells for each call, such as `a=1, b=date(2020, 1, 1)`, whether the program defines all names in it.
 ///
-/// Each call is appended to the program as the body of a function, so the parser can say which names that function lacks.
+/// Each call is appended to the program as the body of a function, so the parser can say which names that function
+/// lacks.
 fn are_names_defined(program: &str, calls: &[String]) -> Vec<bool> {
     if calls.is_empty() {
         return Vec::new();

@@ -1,7 +1,7 @@
 //! Describes the *forms* of a value: its type, and the special cases that it is, such as being empty or negative.
 //!
-//! Two functions that agree on ordinary values often differ in special cases. So a test is fair only if the prompt shows
-//! each of its forms. Forms are recognized in the Python source of a value, without parsing it.
+//! Two functions that agree on ordinary values often differ in special cases. So a test is fair only if the prompt
+//! shows each of its forms. Forms are recognized in the Python source of a value, without parsing it.
 
 /// The form of a value with more than [`MAX_WORDS_OF_SHORT_VALUE`] words or numbers in it.
 pub(crate) const LONG: &str = "long";

@@ -129,8 +129,8 @@ fn design_of(draft: &DesignDraft) -> SampleDesign {
 
 /// Returns the code that the prompt gives, such as classes and constants.
 ///
-/// Its `source` is taken from the answer, because the prompt prints it. Its other fields are taken from the program that
-/// ran, because mutants and coverage refer to positions in that program.
+/// Its `source` is taken from the answer, because the prompt prints it. Its other fields are taken from the program
+/// that ran, because mutants and coverage refer to positions in that program.
 pub(crate) fn given_code(candidate: &SampleCandidate, helpers: Helpers) -> Given {
     let SampleCandidate { executed, program, examples, .. } = candidate;
     let with_helpers = helpers == Helpers::Given;

@@ -1,8 +1,8 @@
 //! Turns an executed function into samples, or rejects it.
 //!
 //! An *example* is one call of the function with its outcome. A sample's prompt *shows* some examples, and the others
-//! are the *tests* of an answer. A *mutant* is a copy of the function with one small change. An example *kills* a mutant
-//! if the mutant has another outcome for it.
+//! are the *tests* of an answer. A *mutant* is a copy of the function with one small change. An example *kills* a
+//! mutant if the mutant has another outcome for it.
 //!
 //! [`assemble`] is in `samples`, which chooses between the original function, its mended version and its rewrite.
 //! `program_samples` then takes these steps for the chosen program:

@@ -37,8 +37,8 @@ pub fn masked(sample: &Sample) -> Option<Sample> {
         renamed
     });
 
-    // Messages of exceptions may name the function too. If inputs or outputs contain the same word, it must keep its
-    // meaning for them.
+    // Strings in the code may name the function too, such as the messages of exceptions. If inputs or outputs contain
+    // the same word, the code may compute with it. Then only the strings in `raise` statements are changed.
     let hide_name = |text: &str| replace_word(text, &sample.function_name, &function_name);
     let is_name_in_data = is_name_in_data(sample, generator.as_deref());
     let code = with_module(&code, |module| module.with_texts(&hide_name, is_name_in_data)).ok()?;

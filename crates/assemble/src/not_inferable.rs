@@ -22,7 +22,8 @@ const MAX_SMALL_NUMBER: i64 = 16;
 const USUAL_NUMBERS: [i64; 22] =
     [20, 24, 26, 30, 31, 36, 48, 50, 60, 65, 90, 97, 100, 180, 360, 365, 400, 1000, 3600, 10_000, 86_400, 1_000_000];
 
-/// Words that functions of the standard library take as options: encodings, error handlers, byte orders and normal forms.
+/// Words that functions of the standard library take as options: encodings, error handlers, byte orders and normal
+/// forms.
 const LIBRARY_OPTIONS: [&str; 16] = [
     "utf",
     "ascii",
@@ -67,7 +68,8 @@ pub(crate) fn not_inferable(draft: &DesignDraft) -> Option<String> {
     RULES.iter().find_map(|rule| rule(draft))
 }
 
-/// Whether the function hides something that a reader could not find out even in an episode, with calls of its own choice.
+/// Whether the function hides something that a reader could not find out even in an episode, with calls of its own
+/// choice.
 pub(crate) fn has_secret(draft: &DesignDraft) -> bool {
     scrambled_results(draft).is_some() || hidden_constants(draft).is_some()
 }
@@ -112,8 +114,8 @@ fn rare_result(draft: &DesignDraft) -> Option<String> {
     Some(format!("only one shown example returns {:.50}", rare.outcome_key))
 }
 
-/// Examples that the prompt has no room for reveal more about the code. They are no fair tests, so an answer that misses
-/// what they reveal would earn the full reward.
+/// Examples that the prompt has no room for reveal more about the code. They are no fair tests, so an answer that
+/// misses what they reveal would earn the full reward.
 ///
 /// Example: a chain of conditional expressions with 15 cases.
 fn unshown_behaviour(draft: &DesignDraft) -> Option<String> {

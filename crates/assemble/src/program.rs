@@ -111,8 +111,8 @@ fn with_name_for_samples(
     NamedProgram { source: program, function_name: name.clone() }
 }
 
-/// Gives the function one of the [`MASKED_NAMES`]. Returns `None` if that is not safe, for example because other words in
-/// the program could be mistaken for the name.
+/// Gives the function one of the [`MASKED_NAMES`]. Returns `None` if that is not safe, for example because other words
+/// in the program could be mistaken for the name.
 pub(crate) fn mask_name(program: &str, name: &str) -> Option<NamedProgram> {
     let renamed = with_module(program, |module| {
         MASKED_NAMES.into_iter().find_map(|masked_name| {

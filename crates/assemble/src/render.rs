@@ -65,8 +65,8 @@ struct PromptStyle<'a> {
 }
 
 impl<'a> PromptStyle<'a> {
-    /// The choices are drawn in a fixed order, also those that this prompt will not use. Changing the order would change
-    /// the prompts of every run.
+    /// The choices are drawn in a fixed order, also those that this prompt will not use. Changing the order would
+    /// change the prompts of every run.
     fn draw(wording: &'a Wording, given: &str, shown: &[&ExecutedExample], random: &mut Random) -> Self {
         let order = &wording.order;
         let prefers_positional = random.with_probability(order.positional);
@@ -177,7 +177,8 @@ pub(crate) fn examples(
     notation.write(shown)
 }
 
-/// Writes only the examples, in the shortest format that shows whole calls. Returns `None` if no such format suits them.
+/// Writes only the examples, in the shortest format that shows whole calls. Returns `None` if no such format suits
+/// them.
 pub(crate) fn shortest_examples(
     function: &Function,
     program: &PreparedProgram,

@@ -100,8 +100,8 @@ pub fn special_cases(call: &Execution) -> impl Iterator<Item = (String, &'static
     cases.filter(|(_, form)| *form != LONG)
 }
 
-/// Tells a model what to change, if no sample could show any of the inputs for which the function returns. Returns `None`
-/// if the inputs are usable, or if other inputs would not help.
+/// Tells a model what to change, if no sample could show any of the inputs for which the function returns. Returns
+/// `None` if the inputs are usable, or if other inputs would not help.
 pub fn remedy_for_inputs(executed: &ExecutedFunction, assembler: &Assembler) -> Option<&'static str> {
     if !assembler.is_strict() {
         return None;
@@ -127,8 +127,8 @@ pub fn useful_rows(executed: &ExecutedFunction, assembler: &Assembler) -> Vec<us
     examples.iter().map(|example| indices_in_record[example.index]).collect()
 }
 
-/// Returns the prompt and the plan of the first sample that asks for the function, or `None` if there is no such sample.
-/// The prompt goes to the *blind reader*, a model that tries to answer it without having seen the function.
+/// Returns the prompt and the plan of the first sample that asks for the function, or `None` if there is no such
+/// sample. The prompt goes to the *blind reader*, a model that tries to answer it without having seen the function.
 pub fn draft(executed: &ExecutedFunction, assembler: &Assembler) -> Option<(String, PromptPlan)> {
     let samples = assemble_calls(executed.clone().in_use(), assembler).ok()?;
     let induction = samples.into_iter().find(|assembled| assembled.sample.task == Task::Induction.as_str())?;

@@ -31,7 +31,8 @@ fn mainly_prints(candidate: &SampleCandidate) -> Option<String> {
         return None;
     }
 
-    // A mutant counts its line from the start of the program. An example counts the lines of the function from its `def`.
+    // A mutant counts its line from the start of the program. An example counts the lines of the function from its
+    // `def`.
     let program = executed.function.program();
     let context_line_count = (program.lines().count() - executed.function.code.lines().count()) as u32;
     let has_run = |mutant: &Mutant| {

@@ -1,5 +1,5 @@
-//! Reads and checks the *wording*: the phrases and formats from which prompts and answers are put together. It comes from
-//! `prompts/samples.toml`, or from the file that `--wording` names.
+//! Reads and checks the *wording*: the phrases and formats from which prompts and answers are put together. It comes
+//! from `prompts/samples.toml`, or from the file that `--wording` names.
 
 use std::{borrow::Cow, path::Path};
 
@@ -34,7 +34,8 @@ impl BaseWording {
     }
 }
 
-/// The content of a wording file. `prompts/samples.toml` documents each key. Each sample chooses one text from each list.
+/// The content of a wording file. `prompts/samples.toml` documents each key. Each sample chooses one text from each
+/// list.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Wording {
@@ -116,7 +117,8 @@ pub(crate) struct ExampleFormat {
     /// The text after the last example.
     #[serde(default)]
     pub after: String,
-    /// Ways to write arguments. Each example draws one. If the list is empty, `order.positional` decides for the whole prompt.
+    /// Ways to write arguments. Each example draws one. If the list is empty, `order.positional` decides for the whole
+    /// prompt.
     #[serde(default)]
     pub arguments: Vec<ArgumentForm>,
     /// Whether the text is a statement that can run. Then all its values must be literals.

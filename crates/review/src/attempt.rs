@@ -1,175 +1,297 @@
-//! Learns from a blind reader what the prompt leaves open, and marks the calls that close these gaps.
+//! Learns from the blind reader what the prompt leaves open, and marks the calls that close these gaps.
+//!
+//! The reader answers the prompt with an *attempt*, and may add *questions*: calls whose results it cannot tell. If the
+//! attempt fits the shown examples and still differs from the function, the calls on which it differs are its
+//! *failed tests* and, among the fresh calls, its *counterexamples*.
 
 use std::collections::BTreeSet;
 
 use python::{answer::Arguments, questions_in};
 use records::{
-    Comparison, ExecutedFunction, Execution, Mark, Origin,
-    review::{Attempt, PromptPlan},
+    Comparison, Example, ExecutedFunction, Execution, Mark, Origin,
+    review::{Attempt, PromptPlan, Review},
 };
 
-use crate::table::{self, NewCall};
+use crate::{
+    batch::NewCall,
+    calls::{self, CodePath},
+};
 
-/// The reader gets a prompt again if its attempt has differed, up to this many times in all.
+/// The reader gets an improved prompt if its attempt has differed, up to this many attempts in all.
 const MAX_ATTEMPTS: u32 = 2;
-/// So many of its questions are taken from one answer.
+
+/// At most this many questions are taken from one answer.
 const MAX_QUESTIONS: usize = 8;
-/// So many fresh inputs on which an attempt differs join the record.
+
+/// At most this many counterexamples of one attempt join the record.
 const MAX_COUNTEREXAMPLES: usize = 6;
-/// So many calls on which an attempt differs join the prompt. The last one must take another way than the others.
+
+/// At most this many calls on which an attempt differs join the prompt.
 const MAX_NEEDED: usize = 3;
-/// A generator is left out if the reviewer drops so many of its calls, and they are most of those that it has seen.
+
+/// A generator is removed if the reviewer drops this many of its calls, and they are most of those that it has seen.
 const MAX_DROPPED_GENERATED: usize = 3;
 
-/// Marks what the reader will see, so that later prompts keep it.
-pub fn mark_shown(executed: &mut ExecutedFunction, plan: &PromptPlan, range: String) {
-    let shown: Vec<usize> = plan.shown.iter().map(|at| plan.rows[*at]).collect();
-    for (index, Execution { mark, .. }) in executed.executions.iter_mut().enumerate() {
-        match mark {
-            None | Some(Mark::Test | Mark::Unfair) if shown.contains(&index) => *mark = Some(Mark::Shown),
-            Some(Mark::Shown) if !shown.contains(&index) => *mark = None,
+/// Marks the examples that the reader will see, so that later prompts keep them. `shown_range` is the value of
+/// `--shown`.
+pub fn mark_shown(executed: &mut ExecutedFunction, plan: &PromptPlan, shown_range: String) {
+    let shown_indices: Vec<usize> = plan.shown.iter().map(|&position| plan.rows[position]).collect();
+
+    for (index, call) in executed.executions.iter_mut().enumerate() {
+        let is_shown = shown_indices.contains(&index);
+        match call.mark {
+            None | Some(Mark::Test | Mark::Unfair) if is_shown => call.mark = Some(Mark::Shown),
+            Some(Mark::Shown) if !is_shown => call.mark = None,
             _ => {}
         }
     }
-    executed.review.get_or_insert_default().shown = range;
+
+    executed.review.get_or_insert_default().shown = shown_range;
 }
 
-/// The calls that an answer asks about, each followed by a similar one for the tests. Also returns the answer without them.
-pub fn questions(answer: &str, name: &str, parameters: &[String]) -> (Vec<NewCall>, String) {
-    let (questions, answer) = questions_in(answer, name, parameters);
-    let pairs =
-        questions.into_iter().take(MAX_QUESTIONS).flat_map(|pair| pair.into_iter().zip([Mark::Question, Mark::Test]));
-    (pairs.map(|(arguments, mark)| NewCall { arguments, origin: Origin::Question, mark: Some(mark) }).collect(), answer)
+/// Returns the calls that an answer asks about, and the answer without them. A question may come with a second, similar
+/// call, which becomes a test.
+pub fn split_off_questions(answer: &str, function_name: &str, parameters: &[String]) -> (Vec<NewCall>, String) {
+    let (questions, answer_without_questions) = questions_in(answer, function_name, parameters);
+
+    let mut new_calls = Vec::new();
+    for question in questions.into_iter().take(MAX_QUESTIONS) {
+        for (arguments, mark) in question.into_iter().zip([Mark::Question, Mark::Test]) {
+            new_calls.push(NewCall { arguments, origin: Origin::Question, mark: Some(mark) });
+        }
+    }
+    (new_calls, answer_without_questions)
 }
 
-/// Notes how the attempt went, and which tests it fails. Returns the fresh calls on which it differs. `indices` has the
-/// execution of each example.
-pub fn note(executed: &mut ExecutedFunction, indices: &[usize], comparison: Comparison) -> Vec<NewCall> {
-    let (attempt, difference) = match comparison {
-        Comparison::Equal { .. } => (Attempt::Passed, None),
-        Comparison::Unknown(_) => (Attempt::Unknown, None),
-        Comparison::Differs(difference) if difference.fits_prompt => (Attempt::Differed, Some(difference)),
-        Comparison::Differs(_) => (Attempt::Failed, None),
-    };
+/// Records how an attempt at the prompt with this plan went, and marks its failed tests. Returns its counterexamples.
+pub fn record_comparison(executed: &mut ExecutedFunction, plan: &PromptPlan, comparison: Comparison) -> Vec<NewCall> {
     let review = executed.review.get_or_insert_default();
     review.attempts += 1;
     if review.attempts == 1 {
-        review.attempt = attempt;
+        review.attempt = result_of(&comparison);
     }
-    let difference = difference.unwrap_or_default();
-    difference.failed.iter().for_each(|at| executed.executions[indices[*at]].mark = Some(Mark::FailedTest));
-    let new_call = |example: &records::Example| {
-        let arguments = Arguments::parse(&example.input)?.without_brackets();
-        Some(NewCall { arguments, origin: example.origin.unwrap_or(Origin::Search), mark: Some(Mark::Counterexample) })
+
+    // An attempt that does not even fit the shown examples says nothing about gaps in the prompt.
+    let difference = match comparison {
+        Comparison::Differs(difference) if difference.fits_prompt => difference,
+        _ => return Vec::new(),
     };
-    difference.fresh.iter().filter_map(new_call).take(MAX_COUNTEREXAMPLES).collect()
+
+    for &position in &difference.failed {
+        executed.executions[plan.rows[position]].mark = Some(Mark::FailedTest);
+    }
+    difference.fresh.iter().filter_map(to_counterexample).take(MAX_COUNTEREXAMPLES).collect()
 }
 
-/// If a call from the index `first` on repeats one in use, that one takes its place. So no test is the same call as a
-/// question.
-pub fn merge_repeats(executed: &mut ExecutedFunction, first: usize) {
-    for index in first..executed.executions.len() {
-        let (earlier, [new, ..]) = executed.executions.split_at_mut(index) else { continue };
-        let Some(old) = earlier.iter_mut().find(|it| it.is_in_use() && it.input == new.input) else { continue };
-        old.mark = match (new.mark.replace(Mark::Dropped), old.mark) {
-            (Some(Mark::Question), None | Some(Mark::FailedTest | Mark::Unfair))
-                if old.origin != Some(Origin::Question) =>
-            {
+fn result_of(comparison: &Comparison) -> Attempt {
+    match comparison {
+        Comparison::Equal { .. } => Attempt::Passed,
+        Comparison::Unknown(_) => Attempt::Unknown,
+        Comparison::Differs(difference) if difference.fits_prompt => Attempt::Differed,
+        Comparison::Differs(_) => Attempt::Failed,
+    }
+}
+
+fn to_counterexample(fresh_call: &Example) -> Option<NewCall> {
+    Some(NewCall {
+        arguments: Arguments::parse(&fresh_call.input)?.without_brackets(),
+        origin: fresh_call.origin.unwrap_or(Origin::Search),
+        mark: Some(Mark::Counterexample),
+    })
+}
+
+/// Drops each call from the index `first_new` on that repeats a call in use. The earlier call takes over its role, so
+/// that no test is the same call as a question.
+pub fn merge_repeats(executed: &mut ExecutedFunction, first_new: usize) {
+    for index in first_new..executed.executions.len() {
+        let (earlier_calls, later_calls) = executed.executions.split_at_mut(index);
+        let repeat = &mut later_calls[0];
+        let Some(earlier) = earlier_calls.iter_mut().find(|call| call.is_in_use() && call.input == repeat.input) else {
+            continue;
+        };
+
+        earlier.mark = merged_mark(earlier, repeat);
+        repeat.mark = Some(Mark::Dropped);
+    }
+}
+
+/// Returns the mark that a call gets when it takes over the role of its repeat.
+fn merged_mark(earlier: &Execution, repeat: &Execution) -> Option<Mark> {
+    if repeat.mark == Some(Mark::Question) {
+        return match earlier.mark {
+            // The prompt must show the call. It needs no judgement, because it was in the record before any question.
+            None | Some(Mark::FailedTest | Mark::Unfair) if earlier.origin != Some(Origin::Question) => {
                 Some(Mark::Needed)
             }
-            (Some(Mark::Question), Some(Mark::Test)) => Some(Mark::Question),
-            (Some(Mark::Counterexample), None) => Some(Mark::FailedTest),
-            (_, mark) => mark,
+            Some(Mark::Test) => Some(Mark::Question),
+            unchanged => unchanged,
         };
     }
+
+    if repeat.mark == Some(Mark::Counterexample) && earlier.mark.is_none() {
+        return Some(Mark::FailedTest);
+    }
+    earlier.mark
 }
 
-/// Whether the reviewer has to judge a call that was added. Those of a generator need no judgement of their own.
-pub fn is_unjudged(execution: &Execution) -> bool {
-    match execution.mark {
+/// Whether the reviewer has to judge a call that an attempt has added. A counterexample from the generator needs no
+/// judgement of its own.
+pub fn needs_judgement(call: &Execution) -> bool {
+    match call.mark {
         Some(Mark::Question) => true,
-        Some(Mark::Counterexample) => execution.origin != Some(Origin::Generator),
+        Some(Mark::Counterexample) => call.origin != Some(Origin::Generator),
         _ => false,
     }
 }
 
-/// Whether the reviewer sees a call along with the unjudged ones. `first` is the index of the first call that was added.
-pub fn is_listed(executed: &ExecutedFunction, index: usize, first: usize) -> bool {
-    let execution = &executed.executions[index];
-    let is_first_look = executed.review.as_ref().is_some_and(|review| review.attempts <= 1);
-    let is_prominent = execution.mark == Some(Mark::FailedTest) || is_first_look && execution.mark == Some(Mark::Shown);
-    index >= first || is_unjudged(execution) || execution.origin == Some(Origin::Generator) && is_prominent
+/// Whether the reviewer sees the call with this index when it judges an attempt. `first_new` is the index of the first
+/// call that the attempt has added.
+pub fn is_listed(executed: &ExecutedFunction, index: usize, first_new: usize) -> bool {
+    let call = &executed.executions[index];
+    if index >= first_new || needs_judgement(call) {
+        return true;
+    }
+
+    // The reviewer also sees those calls of its generator that matter most for the sample.
+    let is_first_attempt = executed.review.as_ref().is_some_and(|review| review.attempts <= 1);
+    let matters_for_sample = match call.mark {
+        Some(Mark::FailedTest) => true,
+        Some(Mark::Shown) => is_first_attempt,
+        _ => false,
+    };
+    call.origin == Some(Origin::Generator) && matters_for_sample
 }
 
-/// Whether the reviewer has dropped most calls of the generator among the `listed` ones.
+/// Whether the reviewer has dropped most of the generator's calls among the `listed` ones.
 pub fn refuses_generator(executed: &ExecutedFunction, listed: &[usize], kept: &[usize]) -> bool {
     let is_generated =
-        |index: &&usize| executed.executions.get(**index).is_some_and(|it| it.origin == Some(Origin::Generator));
-    let generated: Vec<&usize> = listed.iter().filter(is_generated).collect();
-    let dropped = generated.iter().filter(|index| !kept.contains(index)).count();
-    dropped >= MAX_DROPPED_GENERATED && 2 * dropped > generated.len()
+        |&index: &usize| executed.executions.get(index).is_some_and(|call| call.origin == Some(Origin::Generator));
+    let generated: Vec<usize> = listed.iter().copied().filter(is_generated).collect();
+    let dropped_count = generated.iter().filter(|index| !kept.contains(index)).count();
+
+    dropped_count >= MAX_DROPPED_GENERATED && 2 * dropped_count > generated.len()
 }
 
-/// Drops the `listed` calls that the reviewer has not kept, and all others that needed its judgement. `kept` is `None` if it
-/// has given none.
-pub fn take_judgement(executed: &mut ExecutedFunction, listed: &[usize], kept: Option<&[usize]>) {
-    table::drop_where(executed, |index, execution| match kept {
-        Some(kept) => {
-            (listed.contains(&index) || is_unjudged(execution)) && !kept.contains(&index)
-                || !table::is_intended(execution)
-        }
-        None => is_unjudged(execution) || listed.contains(&index) && execution.origin == Some(Origin::Question),
+/// Applies the reviewer's judgement of the `listed` calls. `kept` is `None` if it has given no judgement, and then all
+/// calls that needed one are dropped.
+pub fn drop_refused_calls(executed: &mut ExecutedFunction, listed: &[usize], kept: Option<&[usize]>) {
+    let Some(kept) = kept else {
+        calls::drop_where(executed, |index, call| {
+            let is_listed_question = listed.contains(&index) && call.origin == Some(Origin::Question);
+            needs_judgement(call) || is_listed_question
+        });
+        return;
+    };
+
+    calls::drop_where(executed, |index, call| {
+        let needed_approval = listed.contains(&index) || needs_judgement(call);
+        let is_refused = needed_approval && !kept.contains(&index);
+        is_refused || !calls::has_intended_outcome(call)
     });
 }
 
-/// Turns the marks of a judged attempt into those that assembling reads. Returns whether to ask the reader again.
-/// `is_judged` says whether the reviewer has seen the calls that it had to.
-pub fn settle(executed: &mut ExecutedFunction, is_judged: bool) -> bool {
+/// Replaces the temporary marks of an attempt by those that `assemble` reads, and records whether the prompt is still
+/// open. `is_judged` says whether the reviewer has judged the calls of the attempt.
+pub fn set_final_marks(executed: &mut ExecutedFunction, is_judged: bool) {
     let review = executed.review.get_or_insert_default();
-    let is_last = review.attempts >= MAX_ATTEMPTS;
-    let (mut differing, mut paths) = (Vec::new(), BTreeSet::new());
-    for execution in &mut executed.executions {
-        match execution.mark {
-            Some(Mark::Question) => (execution.mark, review.questions) = (Some(Mark::Needed), review.questions + 1),
-            Some(Mark::FailedTest | Mark::Counterexample) => differing.push(execution),
+
+    let mut differing = Vec::new();
+    for call in &mut executed.executions {
+        match call.mark {
+            Some(Mark::Question) => {
+                call.mark = Some(Mark::Needed);
+                review.questions += 1;
+            }
+            Some(Mark::FailedTest | Mark::Counterexample) => differing.push(call),
             _ => {}
         }
     }
-    let has_differed = !differing.is_empty();
-    review.is_open = has_differed;
-    if review.attempts <= 1 && matches!(review.attempt, Attempt::Differed | Attempt::None) {
-        review.attempt = match (has_differed, is_judged) {
-            (true, _) => Attempt::Differed,
-            (false, true) => Attempt::Passed,
-            (false, false) => Attempt::Unknown,
-        };
-    }
-    differing.sort_by_key(|it| it.input.len());
-    // One of a few stays, to test what the others show.
-    let (mut needed, wanted) = (0, if differing.len() > 2 { MAX_NEEDED - 1 } else { 1 });
-    for execution in differing {
-        let path = (execution.lines.clone(), execution.context_lines.clone());
-        execution.mark = Some(if needed < wanted || needed < MAX_NEEDED && !paths.contains(&path) {
-            (needed, _) = (needed + 1, paths.insert(path));
-            Mark::Needed
-        } else if paths.contains(&path) && !is_last {
-            Mark::Test
-        } else {
-            Mark::Unfair
-        });
-    }
-    has_differed && !is_last
+
+    review.is_open = !differing.is_empty();
+    revise_first_attempt(review, is_judged);
+    mark_differing_calls(differing, review.attempts >= MAX_ATTEMPTS);
 }
 
-/// Ways to keep a sample whose tests the marks have made too weak. First the prompt's new examples must do for the failed
-/// tests. Then, if nothing but an attempt speaks against the sample, it stays as the reader has seen it.
-pub fn fallbacks(executed: &ExecutedFunction) -> Vec<ExecutedFunction> {
-    let (mut with_tests, mut as_seen) = (executed.clone(), executed.clone());
-    with_tests.executions.iter_mut().for_each(|it| _ = it.mark.take_if(|mark| *mark == Mark::Unfair));
-    let is_added = |it: &Execution| matches!(it.mark, Some(Mark::Needed | Mark::Test | Mark::Unfair));
-    for execution in as_seen.executions.iter_mut().filter(|it| is_added(it)) {
-        execution.mark = matches!(execution.origin, Some(Origin::Search | Origin::Question)).then_some(Mark::Dropped);
+/// Whether the reader gets the improved prompt. [`set_final_marks`] must have run before.
+pub fn wants_another_attempt(executed: &ExecutedFunction) -> bool {
+    executed.review.as_ref().is_some_and(|review| review.is_open && review.attempts < MAX_ATTEMPTS)
+}
+
+/// A first attempt that has differed counts as passed if the reviewer has dropped all calls on which it differs.
+fn revise_first_attempt(review: &mut Review, is_judged: bool) {
+    let is_first_attempt = review.attempts <= 1;
+    if !is_first_attempt || !matches!(review.attempt, Attempt::Differed | Attempt::None) {
+        return;
     }
-    let has_evidence = executed.review.as_ref().is_some_and(|it| it.generator.is_some() || it.questions > 0);
-    if has_evidence { vec![with_tests] } else { vec![with_tests, as_seen] }
+
+    review.attempt = if review.is_open {
+        Attempt::Differed
+    } else if is_judged {
+        Attempt::Passed
+    } else {
+        Attempt::Unknown
+    };
+}
+
+/// Divides the calls on which an attempt differs. The shortest ones join the prompt. Each other one is a test if the
+/// prompt now shows its path and the reader gets another attempt. The rest are unfair as tests.
+fn mark_differing_calls(mut differing: Vec<&mut Execution>, is_last_attempt: bool) {
+    differing.sort_by_key(|call| call.input.len());
+    // This many calls are shown whatever their paths are. Of two calls, one is left to test what the other shows.
+    let always_shown = if differing.len() > 2 { MAX_NEEDED - 1 } else { 1 };
+
+    let mut shown_count = 0;
+    let mut shown_paths = BTreeSet::new();
+    for call in differing {
+        let path = CodePath::of(call);
+        let is_path_shown = shown_paths.contains(&path);
+        let adds_new_path = !is_path_shown && shown_count < MAX_NEEDED;
+
+        if shown_count < always_shown || adds_new_path {
+            call.mark = Some(Mark::Needed);
+            shown_count += 1;
+            shown_paths.insert(path);
+        } else if is_path_shown && !is_last_attempt {
+            call.mark = Some(Mark::Test);
+        } else {
+            call.mark = Some(Mark::Unfair);
+        }
+    }
+}
+
+/// Returns versions of the record with fewer marks, for a sample whose tests the marks have made too weak. The better
+/// version comes first.
+pub fn fallbacks(executed: &ExecutedFunction) -> Vec<ExecutedFunction> {
+    let mut fallbacks = vec![with_unfair_calls_as_tests(executed)];
+
+    // The attempt may be ignored only if nothing else speaks against the sample.
+    let has_further_evidence =
+        executed.review.as_ref().is_some_and(|review| review.generator.is_some() || review.questions > 0);
+    if !has_further_evidence {
+        fallbacks.push(as_reader_saw_it(executed));
+    }
+    fallbacks
+}
+
+/// Lets the unfair calls be tests again, so the prompt's new examples have to be enough for them.
+fn with_unfair_calls_as_tests(executed: &ExecutedFunction) -> ExecutedFunction {
+    let mut fallback = executed.clone();
+    for call in &mut fallback.executions {
+        if call.mark == Some(Mark::Unfair) {
+            call.mark = None;
+        }
+    }
+    fallback
+}
+
+/// Takes back the marks that attempts give, and drops the marked calls that come from a search or from the reader.
+fn as_reader_saw_it(executed: &ExecutedFunction) -> ExecutedFunction {
+    let mut fallback = executed.clone();
+    for call in &mut fallback.executions {
+        if matches!(call.mark, Some(Mark::Needed | Mark::Test | Mark::Unfair)) {
+            let is_added_for_reader = matches!(call.origin, Some(Origin::Search | Origin::Question));
+            call.mark = if is_added_for_reader { Some(Mark::Dropped) } else { None };
+        }
+    }
+    fallback
 }

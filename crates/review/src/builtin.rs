@@ -10,12 +10,13 @@ use records::{Function, GeneratedInputs, Generation, Rejection, StageDecision, W
 
 /// Writes inputs for a function, or rejects it if it has no parameter that can be passed by name. The same function and
 /// seed always give the same inputs.
-pub fn write(function: &Function, seed: u64) -> StageDecision<GeneratedInputs> {
-    let seed = function_seed(seed, &function.id);
+pub fn write(function: &Function, run_seed: u64) -> StageDecision<GeneratedInputs> {
+    let seed = function_seed(run_seed, &function.id);
     let inputs = match first_inputs(function, &mut Random::new(seed, "")) {
         Ok(inputs) => inputs,
         Err(detail) => return Rejection::of(function, Reason::NoInputsInferred, detail).into(),
     };
+
     let examples = examples_code(inputs.iter().map(|input| format!("dict({})", keyword_arguments(&input.to_call()))));
     let generation = Generation {
         model: "builtin".into(),
@@ -31,6 +32,7 @@ pub fn write(function: &Function, seed: u64) -> StageDecision<GeneratedInputs> {
         method: WriteMethod::Builtin.into(),
         ..Generation::default()
     };
+
     StageDecision::Pass(GeneratedInputs {
         function: function.clone(),
         examples,
@@ -41,9 +43,11 @@ pub fn write(function: &Function, seed: u64) -> StageDecision<GeneratedInputs> {
     })
 }
 
+/// Derives the seed for one function from the seed of the run and the function's id.
 fn function_seed(run_seed: u64, id: &str) -> u64 {
     let hash = blake3::Hasher::new().update(&run_seed.to_le_bytes()).update(id.as_bytes()).finalize();
-    let mut first = [0; 8];
-    first.copy_from_slice(&hash.as_bytes()[..8]);
-    u64::from_le_bytes(first)
+
+    let mut first_bytes = [0; 8];
+    first_bytes.copy_from_slice(&hash.as_bytes()[..8]);
+    u64::from_le_bytes(first_bytes)
 }

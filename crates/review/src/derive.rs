@@ -1,14 +1,17 @@
-//! Reads the function that a model has derived from a seed, and its calls.
+//! Reads the answer in which a model has derived a new function from a *seed*, which holds the parent function. The
+//! answer should have the function, a sentence about its intent, and a list of calls.
 
 use python::{
     answer::{WrittenFunction, functions_in},
     entries, examples_block, family_of, with_module, without_reasoning,
 };
 use records::{
-    Call, Function, GeneratedInputs,
-    derive::{Derivation, Lineage},
+    Call, Function, GeneratedInputs, Generation,
+    derive::{Derivation, Lineage, Seed},
     reason::Reason,
 };
+
+use crate::batch::has_only_literals;
 
 /// Applies the collector's rules to a function of a program. It takes the program, the function's name and the value of
 /// `--imports`. The error has the reason of a rejection, and a sentence.
@@ -16,40 +19,30 @@ pub type Collect = fn(&str, &str, &[String]) -> Result<Function, (Reason, String
 
 const MAX_INTENT_CHARS: usize = 1_200;
 
-/// The new function with its inputs, which are empty if the answer has none. The error has the reason of a rejection, and
-/// a sentence for the model.
+/// Returns the new function with its inputs, which are empty if the answer has none. The error has the reason of a
+/// rejection, and a sentence for the model.
 pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedInputs, (Reason, String)> {
     let Derivation { seed, generation, repairs_left, wants_review } = derivation;
-    let unusable = |problem: &str| {
-        let cut_off = if generation.finish_reason == "length" { ", because it was cut off (--max-tokens)" } else { "" };
-        (Reason::NotDerived, [problem, cut_off].concat())
-    };
     let answer = without_reasoning(&generation.completion);
     let examples = examples_block(&answer).map(|block| block.source).unwrap_or_default();
-    // The function itself may have been cut off at the end of a line.
-    if generation.finish_reason == "length" && examples.is_empty() {
-        return Err(unusable("it is not complete"));
+
+    // If the answer ends before its calls, the function may have been cut off at the end of a line, and still parse.
+    if is_cut_off(generation) && examples.is_empty() {
+        return Err(unusable_answer("it is not complete", generation));
     }
-    let calls: Vec<Call> = entries(&examples).into_iter().flatten().flatten().collect();
-    let mut functions = functions_in(&answer);
-    let count = functions.len();
-    functions.retain(|function| !is_seed(function, &seed.function));
-    let Some(WrittenFunction { name, program, .. }) = chosen(&functions, &calls) else {
-        return Err(unusable(if count == 0 {
-            "it has no Python block with a function"
-        } else {
-            "its function is the parent"
-        }));
-    };
-    let own = collect(program, name, &seed.imports).map_err(|(reason, problem)| match reason {
-        Reason::Secret => (reason, problem),
-        _ => (Reason::NotDerived, format!("{reason}: {problem}")),
-    })?;
-    let lineage = Lineage { intent: intent_in(&answer), ..*seed.function.lineage.clone().unwrap_or_default() };
-    let Function { id, validation, meta, .. } = seed.function.clone();
+
+    let calls: Vec<Call> = entries(&examples).unwrap_or_default().into_iter().flatten().collect();
+    let written =
+        find_new_function(&answer, &calls, &seed.function).map_err(|problem| unusable_answer(problem, generation))?;
+    let collected =
+        collect(&written.program, &written.name, &seed.imports).map_err(|(reason, problem)| match reason {
+            Reason::Secret => (reason, problem),
+            _ => (Reason::NotDerived, format!("{reason}: {problem}")),
+        })?;
+
     Ok(GeneratedInputs {
-        function: Function { id, validation, meta, lineage: Some(Box::new(lineage)), ..own },
-        examples: calls_alone(examples, &calls),
+        function: with_identity_of_seed(collected, seed, intent_in(&answer)),
+        examples: only_the_calls(examples, &calls),
         generation: generation.clone(),
         repairs_left: *repairs_left,
         wants_review: *wants_review,
@@ -57,52 +50,117 @@ pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedI
     })
 }
 
-/// The block of the list may also hold the function and its tests, which must not run again.
-fn calls_alone(examples: String, calls: &[Call]) -> String {
-    let is_plain = !calls.is_empty() && calls.iter().all(crate::table::has_only_literals);
-    let has_more = with_module(&examples, |module| module.statements.len() > 1).unwrap_or(false);
-    if is_plain && has_more { python::examples_code(calls.iter().map(|call| python::dict_of(call))) } else { examples }
+fn is_cut_off(generation: &Generation) -> bool {
+    generation.finish_reason == "length"
 }
 
-fn is_seed(function: &WrittenFunction, seed: &Function) -> bool {
+fn unusable_answer(problem: &str, generation: &Generation) -> (Reason, String) {
+    let cause = if is_cut_off(generation) { ", because it was cut off (--max-tokens)" } else { "" };
+    (Reason::NotDerived, format!("{problem}{cause}"))
+}
+
+/// Finds the function that the calls are for. Copies of the parent do not count.
+fn find_new_function(answer: &str, calls: &[Call], parent: &Function) -> Result<WrittenFunction, &'static str> {
+    let mut functions = functions_in(answer);
+    if functions.is_empty() {
+        return Err("it has no Python block with a function");
+    }
+
+    functions.retain(|function| !is_copy_of(parent, function));
+    function_for_calls(&functions, calls).cloned().ok_or("its function is the parent")
+}
+
+fn is_copy_of(parent: &Function, function: &WrittenFunction) -> bool {
+    let Some(family) = family_of(&function.program, &function.name) else { return false };
     let structure = |code: &str| with_module(code, |module| module.structure_of_all()).ok();
-    let family = family_of(&function.program, &function.name);
-    family.is_some()
-        && (family == family_of(&seed.code, &seed.name) || structure(&function.program) == structure(&seed.code))
+
+    Some(family) == family_of(&parent.code, &parent.name) || structure(&function.program) == structure(&parent.code)
 }
 
-/// The function that the calls are for. Among several, it is the last that no other one uses.
-fn chosen<'a>(functions: &'a [WrittenFunction], calls: &[Call]) -> Option<&'a WrittenFunction> {
-    let is_test = |it: &WrittenFunction| it.name == "main" || it.name.starts_with("test_") || it.parameters.is_empty();
-    let is_generator = |it: &WrittenFunction| it.parameters == ["rng"];
-    let is_candidate = |it: &WrittenFunction| !is_test(it) && !is_generator(it);
+/// Chooses among the functions of an answer. The criteria are, from the most important one: it is no test or generator,
+/// it accepts the most calls, it is no helper of another function, and it comes last.
+fn function_for_calls<'a>(functions: &'a [WrittenFunction], calls: &[Call]) -> Option<&'a WrittenFunction> {
     functions.iter().max_by_key(|function| {
-        let fits = |call: &&Call| call.iter().all(|(name, _)| function.parameters.contains(name));
-        let is_helper = functions.iter().any(|other| is_candidate(other) && other.helpers.contains(&function.name));
-        (is_candidate(function), calls.iter().filter(fits).count(), !is_helper)
+        let accepts = |call: &&Call| call.iter().all(|(name, _)| function.parameters.contains(name));
+        let accepted_calls = calls.iter().filter(accepts).count();
+        let is_helper = functions.iter().any(|other| is_real_function(other) && other.helpers.contains(&function.name));
+
+        (is_real_function(function), accepted_calls, !is_helper)
     })
 }
 
-/// The text after the label `intent:`, wherever it stands, in one line. Without a label, the words before the code.
-pub(crate) fn intent_in(answer: &str) -> String {
-    let after_label = |line: &'_ str| {
-        let text = line.trim_start_matches(['#', '*', '_', '-', '>', ' ']);
-        let rest =
-            text.get(.."intent".len()).filter(|it| it.eq_ignore_ascii_case("intent")).map(|it| &text[it.len()..])?;
-        let rest = rest.trim_start_matches(['*', '_', ' ']);
-        (rest.is_empty() || rest.starts_with(':')).then(|| rest.trim_start_matches(['*', '_', ':', ' ']).to_owned())
-    };
+/// Whether a function is neither a test nor a generator of calls.
+fn is_real_function(function: &WrittenFunction) -> bool {
+    let is_test = function.name == "main" || function.name.starts_with("test_") || function.parameters.is_empty();
+    let is_generator = function.parameters == ["rng"];
+    !is_test && !is_generator
+}
+
+/// Gives the new function the id, the meta data and the lineage that the run has prepared for it in the seed.
+fn with_identity_of_seed(function: Function, seed: &Seed, intent: String) -> Function {
+    let Function { id, validation, meta, lineage, .. } = seed.function.clone();
+    let lineage = Lineage { intent, ..*lineage.unwrap_or_default() };
+    Function { id, validation, meta, lineage: Some(Box::new(lineage)), ..function }
+}
+
+/// The code block with the calls may also hold the function and its tests, which must not run again. If the calls need
+/// nothing else of that block, they are written anew without it.
+fn only_the_calls(block: String, calls: &[Call]) -> String {
+    let calls_stand_alone = !calls.is_empty() && calls.iter().all(has_only_literals);
+    let has_other_statements = with_module(&block, |module| module.statements.len() > 1).unwrap_or(false);
+
+    if calls_stand_alone && has_other_statements {
+        python::examples_code(calls.iter().map(|call| python::dict_of(call)))
+    } else {
+        block
+    }
+}
+
+/// Returns the paragraph after the label `intent:` as one line. Without such a label, returns the text before the code.
+fn intent_in(answer: &str) -> String {
+    let text = labelled_intent(answer).unwrap_or_else(|| answer.split("```").next().unwrap_or_default().to_owned());
+
+    let one_line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    one_line.chars().take(MAX_INTENT_CHARS).collect()
+}
+
+/// Returns the paragraph that begins with the label. The label may be a heading, or stand in a Python comment.
+fn labelled_intent(answer: &str) -> Option<String> {
     let mut lines = answer.lines();
-    let text = match lines.find_map(after_label) {
-        None => answer.split("```").next().unwrap_or_default().to_owned(),
-        Some(first) => {
-            let is_code = |line: &str| ["```", "def ", "import ", "from ", "@"].iter().any(|it| line.starts_with(it));
-            let further = lines.skip_while(|line| first.is_empty() && line.trim().is_empty());
-            let further = further.take_while(|line| !line.trim().is_empty() && !is_code(line));
-            further.fold(first.clone(), |text, line| format!("{text} {}", line.trim_start_matches('#')))
+    let rest_of_label_line = lines.find_map(text_after_label)?;
+
+    // After a heading, empty lines may come before the paragraph.
+    let is_heading = rest_of_label_line.is_empty();
+    let following_lines = lines.skip_while(|line| is_heading && line.trim().is_empty());
+
+    let mut paragraph = rest_of_label_line.to_owned();
+    for line in following_lines {
+        let is_code = ["```", "def ", "import ", "from ", "@"].iter().any(|start| line.starts_with(start));
+        if line.trim().is_empty() || is_code {
+            break;
         }
-    };
-    text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(MAX_INTENT_CHARS).collect()
+        paragraph.push(' ');
+        paragraph.push_str(line.trim_start_matches('#'));
+    }
+    Some(paragraph)
+}
+
+/// Returns the rest of a line that begins with the label `intent`, in any case and with any Markdown around it.
+fn text_after_label(line: &str) -> Option<&str> {
+    const LABEL: &str = "intent";
+
+    let without_markdown = line.trim_start_matches(['#', '*', '_', '-', '>', ' ']);
+    let (first_word, rest) = without_markdown.split_at_checked(LABEL.len())?;
+    if !first_word.eq_ignore_ascii_case(LABEL) {
+        return None;
+    }
+
+    // Without a colon or the end of the line, the word is just a part of a sentence.
+    let rest = rest.trim_start_matches(['*', '_', ' ']);
+    if !rest.is_empty() && !rest.starts_with(':') {
+        return None;
+    }
+    Some(rest.trim_start_matches(['*', '_', ':', ' ']))
 }
 
 #[cfg(test)]
@@ -133,7 +191,8 @@ mod tests {
             "def h(b):\n    return f(b)",
         ] {
             let functions = functions_in(&format!("{CODE}```python\n{more}\n```"));
-            let name = chosen(&functions, &[vec![("a".into(), "1".into())]]).map(|it| &*it.name);
+            let name =
+                function_for_calls(&functions, &[vec![("a".into(), "1".into())]]).map(|function| &*function.name);
             assert_eq!(name, Some("f"), "{more}");
         }
     }

@@ -1,38 +1,48 @@
-//! What the syntax tree says about a generator, before it runs.
+//! Checks the source of a *generator* before it runs. A generator is Python code from a model that makes random calls
+//! of a function.
 
 use python::{
-    Module,
     presentation::{syntax::reads, tidy, without_redefinitions, without_statements_of},
     with_module,
 };
 use records::Function;
 
-use crate::rewrite::{allowed_imports, modules_of};
+use crate::rewrite::{allowed_imports, forbidden_imports};
 
 const MAX_SOURCE_BYTES: usize = 6_000;
 
-/// The generator without its copies of the program's tables and helpers. The error says to the model what is wrong: a
-/// syntax error, a forbidden import, a use of the function, or a name of the program that is defined again.
-/// `rewrite` is the reviewer's, or empty.
+/// Returns the source of a generator without its copies of the program's constants and helpers. `rewrite` is the
+/// reviewer's rewrite of the program, or empty.
+///
+/// # Errors
+/// The error tells the model what is wrong: the generator is too long, is no valid Python, uses the function itself, or
+/// has a forbidden import.
 pub fn checked(source: &str, function: &Function, rewrite: &str) -> Result<String, String> {
     let program = function.program();
-    let source = without_statements_of(source, &program);
-    let source = without_redefinitions(&source, &program, rewrite);
-    let name = &function.name;
-    let uses_function = |module: &Module| {
-        module.statements.iter().any(|it| reads(it).contains(name) || it.bound_names(&source).contains(&&**name))
-    };
+    let without_copies = without_statements_of(source, &program);
+    let source = without_redefinitions(&without_copies, &program, rewrite);
+
     if source.len() > MAX_SOURCE_BYTES {
         return Err("it is far too long".into());
     }
-    if with_module(&source, uses_function).map_err(|error| format!("it is not valid Python: {error}"))? {
-        // `--names mask` would leave it without that name.
-        return Err(format!("it uses `{name}` itself"));
+    // With `--names mask`, the function gets another name, and a generator that uses the old one would break.
+    if uses_name(&source, &function.name)? {
+        return Err(format!("it uses `{}` itself", function.name));
     }
-    match modules_of(&source, &allowed_imports(function)).first() {
-        Some(module) => Err(format!("it imports {module}, which is not allowed")),
-        None => Ok(tidy(&source)),
+    if let Some(module) = forbidden_imports(&source, &allowed_imports(function)).first() {
+        return Err(format!("it imports {module}, which is not allowed"));
     }
+
+    Ok(tidy(&source))
+}
+
+/// Whether the source reads or defines this global name. Fails if the source does not parse.
+fn uses_name(source: &str, name: &str) -> Result<bool, String> {
+    let is_used = with_module(source, |module| {
+        let mut statements = module.statements.iter();
+        statements.any(|statement| reads(statement).contains(name) || statement.bound_names(source).contains(&name))
+    });
+    is_used.map_err(|error| format!("it is not valid Python: {error}"))
 }
 
 #[cfg(test)]
@@ -45,7 +55,9 @@ mod tests {
         let function = Function { name: "f".into(), context, code, ..Function::default() };
         let own = "def generate(rng):\n    f = rng.choice(list(TABLE))\n    return dict(x=f)\n";
         assert_eq!(checked(&format!("TABLE = {{\"a\": 1}}\n{own}"), &function, "").as_deref(), Ok(own));
-        assert!(checked(&format!("TABLE = {{'b': 1}}\n{own}"), &function, "").is_ok_and(|it| it.contains("'b'")));
+        assert!(
+            checked(&format!("TABLE = {{'b': 1}}\n{own}"), &function, "").is_ok_and(|source| source.contains("'b'"))
+        );
         let refused = |source| checked(source, &function, "").expect_err("a fault");
         assert_eq!(refused("def generate(rng):\n    return dict(x=f('a'))\n"), "it uses `f` itself");
         assert!(refused("def generate(rng):\n    return dict(x=1").starts_with("it is not valid Python"));

@@ -1,41 +1,49 @@
-//! The order of all steps for one function, from its seed or its written inputs to its outcome.
+//! Decides the order of all steps for one function, from its seed or its written inputs to its outcome.
 //!
-//! [`Machine::next`] takes a [`Record`] and an [`Event`], and returns the next [`Step`]: ask the model, run something, or
-//! end. It is pure. The workers carry the steps out, and know nothing of their order.
+//! [`Machine::next`] takes a [`Record`] and an [`Event`], and returns the next [`Step`]: ask the model, run something,
+//! or end. It does no I/O. The workers carry the steps out, and know nothing of their order.
 //!
-//! `machine` has the order, and `step` its types. Each other module decides one thing, and returns data:
+//! A model has two roles in a review. The *reviewer* sees the function with its calls, and judges both. It may add
+//! calls, a *generator* that makes further calls, a cleaner *rewrite*, or a fix for a bug. The *blind reader* sees only
+//! the prompt of the sample and tries to answer it, which shows what that prompt leaves open.
 //!
-//! - `derive`: whether an answer has a new function that can run
+//! `machine` has the order of the steps, and `step` has its types. Each other module decides one thing, and returns
+//! data:
+//!
+//! - `derive`: whether a model's answer has a new function that can run
 //! - [`writing`]: whether the model or the [`builtin`] writer writes the inputs
 //! - `repair`: what is wrong with the written inputs
-//! - `mend` and `evidence`: whether the reviewer's fix of a bug is accepted
-//! - `table`: which calls stay, and how further ones join them
-//! - `generator_source` and `generator`: whether a generator is good, and which of its calls become examples
-//! - `rewrite`: whether a model's clean version is the same function
-//! - `attempt`: what a blind reader shows about the prompt, and which calls the prompt gains
+//! - `calls` and `batch`: which calls of a record stay, and how further ones run and join them
+//! - [`generator_source`] and `generator_checks`: whether a generator is good
+//! - `generated_calls`: which calls of a generator become examples
+//! - `rewrite`: whether a rewrite is the same function
+//! - `attempt`: what the blind reader shows about the prompt, and which calls the prompt gains
+//! - `mend` and `fix_results`: whether the reviewer's fix of a bug is accepted
 //! - `proof`: which answers are scored on the examples of the finished samples
-//! - `older`: in which phase a message of an older release is
+//! - `compat`: how the messages of older releases are read
 //!
-//! A function with switches takes other steps, which the crate `variants` has.
+//! A function with switches takes other steps, which are in the crate `variants`.
 //!
-//! The review is about the samples that the run makes, so the machine needs their settings. Its result is the marks of
-//! the calls and the field `review`. A comparison that rests on fewer than 10 inputs is unknown, and an answer that
-//! hangs is different.
+//! The review is about the samples that the run makes, so the machine needs their settings. Its results are the marks
+//! of the calls and the field `review` of the record. A comparison of two programs on fewer than 10 inputs counts as
+//! unknown, and a program that hangs counts as different.
 
 mod attempt;
+mod batch;
 pub mod builtin;
+mod calls;
+mod compat;
 mod derive;
-mod evidence;
-mod generator;
+mod fix_results;
+mod generated_calls;
+mod generator_checks;
 pub mod generator_source;
 mod machine;
 mod mend;
-mod older;
 mod proof;
 mod repair;
 mod rewrite;
 mod step;
-mod table;
 pub mod writing;
 
 pub use derive::Collect;

@@ -1,43 +1,53 @@
-//! Takes a function in which the reviewer has mended an accident.
+//! Prepares the reviewer's fix of a bug for its trial, and decides in the end between the mended function and its
+//! original.
 //!
-//! The original returns if the mended function gives no sample. Otherwise that of a collected function stays in the
-//! record. Nobody needs that of a derived one.
+//! A *witness* is a call that shows the bug. Before the fix runs, the witnesses are the calls that the reviewer has
+//! named. Afterwards, they are the calls whose results the fix has changed.
 
 use assemble::{Assembler, assemble};
-use python::AllowedImports;
-use records::{Call, ExecutedFunction, Execution, GeneratedInputs, Origin, reason::Reason, review::Opinion};
+use python::{AllowedImports, CanonicalFunction};
+use records::{Call, ExecutedFunction, Function, GeneratedInputs, Origin, reason::Reason, review::Opinion};
 
 use crate::{
+    batch::{CallBatch, NewCall},
+    calls, compat,
     derive::Collect,
     rewrite,
-    table::{Batch, NewCall},
 };
 
-/// The reviewer may name so many calls that show a bug.
+/// The reviewer may name this many calls that show a bug.
 const MAX_NAMED: usize = 6;
 
-/// Stores the reviewer's fix, if the function may be mended. The fix runs after the original's last step.
-pub fn note_proposal(executed: &mut ExecutedFunction, opinion: &Opinion) {
+/// Stores the reviewer's fix, if there is one and the function may be mended. The fix runs after the original's last
+/// step.
+pub fn store_proposed_fix(executed: &mut ExecutedFunction, opinion: &Opinion) {
     let is_buggy = opinion.fault.as_ref().is_some_and(|fault| fault.reason == Reason::Buggy);
-    if is_buggy && opinion.rewrite.is_some() && executed.function.may_be_mended() {
-        let witnesses = witnesses(executed, opinion);
-        let review = executed.review.get_or_insert_default();
-        review.proposed_mending.clone_from(&opinion.rewrite);
-        review.witnesses = witnesses;
+    // For a buggy function, the field `rewrite` of an opinion holds the fix.
+    if !is_buggy || opinion.rewrite.is_none() || !executed.function.may_be_mended() {
+        return;
     }
+
+    let witnesses = possible_witnesses(executed, opinion);
+    let review = executed.review.get_or_insert_default();
+    review.proposed_mending.clone_from(&opinion.rewrite);
+    review.witnesses = witnesses;
 }
 
-/// The calls that may show a bug, besides the written ones: those that the reviewer names, or was just asked about.
-fn witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
-    let named = opinion.examples.as_deref().and_then(python::entries).into_iter().flatten().flatten().take(MAX_NAMED);
-    let listed = executed.review.iter().flat_map(|review| &review.listed);
-    named.chain(listed.map(|row| executed.executions[*row].arguments.clone())).collect()
+/// Returns the calls that the reviewer names, and those that it was just asked about.
+fn possible_witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
+    let entries = opinion.examples.as_deref().and_then(python::entries).unwrap_or_default();
+    let mut witnesses: Vec<Call> = entries.into_iter().flatten().take(MAX_NAMED).collect();
+
+    if let Some(review) = &executed.review {
+        witnesses.extend(review.listed.iter().map(|&index| executed.executions[index].arguments.clone()));
+    }
+    witnesses
 }
 
-/// The mended function with the calls that people and models have chosen for it, or why it cannot be used.
-pub fn inputs_of(
+/// Returns the mended function with the calls on which it is tried, or why the fix cannot be used.
+pub fn inputs_for_fix(
     executed: &ExecutedFunction,
-    proposal: &str,
+    proposed_fix: &str,
     collect: Collect,
 ) -> Result<Box<GeneratedInputs>, String> {
     if inputs::calls::may_lack_tests(&executed.function) {
@@ -45,52 +55,97 @@ pub fn inputs_of(
             "the project has more tests of the function than its record holds, and the fix may break one".into()
         );
     }
+    let mended = mended_function(executed, proposed_fix, collect)?;
 
-    let with_helpers = |_| rewrite::function_of(&format!("{}\n{proposal}", executed.function.context), executed);
-    let mut function = rewrite::function_of(proposal, executed).or_else(with_helpers)?;
-    let program = function.program();
-    let fingerprint =
-        |program: &str| python::CanonicalFunction::of_program(program).map(|function| function.fingerprint());
-    if fingerprint(&program) == fingerprint(&executed.function.program()) {
-        return Err("it is the same function".into());
-    }
-    let imports = rewrite::modules_of(&program, &AllowedImports::new(&[], true));
-    collect(&program, &function.name, &imports).map_err(|(reason, problem)| format!("{reason}: {problem}"))?;
-    function.lineage.iter_mut().for_each(|lineage| lineage.is_mended = true);
-    let (mut rows, generated): (Vec<usize>, Vec<usize>) =
-        executed.used_indices().into_iter().partition(|row| executed.executions[*row].origin < Some(Origin::Generator));
-    // Rules may have written all inputs.
-    if rows.is_empty() {
-        rows = generated;
-    }
-    // The project's tests count even if the reviewer has dropped their calls.
-    let is_dropped_test = |call: &Execution| !call.is_in_use() && call.origin.is_some_and(Origin::is_test);
-    rows.extend((0..executed.executions.len()).filter(|row| is_dropped_test(&executed.executions[*row])));
-    // A call that was too slow to run has no arguments.
-    rows.retain(|row| !executed.executions[*row].input.is_empty());
     let witnesses = executed.review.iter().flat_map(|review| &review.witnesses);
     let new = witnesses.map(|call| NewCall { arguments: call.clone(), origin: Origin::Model, mark: None }).collect();
-    let inputs = Batch { rows, new }.inputs(executed, &function);
+    let inputs = CallBatch { known: calls_to_repeat(executed), new }.inputs(executed, &mended);
+
     Ok(Box::new(GeneratedInputs { generation: executed.generation.clone(), wants_review: true, ..*inputs }))
 }
 
-/// The outcome of a mended function: itself if it has passed its review and gives samples, and otherwise its original.
-pub fn outcome(executed: ExecutedFunction, assembler: &Assembler) -> ExecutedFunction {
-    let samples = assemble(ExecutedFunction { original: None, lacks_verdict: false, ..executed.clone() }, assembler);
-    match (samples, &executed.review) {
-        (Err(rejection), _) => executed.unmended(format!("{}: {}", rejection.reason, rejection.detail)),
-        (Ok(_), None) => executed.unmended("it has no usable review".into()),
-        (Ok(_), Some(_)) if !has_valid_witness(&executed) => {
-            executed.unmended("it changes only calls that its review has dropped".into())
-        }
-        (Ok(_), Some(_)) if executed.function.lineage.is_some() => ExecutedFunction { original: None, ..executed },
-        (Ok(_), Some(_)) => executed,
+/// Reads the function in a fix. It must differ from the original, and meet the rules of the collector.
+fn mended_function(executed: &ExecutedFunction, proposed_fix: &str, collect: Collect) -> Result<Function, String> {
+    let original = &executed.function;
+    let mut mended = match rewrite::function_of(proposed_fix, executed) {
+        Ok(function) => function,
+        // The reviewer may have left out the helpers that it has not changed.
+        Err(_) => rewrite::function_of(&format!("{}\n{proposed_fix}", original.context), executed)?,
+    };
+
+    let program = mended.program();
+    let fingerprint = |program: &str| CanonicalFunction::of_program(program).map(|function| function.fingerprint());
+    if fingerprint(&program) == fingerprint(&original.program()) {
+        return Err("it is the same function".into());
     }
+
+    // `function_of` has checked the imports, so the collector is told to allow all that the program has.
+    let unusual_imports = rewrite::forbidden_imports(&program, &AllowedImports::new(&[], true));
+    collect(&program, &mended.name, &unusual_imports).map_err(|(reason, problem)| format!("{reason}: {problem}"))?;
+
+    if let Some(lineage) = &mut mended.lineage {
+        lineage.is_mended = true;
+    }
+    Ok(mended)
 }
 
-/// A fix that an older release has begun has no witnesses.
-fn has_valid_witness(mended: &ExecutedFunction) -> bool {
-    let review = mended.original.as_ref().and_then(|original| original.review.as_ref());
-    let witnesses = review.map_or(&[][..], |review| &review.witnesses);
-    witnesses.is_empty() || mended.executions.iter().any(|call| call.is_in_use() && witnesses.contains(&call.arguments))
+/// Returns the indices of the original's calls on which a fix is tried. These are the calls that people and models
+/// wrote.
+fn calls_to_repeat(executed: &ExecutedFunction) -> Vec<usize> {
+    let is_automatic = |&index: &usize| {
+        matches!(executed.executions[index].origin, Some(Origin::Generator | Origin::Rules | Origin::Search))
+    };
+    let (automatic, written): (Vec<usize>, Vec<usize>) = executed.used_indices().into_iter().partition(is_automatic);
+    // The built-in writer may have written all inputs.
+    let mut indices = if written.is_empty() { automatic } else { written };
+
+    // The project's tests count even if the reviewer has dropped their calls.
+    for (index, call) in executed.executions.iter().enumerate() {
+        if !call.is_in_use() && call.origin.is_some_and(Origin::is_test) {
+            indices.push(index);
+        }
+    }
+
+    // A call that was too slow to run has no recorded arguments, so it cannot be repeated.
+    indices.retain(|&index| !executed.executions[index].input.is_empty());
+    indices
+}
+
+/// Returns the mended function if it has passed its review and gives samples, and otherwise its original.
+pub fn mended_or_original(mut mended: ExecutedFunction, assembler: &Assembler) -> ExecutedFunction {
+    if let Err(problem) = check_mended(&mended, assembler) {
+        return mended.unmended(problem);
+    }
+
+    // The original of a collected function stays in the record. Nobody needs that of a function which a model has
+    // derived.
+    let is_derived = mended.function.lineage.is_some();
+    if is_derived {
+        mended.original = None;
+    }
+    mended
+}
+
+fn check_mended(mended: &ExecutedFunction, assembler: &Assembler) -> Result<(), String> {
+    // Without its original, `assemble` cannot fall back on that. A missing review is checked below.
+    let on_its_own = ExecutedFunction { original: None, lacks_verdict: false, ..mended.clone() };
+    if let Err(rejection) = assemble(on_its_own, assembler) {
+        return Err(format!("{}: {}", rejection.reason, rejection.detail));
+    }
+
+    if mended.review.is_none() {
+        return Err("it has no usable review".into());
+    }
+    if !keeps_a_witness(mended) {
+        return Err("it changes only calls that its review has dropped".into());
+    }
+    Ok(())
+}
+
+/// Whether a call whose result the fix has changed is still in use after the review of the mended function.
+fn keeps_a_witness(mended: &ExecutedFunction) -> bool {
+    let review_of_original = mended.original.as_ref().and_then(|original| original.review.as_ref());
+    let witnesses = review_of_original.map(|review| review.witnesses.as_slice()).unwrap_or_default();
+
+    compat::is_fix_of_older_release(witnesses) || calls::in_use(mended).any(|call| witnesses.contains(&call.arguments))
 }

@@ -1,6 +1,6 @@
 //! Decides which inputs go back to the model for repair, and describes their problem to it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use assemble::{Assembler, review::remedy_for_inputs};
 use python::presentation::unreachable_code;
@@ -8,109 +8,147 @@ use records::{
     ExecutedFunction, Execution, GeneratedInputs, Limit, Mutant, Outcome, RepairRequest, StageDecision, reason::Reason,
 };
 
-/// Number of failed inputs that the description shows.
+use crate::calls::returned_value;
+
+/// The description shows at most this many failed inputs.
 const MAX_FAILURES_SHOWN: usize = 3;
-/// Longest text of one input or error message in the description.
-const MAX_CHARS: usize = 300;
-/// Errors that other inputs cannot avoid: a name or a module does not exist.
-const ERRORS_OF_THE_FUNCTION: [&str; 3] = ["NameError", "ModuleNotFoundError", "ImportError"];
-/// Smallest number of different inputs for which the function returns or raises an exception on purpose.
-const MIN_USEFUL_INPUTS: usize = 3;
-/// The inputs show too little if they leave more than this share of the mutants alive. By default, `assemble` then rejects
-/// the function.
-const MAX_ALIVE_PERCENT: usize = 30;
-/// Number of surviving mutants that the description shows.
+
+/// The description shows at most this many surviving mutants.
 const MAX_MUTANTS_SHOWN: usize = 3;
 
-/// A request if the inputs failed or show too little, and if `input` has repairs left.
+/// Each input and each error message in the description is cut to this length.
+const MAX_CHARS: usize = 300;
+
+/// Other inputs cannot avoid these errors, because a name or a module does not exist.
+const ERRORS_OF_THE_FUNCTION: [&str; 3] = ["NameError", "ModuleNotFoundError", "ImportError"];
+
+/// The function must return, or raise an exception on purpose, for at least this many different inputs.
+const MIN_USEFUL_INPUTS: usize = 3;
+
+/// The inputs show too little if they leave more than this share of the mutants alive. By default, `assemble` then
+/// rejects the function.
+const MAX_ALIVE_PERCENT: usize = 30;
+
+/// Returns a request if the inputs have failed or show too little, and if they have repairs left. `decision` is the
+/// result of running them.
 pub fn request_for(
-    input: &GeneratedInputs,
-    verdict: &StageDecision<Box<ExecutedFunction>>,
+    inputs: &GeneratedInputs,
+    decision: &StageDecision<Box<ExecutedFunction>>,
     assembler: &Assembler,
 ) -> Option<RepairRequest> {
-    if input.repairs_left == 0 {
+    if inputs.repairs_left == 0 {
         return None;
     }
+    let request_to_replace = |problem: String| RepairRequest { inputs: inputs.clone(), problem, keep: false };
 
-    let has_returned = |execution: &Execution| matches!(execution.outcome, Outcome::Return(_));
-    let (problem, keep) = match verdict {
-        StageDecision::Pass(executed) if let Some(remedy) = remedy_for_inputs(executed, assembler) => {
-            (Some(format!("No sample can show these inputs. {remedy}")), false)
-        }
-        StageDecision::Pass(executed) => {
-            (problem_of(executed, input.wants_review), executed.executions.iter().any(has_returned))
-        }
+    let executed = match decision {
+        StageDecision::Pass(executed) => executed,
         StageDecision::Reject(rejection) if rejection.reason == Reason::ExamplesFailed => {
-            (Some(format!("Building the list `examples` failed: {}", shortened(&rejection.detail))), false)
+            let problem = format!("Building the list `examples` failed: {}", shortened(&rejection.detail));
+            return Some(request_to_replace(problem));
         }
-        _ => (None, false),
+        StageDecision::Reject(_) => return None,
     };
-    problem.map(|problem| RepairRequest { inputs: input.clone(), problem, keep })
+    if let Some(remedy) = remedy_for_inputs(executed, assembler) {
+        return Some(request_to_replace(format!("No sample can show these inputs. {remedy}")));
+    }
+
+    let problem = problem_of(executed, inputs.wants_review)?;
+    let some_input_works = executed.executions.iter().any(|call| returned_value(call).is_some());
+    Some(RepairRequest { inputs: inputs.clone(), problem, keep: some_input_works })
 }
 
-/// The request for the calls of a derived function whose answer had none. It does not count as one of its repairs.
-pub fn missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> {
+/// Returns the request for the calls of a derived function whose answer had none. It does not use up one of the
+/// repairs.
+pub fn request_for_missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> {
     let inputs = GeneratedInputs { repairs_left: inputs.repairs_left + 1, ..inputs };
     Box::new(RepairRequest { inputs, problem: "There is no list `examples`.".into(), keep: false })
 }
 
-/// What is wrong with the inputs: all failed, too few of them are useful, or they do not determine the function. `None`
-/// if they are good enough, or if other inputs would not change anything. A review asks for further inputs
-/// itself, so surviving mutants need no request of their own then.
-fn problem_of(executed: &ExecutedFunction, has_review: bool) -> Option<String> {
-    let executions = &executed.executions;
-    let mut inputs_by_output = BTreeMap::<&str, BTreeSet<&str>>::new();
+/// Says what is wrong with the inputs: all have failed, too few are useful, or too many mutants survive them. Returns
+/// `None` if they are good enough, or if other inputs would not change anything.
+fn problem_of(executed: &ExecutedFunction, review_follows: bool) -> Option<String> {
+    let calls = &executed.executions;
+    let outputs: Vec<&str> = calls.iter().filter_map(returned_value).collect();
+    if outputs.is_empty() {
+        return describe_total_failure(calls);
+    }
+    // Other inputs will not help a function that only ever returns `None`.
+    if outputs.iter().all(|output| *output == "None") {
+        return None;
+    }
+
+    if let Some(problem) = describe_too_few_useful_inputs(calls) {
+        return Some(problem);
+    }
+    // A reviewer adds inputs itself, so surviving mutants need no request of their own before a review.
+    if review_follows { None } else { describe_surviving_mutants(executed) }
+}
+
+/// Describes calls of which none has returned. Returns `None` if the function is at fault in all of them.
+fn describe_total_failure(calls: &[Execution]) -> Option<String> {
+    let is_function_at_fault = |call: &Execution| match &call.outcome {
+        Outcome::Error(error) => ERRORS_OF_THE_FUNCTION.contains(&error.class.as_str()),
+        _ => false,
+    };
+    if calls.iter().all(is_function_at_fault) {
+        return None;
+    }
+
+    Some(format!("Every input failed:\n{}", describe_failures(calls)))
+}
+
+/// Returns `None` if enough different inputs return, or raise an exception on purpose.
+fn describe_too_few_useful_inputs(calls: &[Execution]) -> Option<String> {
+    let mut inputs_with_outputs = BTreeSet::new();
     let mut inputs_with_explicit_error = BTreeSet::new();
-    for Execution { input, outcome, .. } in executions {
+    for Execution { input, outcome, .. } in calls {
         match outcome {
-            Outcome::Return(repr) => _ = inputs_by_output.entry(repr).or_default().insert(input),
-            Outcome::Error(error) if error.explicit => _ = inputs_with_explicit_error.insert(input),
+            Outcome::Return(output) => {
+                inputs_with_outputs.insert((input, output));
+            }
+            Outcome::Error(error) if error.explicit => {
+                inputs_with_explicit_error.insert(input);
+            }
             Outcome::Error(_) | Outcome::Limit(_) => {}
         }
     }
-    let failures: Vec<String> = executions.iter().filter_map(describe_failure).take(MAX_FAILURES_SHOWN).collect();
-    let failures = failures.join("\n");
-    let returning: usize = inputs_by_output.values().map(BTreeSet::len).sum();
-    let Some((output, inputs)) = inputs_by_output.iter().max_by_key(|(_, inputs)| inputs.len()) else {
-        let is_function_at_fault = |execution: &Execution| match &execution.outcome {
-            Outcome::Error(error) => ERRORS_OF_THE_FUNCTION.contains(&error.class.as_str()),
-            _ => false,
-        };
-        let can_be_repaired = !executions.iter().all(is_function_at_fault);
-        return can_be_repaired.then(|| format!("Every input failed:\n{failures}"));
-    };
-    if inputs.len() == returning && *output == "None" {
+
+    let returning = inputs_with_outputs.len();
+    if returning + inputs_with_explicit_error.len() >= MIN_USEFUL_INPUTS {
         return None;
     }
-    if returning + inputs_with_explicit_error.len() < MIN_USEFUL_INPUTS {
-        let others = if failures.is_empty() { String::new() } else { format!(" Others failed:\n{failures}") };
-        return Some(format!(
-            "Different inputs that returned a result: {returning} of {}; at least {MIN_USEFUL_INPUTS} are needed.{others}",
-            executions.len()
-        ));
-    }
-    surviving_mutants(executed).filter(|_| !has_review)
+
+    let failures = describe_failures(calls);
+    let others = if failures.is_empty() { String::new() } else { format!(" Others failed:\n{failures}") };
+    Some(format!(
+        "Different inputs that returned a result: {returning} of {}; at least {MIN_USEFUL_INPUTS} are needed.{others}",
+        calls.len()
+    ))
 }
 
-/// Describes some mutants that have the same results as the function. `None` if few have.
-fn surviving_mutants(executed: &ExecutedFunction) -> Option<String> {
+/// Describes some mutants that have the same results as the function on all inputs. Returns `None` if there are only
+/// few.
+fn describe_surviving_mutants(executed: &ExecutedFunction) -> Option<String> {
     let mutants = executed.mutants.as_ref()?;
-    let killed: BTreeSet<u32> = executed.executions.iter().flat_map(|execution| &execution.killed).copied().collect();
+    let killed: BTreeSet<u32> = executed.executions.iter().flat_map(|call| &call.killed).copied().collect();
     let program = executed.function.program();
     let unreachable = unreachable_code(&program, &executed.function.name);
-    let alive = (0..).zip(mutants).filter(|(at, _)| !killed.contains(at)).map(|(_, it)| it);
-    let mut alive: Vec<&Mutant> =
-        alive.filter(|it| !unreachable.iter().any(|code| code.contains(&it.offset))).collect();
+
+    let mut alive: Vec<&Mutant> = Vec::new();
+    for (index, mutant) in (0..).zip(mutants) {
+        let is_unreachable = unreachable.iter().any(|bytes| bytes.contains(&mutant.offset));
+        if !killed.contains(&index) && !is_unreachable {
+            alive.push(mutant);
+        }
+    }
     if alive.len() * 100 <= (alive.len() + killed.len()) * MAX_ALIVE_PERCENT {
         return None;
     }
+
     alive.dedup_by_key(|mutant| mutant.line);
-    let lines: Vec<&str> = program.lines().collect();
-    let difference = |mutant: &&Mutant| {
-        let line = lines.get((mutant.line as usize).saturating_sub(1)).map_or("", |line| line.trim());
-        format!("- {}\n+ {}", shortened(line), shortened(&mutant.code))
-    };
-    let differences: Vec<String> = alive.iter().take(MAX_MUTANTS_SHOWN).map(difference).collect();
+    let differences: Vec<String> =
+        alive.iter().take(MAX_MUTANTS_SHOWN).map(|mutant| as_diff(mutant, &program)).collect();
     Some(format!(
         "These inputs give the same results if a line of the function is changed:\n{}\nInputs are needed for which such \
          changes lead to other results.",
@@ -118,7 +156,19 @@ fn surviving_mutants(executed: &ExecutedFunction) -> Option<String> {
     ))
 }
 
-/// The input of a failed call and what happened. `None` if the call returned.
+/// Shows the line of the program that a mutant changes, and the changed line.
+fn as_diff(mutant: &Mutant, program: &str) -> String {
+    let line_index = (mutant.line as usize).saturating_sub(1);
+    let original_line = program.lines().nth(line_index).unwrap_or_default().trim();
+    format!("- {}\n+ {}", shortened(original_line), shortened(&mutant.code))
+}
+
+/// Describes the first failed calls, one on each line.
+fn describe_failures(calls: &[Execution]) -> String {
+    calls.iter().filter_map(describe_failure).take(MAX_FAILURES_SHOWN).collect::<Vec<_>>().join("\n")
+}
+
+/// Describes the input of a failed call and what happened. Returns `None` if the call returned.
 fn describe_failure(execution: &Execution) -> Option<String> {
     let failure = match &execution.outcome {
         Outcome::Return(_) => return None,
@@ -130,7 +180,7 @@ fn describe_failure(execution: &Execution) -> Option<String> {
     Some(format!("{} {failure}", shortened(&execution.input)))
 }
 
-/// The text as one line of limited length.
+/// Returns the text as one line of limited length.
 fn shortened(text: &str) -> String {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
     match line.char_indices().nth(MAX_CHARS) {

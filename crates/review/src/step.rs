@@ -1,4 +1,5 @@
-//! What the machine takes and returns.
+//! The types that the [`Machine`](crate::Machine) takes and returns. It takes a [`Record`] and an [`Event`], and
+//! returns a [`Step`].
 
 use std::ops::Range;
 
@@ -11,21 +12,21 @@ use records::{
 };
 use strum::{AsRefStr, VariantNames};
 
-use crate::table::{Batch, NewCall};
+use crate::batch::{CallBatch, NewCall};
 
 /// All that is known about a function.
 #[derive(Clone, Debug)]
 pub enum Record {
-    /// The model has derived it from a seed.
+    /// A model has written a new function, starting from a parent function.
     Derived(Box<Derivation>),
-    /// Its inputs are written.
+    /// The function has inputs, which have not run yet.
     Written(Box<GeneratedInputs>),
-    /// It is executed, and in this phase of its review.
+    /// The function has run, and is in this phase of its review.
     InReview(Box<ExecutedFunction>, Phase),
 }
 
 impl Record {
-    /// The id of its function, or of the parent from which one is being derived.
+    /// Returns the id of the function, or of the parent from which one is being derived.
     pub fn id(&self) -> &str {
         match self {
             Self::Derived(derivation) => &derivation.seed.function.id,
@@ -34,117 +35,152 @@ impl Record {
         }
     }
 
-    /// The name of the step to which its next job belongs.
+    /// Returns the name under which the log counts the CPU time of the next job.
     pub fn step(&self) -> &'static str {
-        match self {
-            Self::Derived(_) | Self::Written(_) | Self::InReview(_, Phase::Witnessing(_) | Phase::Mending(_)) => {
-                "inputs"
-            }
-            Self::InReview(_, Phase::Asked(_) | Phase::Measuring(_)) => "review",
-            Self::InReview(_, Phase::Drawing(..) | Phase::Filling(_) | Phase::Refreshing(_)) => "table",
-            Self::InReview(_, Phase::Comparing(Answer::Attempt { .. })) => "attempt",
-            Self::InReview(_, Phase::Comparing(_) | Phase::MeasuringRewrite(_) | Phase::ExtendingRewrite(_)) => {
-                "rewrite"
-            }
-            Self::InReview(_, Phase::AddingEvidence(_)) => "questions",
-            Self::InReview(_, Phase::Proving) => "proof",
+        let Self::InReview(_, phase) = self else { return "inputs" };
+
+        match phase {
+            Phase::RunningOriginalOnFixCalls(_) | Phase::RunningFix(_) => "inputs",
+            Phase::Asked(_) | Phase::RunningFinalMutants(_) => "review",
+            Phase::RunningGenerator(..) | Phase::RunningNewCalls(_) | Phase::MakingFreshCalls(_) => "table",
+            Phase::ComparingProgram(ModelProgram::Attempt { .. }) => "attempt",
+            Phase::ComparingProgram(ModelProgram::Rewrite(_))
+            | Phase::RunningRewrite(_)
+            | Phase::RunningRewriteOnReaderCalls(_) => "rewrite",
+            Phase::RunningReaderCalls(_) => "questions",
+            Phase::ScoringOwnAnswers => "proof",
         }
     }
 }
 
-/// What a function waits for, and what is needed to go on. Only [`Phase::Asked`] outlasts a worker's task.
+/// What a function in review waits for, with the data that is needed to go on. Only [`Phase::Asked`] is ever sent in a
+/// message. All other phases begin and end within one task of a worker.
+///
+/// The `strum` attributes give the names of the phases in the log.
 #[derive(Clone, Debug, AsRefStr, VariantNames)]
 pub enum Phase {
-    /// The model's answer. `None` in a message of 0.4.0 or older.
+    /// The model has been asked this. A message of 0.4.0 or older does not say what, and has `None`.
     Asked(Option<Asked>),
-    /// The mutants of a function that ends without a usable review, or with a fault.
-    Measuring(Batch),
-    /// The calls of this generator.
-    Drawing(Additions, Generator),
-    /// The results of all calls of the table.
-    Filling(Box<Filling>),
-    /// Fresh calls for this answer, because the table has too few.
-    Refreshing(Answer),
-    /// The comparison of this answer with the table.
-    Comparing(Answer),
-    /// The lines and mutants of this rewrite.
-    MeasuringRewrite(Box<Function>),
-    /// The results of the reader's questions, and of the calls on which its attempt differs.
-    AddingEvidence(Batch),
-    /// The results of the rewrite on those calls. They begin at this index.
-    ExtendingRewrite(usize),
-    /// Its own results on these inputs of its mended version.
-    Witnessing(Box<GeneratedInputs>),
-    /// The first results of its mended version, to compare with these.
-    Mending(Vec<Execution>),
-    /// The score of its samples' own answers. Functions without a review have this phase too.
-    Proving,
+    /// The mutants run on these calls, for a function that ends without a usable review or with a fault.
+    #[strum(serialize = "Measuring")]
+    RunningFinalMutants(CallBatch),
+    /// This generator makes its calls. The reviewer's additions wait, so that they can run together with those calls.
+    #[strum(serialize = "Drawing")]
+    RunningGenerator(Additions, CandidateGenerator),
+    /// The calls that the review has added run, together with the written ones.
+    #[strum(serialize = "Filling")]
+    RunningNewCalls(Box<NewCallsJob>),
+    /// The sandbox makes fresh calls on which this program can be compared, because the record has none.
+    #[strum(serialize = "Refreshing")]
+    MakingFreshCalls(ModelProgram),
+    /// This program is compared with the function.
+    #[strum(serialize = "Comparing")]
+    ComparingProgram(ModelProgram),
+    /// This rewrite runs with its own mutants on the calls in use.
+    #[strum(serialize = "MeasuringRewrite")]
+    RunningRewrite(Box<Function>),
+    /// The function runs on the blind reader's questions, and on the calls on which the reader's attempt differs.
+    #[strum(serialize = "AddingEvidence")]
+    RunningReaderCalls(CallBatch),
+    /// The rewrite runs on the reader's calls, which begin at this index of the executions.
+    #[strum(serialize = "ExtendingRewrite")]
+    RunningRewriteOnReaderCalls(usize),
+    /// The original runs on the calls with which its fix will be tried. The inputs hold the fix and those calls.
+    #[strum(serialize = "Witnessing")]
+    RunningOriginalOnFixCalls(Box<GeneratedInputs>),
+    /// The fix runs. Its results will be compared with these results of the original.
+    #[strum(serialize = "Mending")]
+    RunningFix(Vec<Execution>),
+    /// The answers of the finished samples are scored on their own examples. Functions without a review get here too.
+    #[strum(serialize = "Proving")]
+    ScoringOwnAnswers,
 }
 
 impl Phase {
-    /// Its name in the log, such as `Drawing` or `Asked/Review`.
+    /// Returns the name of the phase in the log, such as `Drawing` or `Asked/Review`.
     pub fn name(&self) -> String {
         let detail = match self {
             Self::Asked(Some(asked)) => asked.as_ref(),
-            Self::Refreshing(answer) | Self::Comparing(answer) => answer.as_ref(),
+            Self::MakingFreshCalls(program) | Self::ComparingProgram(program) => program.as_ref(),
             _ => return self.as_ref().to_owned(),
         };
         format!("{}/{detail}", self.as_ref())
     }
 
-    /// The names of all phases. A test checks that the scripted model reaches each one.
+    /// Returns every [`Self::name`] that a phase can have. A test checks that the scripted model reaches each one.
     pub fn all_names() -> Vec<String> {
-        let names_of = |phase: &&str| {
-            let details = match *phase {
+        let mut names = Vec::new();
+        for &phase in Self::VARIANTS {
+            let details = match phase {
                 "Asked" => Asked::VARIANTS,
-                "Refreshing" | "Comparing" => Answer::VARIANTS,
-                _ => return vec![(*phase).to_owned()],
+                "Refreshing" | "Comparing" => ModelProgram::VARIANTS,
+                _ => &[],
             };
-            details.iter().map(|detail| format!("{phase}/{detail}")).collect()
-        };
-        Self::VARIANTS.iter().flat_map(names_of).collect()
+
+            if details.is_empty() {
+                names.push(phase.to_owned());
+            } else {
+                names.extend(details.iter().map(|detail| format!("{phase}/{detail}")));
+            }
+        }
+        names
     }
 }
 
-/// A generator that has not passed its checks yet.
+/// A generator that has not passed its checks yet, and the tries that are left to improve it.
 #[derive(Clone, Debug)]
-pub struct Generator {
+pub struct CandidateGenerator {
     pub(crate) source: String,
-    /// Whether it is the model's second one.
-    pub(crate) is_repaired: bool,
-    /// Whether stretching has been tried.
-    pub(crate) is_last: bool,
+    /// Whether the model may still be asked for a better generator.
+    pub(crate) may_be_repaired: bool,
+    /// Whether rules may still add wide calls to it.
+    pub(crate) may_be_stretched: bool,
 }
 
-/// The job that fills the table.
+impl CandidateGenerator {
+    /// Returns the generator of the reviewer's first answer.
+    pub(crate) fn first(source: String) -> Self {
+        Self { source, may_be_repaired: true, may_be_stretched: true }
+    }
+
+    pub(crate) fn after_repair(source: String) -> Self {
+        Self { source, may_be_repaired: false, may_be_stretched: true }
+    }
+
+    pub(crate) fn after_stretching(source: String) -> Self {
+        Self { source, may_be_repaired: false, may_be_stretched: false }
+    }
+}
+
+/// The job that runs the calls which a review has added, together with the written ones.
 #[derive(Clone, Debug)]
-pub struct Filling {
+pub struct NewCallsJob {
     pub(crate) additions: Additions,
-    /// Without one, a search adds calls.
-    pub(crate) generator: Option<Generator>,
+    /// Without a generator, a search adds calls.
+    pub(crate) generator: Option<CandidateGenerator>,
     /// The written calls, then the added ones, then those of the generator.
-    pub(crate) batch: Batch,
-    /// So many calls of the generator run with the mutants.
-    pub(crate) screened: usize,
+    pub(crate) batch: CallBatch,
+    /// This many of the generator's first calls run with the mutants.
+    pub(crate) screened_count: usize,
 }
 
-/// A model's program that is compared with the function.
+/// A program that a model has written, and that is compared with the function.
 #[derive(Clone, Debug, AsRefStr, VariantNames)]
-pub enum Answer {
-    /// The reviewer's clean version.
+pub enum ModelProgram {
+    /// The reviewer's cleaner version of the function.
     Rewrite(Box<Function>),
-    /// That of the blind reader.
+    /// The blind reader's answer to the prompt.
     Attempt {
-        /// The plan of the prompt that it has seen.
+        /// The plan of the prompt that the reader has seen.
         plan: Box<PromptPlan>,
-        /// What it has written, without its questions.
+        /// What the reader has written, without its questions.
         text: String,
-        /// These questions.
+        /// The calls that the reader asks about.
         questions: Vec<NewCall>,
     },
 }
 
-/// What has happened.
+/// What has happened since the last step.
 #[derive(Debug)]
 pub enum Event {
     /// The inputs, or a derived function, have arrived from the writer.
@@ -174,34 +210,34 @@ pub enum Step {
     Done(ItemOutcome),
 }
 
-/// A question for the model.
+/// Work for the model.
 #[derive(Debug)]
 pub enum ModelStep {
-    /// It derives a function again, which comes back as [`Event::Written`].
+    /// Derive a function again. The answer comes back as [`Event::Written`].
     Derive(Box<Seed>),
-    /// It writes better inputs, which come back as [`Event::Written`].
+    /// Write better inputs. They come back as [`Event::Written`].
     Repair(Box<RepairRequest>),
-    /// It is about a function with switches.
+    /// Answer a question about a function with switches. The crate `variants` takes the answer.
     Switches(Box<records::variants::SwitchRequest>),
-    /// Its answer comes back as [`Event::Answered`].
+    /// Answer a question of the review. The answer comes back as [`Event::Answered`].
     Review(Box<ReviewRequest>),
 }
 
 /// Work for a sandbox.
 #[derive(Debug)]
 pub enum SandboxStep {
-    /// Run a function on these inputs, with so much work on its mutants.
+    /// Run a function on these inputs. The extent says how much is done with its mutants.
     Execute(Box<GeneratedInputs>, Extent),
     /// Run a generator for these seeds, and check that it is stable.
     Draw {
-        /// The program that runs before it.
+        /// The program of the function, which runs first so that the generator can use its names.
         code: String,
-        /// Its source.
+        /// The source of the generator.
         generator: String,
-        /// One for each call.
+        /// The generator makes one call for each seed.
         seeds: Range<u64>,
     },
-    /// Make fresh calls for this sample.
+    /// Make fresh calls for this sample, which are calls that are not among its examples.
     Fresh(Box<Sample>),
     /// Compare an answer with the function.
     Compare {
@@ -209,7 +245,7 @@ pub enum SandboxStep {
         sample: Box<Sample>,
         /// The model's text.
         answer: String,
-        /// The further calls.
+        /// The fresh calls, on which the two are compared besides the examples.
         fresh: Vec<Example>,
     },
     /// Score the completion of each of these samples, as `serve` would.

@@ -1,33 +1,39 @@
-//! The first steps of a function: whether rules or the model write its inputs. `worker-llm` carries them out at once, and
-//! the [`Machine`](crate::Machine) goes on with the inputs.
+//! Decides who writes the inputs of a function: the model, or the rules of the [`builtin`] writer.
+//!
+//! `worker-llm` carries these steps out. The [`Machine`](crate::Machine) then goes on with the written inputs.
 
 use assemble::review::is_hopeless;
 use records::{Function, GeneratedInputs, Generation, RepairRequest, StageDecision, WriteMethod};
 
 use crate::builtin;
 
-/// When rules write the inputs of a function.
+/// When the rules of the built-in writer write the inputs of a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rules {
-    /// There is no model.
+    /// The rules write all inputs, because there is no model.
     Always,
-    /// They go first for every function.
+    /// The rules go first for every function. The model is asked only if their inputs are too weak.
     First,
-    /// They go first where the domain is evident.
+    /// The rules go first only if it is evident which inputs the function takes.
     IfEvident,
     /// The model writes all inputs.
     Never,
 }
 
 impl Rules {
-    /// Whether they write all inputs of a function although there is a model, because it will be rejected anyway.
+    /// Whether the rules write all inputs of a function although there is a model. They do so for a function that will
+    /// be rejected anyway.
     pub fn spare_model(self, function: &Function) -> bool {
         matches!(self, Self::First | Self::IfEvident) && is_hopeless(function)
     }
 
-    /// Whether they write the first inputs of a function although there is a model.
+    /// Whether the rules write the first inputs of a function although there is a model.
     pub fn go_first(self, function: &Function) -> bool {
-        self == Self::First || self == Self::IfEvident && inputs::has_evident_domain(function)
+        match self {
+            Self::First => true,
+            Self::IfEvident => inputs::has_evident_domain(function),
+            Self::Always | Self::Never => false,
+        }
     }
 }
 
@@ -36,11 +42,12 @@ impl Rules {
 pub enum WriteStep {
     /// Ask the model for inputs, and pass its answer to [`take_answer`].
     Ask {
-        /// What they are for.
+        /// The function that needs inputs.
         function: Box<Function>,
-        /// Whether a model that reviews may say that the function is of no use.
+        /// Whether the model may *decline* the function, which means to say that it is of no use instead of writing
+        /// inputs. Only a model that also reviews does so.
         may_decline: bool,
-        /// The inputs of the rules, if they are better than none.
+        /// The inputs that the rules have written, if they are worth keeping in case the model gives none.
         fallback: Option<Box<GeneratedInputs>>,
     },
     /// Show the model what is wrong with its inputs.
@@ -49,53 +56,65 @@ pub enum WriteStep {
     Written(Box<StageDecision<GeneratedInputs>>),
 }
 
-/// The step for a function without inputs. `seed` is that of the run.
+/// Returns the step for a function that has no inputs yet. `seed` is the seed of the run.
 pub fn begin(function: Function, rules: Rules, seed: u64) -> WriteStep {
     if rules == Rules::Always || rules.spare_model(&function) {
         return WriteStep::Written(Box::new(builtin::write(&function, seed)));
     }
+
     if rules.go_first(&function)
         && let StageDecision::Pass(inputs) = builtin::write(&function, seed)
     {
-        // If they turn out to be too weak, they come back as a repair.
+        // If these inputs turn out to be too weak, the one repair brings the function to the model.
         return WriteStep::Written(Box::new(StageDecision::Pass(GeneratedInputs { repairs_left: 1, ..inputs })));
     }
+
     WriteStep::Ask { function: Box::new(function), may_decline: true, fallback: None }
 }
 
-/// The step for inputs that the machine has sent back.
+/// Returns the step for inputs that the machine has sent back. The model repairs only its own inputs. If the rules
+/// wrote them, the model is asked for new ones.
 pub fn repair(request: Box<RepairRequest>, rules: Rules) -> WriteStep {
-    if rules != Rules::Always && request.inputs.generation.method.write != WriteMethod::Builtin {
+    let has_model = rules != Rules::Always;
+    let is_written_by_model = request.inputs.generation.method.write != WriteMethod::Builtin;
+    if has_model && is_written_by_model {
         return WriteStep::Repair(request);
     }
-    let RepairRequest { inputs, keep, .. } = *request;
-    let may_decline = inputs.declined.is_none();
-    let unchanged = GeneratedInputs { repairs_left: 0, declined: None, ..inputs };
-    if rules == Rules::Always {
-        // They would write the same inputs again.
-        return WriteStep::Written(Box::new(StageDecision::Pass(unchanged)));
+
+    let RepairRequest { inputs, keep: are_worth_keeping, .. } = *request;
+    let was_declined = inputs.declined.is_some();
+    let final_inputs = GeneratedInputs { repairs_left: 0, declined: None, ..inputs };
+    if !has_model {
+        // The rules would write the same inputs again.
+        return WriteStep::Written(Box::new(StageDecision::Pass(final_inputs)));
     }
-    let function = Box::new(unchanged.function.clone());
-    WriteStep::Ask { function, may_decline, fallback: keep.then(|| Box::new(unchanged)) }
+
+    let function = Box::new(final_inputs.function.clone());
+    let fallback = if are_worth_keeping { Some(Box::new(final_inputs)) } else { None };
+    WriteStep::Ask { function, may_decline: !was_declined, fallback }
 }
 
-/// The inputs that follow from the model's answer to [`WriteStep::Ask`].
+/// Returns the inputs that follow from the model's answer to [`WriteStep::Ask`].
 pub fn take_answer(
     answer: StageDecision<GeneratedInputs>,
     fallback: Option<Box<GeneratedInputs>>,
     seed: u64,
 ) -> StageDecision<GeneratedInputs> {
-    match (answer, fallback) {
-        (StageDecision::Reject(_), Some(fallback)) => StageDecision::Pass(*fallback),
-        // With inputs of the rules, `assemble --skip-filters` can still make something of it.
-        (StageDecision::Pass(GeneratedInputs { declined: Some(fault), function, generation, .. }), _) => {
-            let Generation { prompt_tokens, completion_tokens, .. } = generation;
-            builtin::write(&function, seed).map(|inputs| GeneratedInputs {
-                generation: Generation { prompt_tokens, completion_tokens, ..inputs.generation },
-                declined: Some(fault),
-                ..inputs
-            })
-        }
-        (answer, _) => answer,
+    match answer {
+        StageDecision::Pass(inputs) if inputs.declined.is_some() => inputs_for_declined_function(inputs, seed),
+        StageDecision::Reject(_) if let Some(fallback) = fallback => StageDecision::Pass(*fallback),
+        answer => answer,
     }
+}
+
+/// Lets the rules write inputs for a function that the model has declined, so that `assemble --skip-filters` can still
+/// make a sample of it. The result keeps the model's verdict, and the tokens that it has cost.
+fn inputs_for_declined_function(answer: GeneratedInputs, seed: u64) -> StageDecision<GeneratedInputs> {
+    let Generation { prompt_tokens, completion_tokens, .. } = answer.generation;
+
+    builtin::write(&answer.function, seed).map(|inputs| GeneratedInputs {
+        generation: Generation { prompt_tokens, completion_tokens, ..inputs.generation },
+        declined: answer.declined,
+        ..inputs
+    })
 }

@@ -267,7 +267,8 @@ fn a_message_of_format_4_is_taken() {
     let ReviewReply { executed, answer, phase } = serde_json::from_value(message).expect("a reply");
     let record = Record::InReview(Box::new(executed), Phase::Asked(phase));
     let step = machine(&AssembleSettings::default()).next(record, Event::Answered(answer));
-    let (Step::Done(ItemOutcome::Executed(executed)) | Step::Run(Record::InReview(executed, Phase::Proving), _)) = step
+    let (Step::Done(ItemOutcome::Executed(executed))
+    | Step::Run(Record::InReview(executed, Phase::ScoringOwnAnswers), _)) = step
     else {
         panic!("{step:?}")
     };
@@ -431,9 +432,9 @@ fn the_calls_run_together_once_and_answers_are_compared_with_them() {
     let jobs = Rc::clone(&script.jobs);
     let (executed, steps) = script.run();
     assert_eq!(steps, "execute REVIEW draw execute compare execute ATTEMPT compare");
-    let [_, table, for_rewrite, _, for_attempt] = &jobs.borrow()[..] else { panic!("{jobs:?}") };
-    assert_eq!((table.len(), &*table[0], &*table[15]), (15 + 1 + 80, "2", "200"));
-    assert!(for_rewrite == for_attempt && for_rewrite.iter().all(|it| table.contains(it)));
+    let [_, all_calls, for_rewrite, _, for_attempt] = &jobs.borrow()[..] else { panic!("{jobs:?}") };
+    assert_eq!((all_calls.len(), &*all_calls[0], &*all_calls[15]), (15 + 1 + 80, "2", "200"));
+    assert!(for_rewrite == for_attempt && for_rewrite.iter().all(|it| all_calls.contains(it)));
     // The wide calls have joined the tests, so they are no longer fresh.
     let wide = executed.executions.iter().filter(|it| it.mark == Some(Mark::Wide)).count();
     assert!(wide > 0 && for_rewrite.len() + wide == 50, "{wide} wide and {} fresh calls", for_rewrite.len());

@@ -21,8 +21,8 @@ use super::{
     settings::{MIN_EXAMPLES, ShownRange, Task},
 };
 
-/// How many examples a prompt of the reference profile shows. The maximum applies only to runs that an older release has
-/// begun.
+/// How many examples a prompt of the reference profile shows. The maximum applies only to runs that an older release
+/// has begun.
 const REFERENCE_RANGE: ShownRange = ShownRange { min: 3, max: 10 };
 
 /// The examples of a sample. An example that is in neither list is left out.

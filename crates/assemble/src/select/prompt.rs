@@ -66,7 +66,8 @@ pub(super) fn choose(candidate: &SampleCandidate, pool: &ExamplePool, size: Prom
     DividedExamples { shown: prompt.shown, others: prompt.others }
 }
 
-/// Returns the examples that a review wants shown. While there are more than `max`, the longest redundant one is left out.
+/// Returns the examples that a review wants shown. While there are more than `max`, the longest redundant one is left
+/// out.
 fn marked_for_prompt(pool: &ExamplePool, max: usize) -> Vec<usize> {
     let is_marked = |&index: &usize| matches!(pool.examples[index].mark, Some(Mark::Shown | Mark::Needed));
     let mut marked: Vec<usize> = (0..pool.examples.len()).filter(is_marked).collect();
@@ -214,8 +215,8 @@ impl<'a> GrowingPrompt<'a> {
         shown_count < MIN_EXAMPLES || self.leaves_enough_tests(index)
     }
 
-    /// Returns a divisor for the benefit. It grows if the example has the same outcome as shown ones, returns one of its
-    /// arguments, or is among the last that can test a fact.
+    /// Returns a divisor for the benefit. It grows if the example has the same outcome as shown ones, returns one of
+    /// its arguments, or is among the last that can test a fact.
     fn penalty(&self, index: usize) -> usize {
         let example = &self.pool.examples[index];
         let is_alike = |other: &ExecutedExample| {
