@@ -1,10 +1,12 @@
-//! The function with which a server is tested when its answers turn unusable. No run can change its prompt.
+//! The *easy task*: a question for inputs that tests a server when its answers turn unusable. No setting of a run can
+//! change its prompt.
 
 use llm::{EasyTask, Reply, settings::Api};
 use python::{follow_up_examples_block, without_reasoning};
 
 const PROMPT: &str = include_str!("../../prompts/easy-task.txt");
-/// A model without a chat template only continues a text.
+
+/// A model without a chat template only continues a text, so its prompt ends with this start of the answer.
 const ANSWER_START: &str = "```python\nexamples = [";
 
 pub(crate) const EASY_TASK: EasyTask = EasyTask { prompt, is_solved };
@@ -20,7 +22,12 @@ fn prompt(api: Api, number: u64) -> String {
 fn is_solved(api: Api, reply: &Reply) -> bool {
     let text = without_reasoning(&reply.text);
     let has_examples = |text: &str| follow_up_examples_block(text).is_ok();
-    has_examples(&text) || api == Api::Completion && has_examples(&format!("{ANSWER_START}{text}"))
+    if has_examples(&text) {
+        return true;
+    }
+
+    // With the completion API, the start of the answer was part of the prompt.
+    api == Api::Completion && has_examples(&format!("{ANSWER_START}{text}"))
 }
 
 #[cfg(test)]

@@ -6,70 +6,143 @@ use records::{Function, review::Listing};
 use runtime::error::Failure;
 
 use crate::{
+    compat::releases,
     derive, known_calls,
     model::Prompts,
-    prompt::{PromptTemplate, PromptVariables, RELEASES},
+    prompt::{PromptTemplate, PromptVariables},
     questions,
     roles::Role,
     settings::{ReviewMode, Structured, WriterKind, WriterSettings},
     structured::InputsSchema,
 };
 
-/// The calls that the reviewer sees have about so many tokens, and so has the prompt of a blind attempt.
+/// The calls that the reviewer sees have about this many tokens. So has the prompt that the blind reader sees.
 const CALL_TOKENS: u64 = 600;
 
-/// A function with switches adds about so many to each of its three questions, which all show its sentences.
+/// A function with switches adds about this many tokens to each question of its review, because all of them show the
+/// sentences that describe the switches.
 const SWITCH_TOKENS: u64 = 500;
 
-/// What runs with a strong model have shown, for one kind of function.
+/// What runs with a strong model have shown about one step.
+#[derive(Clone, Copy)]
+struct StepExperience {
+    /// The share of the functions that reach the step.
+    share: f64,
+    /// The usual length of the answer.
+    answer_tokens: u64,
+}
+
+/// What runs with a strong model have shown about one kind of function.
 struct Experience {
-    /// The usual lengths of the first answer, of a review, of a blind attempt, and of a look at the reader's questions.
-    answer_tokens: [u64; 4],
-    /// The shares of the functions that reach a review, a blind attempt, and such a look.
-    shares: [f64; 3],
+    /// The writer gives inputs, or derives the function.
+    writing: StepExperience,
+    /// The reviewer judges the function.
+    review: StepExperience,
+    /// The blind reader, which sees only the prompt, tries to write the function.
+    attempt: StepExperience,
+    /// The reviewer looks at the reader's questions.
+    questions: StepExperience,
     /// The share of the functions that give a sample.
     accepted: f64,
 }
 
-/// Scripts and small applications. Many of their functions are rejected on the way.
-const COLLECTED: Experience =
-    Experience { answer_tokens: [200, 350, 150, 40], shares: [0.7, 0.5, 0.25], accepted: 0.45 };
-const DERIVED: Experience = Experience { answer_tokens: [450, 400, 250, 40], shares: [1.0, 0.95, 0.6], accepted: 0.9 };
-const SWITCHED: Experience = Experience { answer_tokens: [900, 50, 350, 100], shares: [1.0, 1.0, 0.3], accepted: 0.95 };
+/// Functions from scripts and small applications. Many of them are rejected on the way.
+const COLLECTED: Experience = Experience {
+    writing: StepExperience { share: 1.0, answer_tokens: 200 },
+    review: StepExperience { share: 0.7, answer_tokens: 350 },
+    attempt: StepExperience { share: 0.5, answer_tokens: 150 },
+    questions: StepExperience { share: 0.25, answer_tokens: 40 },
+    accepted: 0.45,
+};
 
-/// Most providers cache no shorter start of a prompt.
+/// Functions of `--derive`.
+const DERIVED: Experience = Experience {
+    writing: StepExperience { share: 1.0, answer_tokens: 450 },
+    review: StepExperience { share: 1.0, answer_tokens: 400 },
+    attempt: StepExperience { share: 0.95, answer_tokens: 250 },
+    questions: StepExperience { share: 0.6, answer_tokens: 40 },
+    accepted: 0.9,
+};
+
+/// Functions of `--variants`, which have switches.
+const SWITCHED: Experience = Experience {
+    writing: StepExperience { share: 1.0, answer_tokens: 900 },
+    review: StepExperience { share: 1.0, answer_tokens: 50 },
+    attempt: StepExperience { share: 1.0, answer_tokens: 350 },
+    questions: StepExperience { share: 0.3, answer_tokens: 100 },
+    accepted: 0.95,
+};
+
+/// Most providers cache the start of a prompt only if it has at least this many tokens.
 const MIN_CACHED_TOKENS: u64 = 1_024;
 
 /// The likely number of answers for a collected function.
 pub(crate) fn answers_per_function() -> f64 {
-    1.0 + COLLECTED.shares.iter().sum::<f64>()
+    let Experience { writing, review, attempt, questions, .. } = COLLECTED;
+    writing.share + (review.share + attempt.share + questions.share)
 }
 
-/// The requests to the model of one role.
+/// The length of a prompt.
+#[derive(Clone, Copy)]
+struct PromptTokens {
+    total: u64,
+    /// The tokens at its start that are the same for all functions, so that a provider can cache them.
+    fixed: u64,
+}
+
+/// The writer's prompt about a function.
+struct FirstPrompt {
+    text: String,
+    tokens: PromptTokens,
+}
+
+impl FirstPrompt {
+    fn new(text: String, fixed_tokens: u64) -> Self {
+        Self { tokens: PromptTokens { total: estimated_tokens(&text), fixed: fixed_tokens }, text }
+    }
+}
+
+/// One step of one function.
+struct ExpectedStep {
+    role: Role,
+    /// The number of calls if the function reaches the step.
+    calls: u32,
+    prompt: PromptTokens,
+    experience: StepExperience,
+}
+
+/// The sum of the requests to the model of one role.
 #[derive(Clone, Copy, Debug, Default)]
-struct Requests {
+struct RequestTotals {
     calls: f64,
     prompt_tokens: f64,
-    /// The parts of them that the provider reads from its cache, and writes to it.
+    /// The prompt tokens that the provider reads from its cache.
     cached_tokens: f64,
+    /// The prompt tokens that the provider writes to its cache.
     cache_write_tokens: f64,
     completion_tokens: f64,
 }
 
-impl Requests {
+impl RequestTotals {
     fn add(&mut self, calls: f64, prompt_tokens: u64, completion_tokens: u64) {
         self.calls += calls;
         self.prompt_tokens += calls * prompt_tokens as f64;
         self.completion_tokens += calls * completion_tokens as f64;
     }
 
-    /// The first of the calls writes their fixed text to the cache, and the others read it.
-    fn add_fixed(&mut self, calls: f64, tokens: u64) {
-        let written = (tokens as f64 - self.cache_write_tokens).clamp(0.0, calls * tokens as f64);
+    /// Counts the fixed start of some calls' prompts. The first call writes it to the cache, and the others read it.
+    fn add_fixed_start(&mut self, calls: f64, fixed_tokens: u64) {
+        let tokens_of_all_calls = calls * fixed_tokens as f64;
+        let not_yet_in_cache = fixed_tokens as f64 - self.cache_write_tokens;
+        let written = not_yet_in_cache.clamp(0.0, tokens_of_all_calls);
+
         self.cache_write_tokens += written;
-        self.cached_tokens += calls * tokens as f64 - written;
+        self.cached_tokens += tokens_of_all_calls - written;
     }
 }
+
+/// The totals of each role, in the order of [`Role::ALL`].
+type TotalsByRole = [RequestTotals; 3];
 
 /// Adds up the requests for all functions of a run.
 #[derive(Debug)]
@@ -79,11 +152,12 @@ pub struct Estimate {
     settings: WriterSettings,
     /// The value of `--variants`.
     variants: u32,
-    /// The run's seed.
+    /// The run's random seed.
     seed: u64,
-    /// For each role: the likely requests, and those if every function takes every step with the longest answer.
-    likely: [Requests; 3],
-    at_most: [Requests; 3],
+    /// The requests that experience suggests.
+    likely: TotalsByRole,
+    /// The requests if every function takes every step, and every answer has the maximum length.
+    at_most: TotalsByRole,
     likely_samples: f64,
 }
 
@@ -93,9 +167,16 @@ impl Estimate {
     /// # Errors
     /// [`Failure::Usage`] for a wrong template.
     pub fn new(settings: &WriterSettings, seed: u64, variants: u32) -> Result<Self, Failure> {
-        let prompts = (settings.output.writer != WriterKind::Builtin).then(|| Prompts::load(settings)).transpose()?;
-        let (likely, at_most) = Default::default();
-        Ok(Self { prompts, settings: settings.clone(), variants, seed, likely, at_most, likely_samples: 0.0 })
+        let has_model = settings.output.writer != WriterKind::Builtin;
+        Ok(Self {
+            prompts: if has_model { Some(Prompts::load(settings)?) } else { None },
+            settings: settings.clone(),
+            variants,
+            seed,
+            likely: TotalsByRole::default(),
+            at_most: TotalsByRole::default(),
+            likely_samples: 0.0,
+        })
     }
 
     /// Adds a function. Returns the first prompt about it, or `None` if rules write its inputs.
@@ -104,94 +185,140 @@ impl Estimate {
     /// [`Failure::Usage`] if the template fails on this function.
     pub fn add(&mut self, function: &Function) -> Result<Option<String>, Failure> {
         let Some(prompts) = &self.prompts else { return Ok(None) };
+        let mut function = function.clone();
+        known_calls::prepare(&mut function, self.settings.output.ignores_calls);
+
+        // A *seed* is code from which the model derives a new function.
         let is_seed = function.lineage.is_some();
-        let function = &mut function.clone();
-        known_calls::prepare(function, self.settings.output.ignores_calls);
-        if !is_seed && self.settings.rules().spare_model(function) {
+        if !is_seed && self.settings.rules().spare_model(&function) {
             return Ok(None);
         }
-        let experience = match (is_seed, self.variants) {
-            (false, _) => COLLECTED,
-            (true, 0) => DERIVED,
-            (true, _) => SWITCHED,
-        };
-        let prompt = self.first_prompt(prompts, function)?;
-        let [first_answer, review, attempt, look] = experience.answer_tokens;
-        // The role, the number of calls at most, the likely share of them, the tokens of a prompt and of its fixed start, and those of an answer.
+        let experience = self.experience_with(&function);
+
         let mut steps = Vec::new();
-        if let Some((prompt, fixed)) = &prompt {
+        let first_prompt = if is_seed {
+            Some(self.prompt_for_deriving(prompts, &function)?)
+        } else {
+            self.prompt_for_inputs(prompts, &function)?
+        };
+        if let Some(prompt) = &first_prompt {
             let calls = if is_seed { 1 } else { self.settings.output.rounds };
-            steps.push((Role::Writer, calls, 1.0, (estimated_tokens(prompt), *fixed), first_answer));
+            steps.push(ExpectedStep {
+                role: Role::Writer,
+                calls,
+                prompt: prompt.tokens,
+                experience: experience.writing,
+            });
         }
-        if self.settings.output.review != ReviewMode::Off && (is_seed || !is_hopeless(function)) {
-            let listing = Listing { program: function.program(), ..Listing::default() };
-            let shown = CALL_TOKENS + if self.variants > 0 { SWITCH_TOKENS } else { 0 };
-            let tokens_of = |template: &PromptTemplate| {
-                let fixed = |prompt: &str| estimated_tokens(template.fixed_start(prompt, PromptVariables::default()));
-                let prompt = questions::prompt(template, &function.name, &listing, PromptVariables::default());
-                prompt
-                    .map(|prompt| (estimated_tokens(&prompt) + shown, fixed(&prompt)))
-                    .map_err(|error| Failure::Usage(error.to_string()))
-            };
-            let (first, second) = match self.variants {
-                0 => (&prompts.review, &prompts.review_questions),
-                _ => (&prompts.review_switches, &prompts.clarify_switches),
-            };
-            let [reviewed, attempted, looked_at] = experience.shares;
-            steps.push((Role::Reviewer, 1, reviewed, tokens_of(first)?, review));
-            steps.push((Role::Reader, 1, attempted, (shown + estimated_tokens(questions::QUESTIONS), 0), attempt));
-            steps.push((Role::Reviewer, 1, looked_at, tokens_of(second)?, look));
+        if self.settings.output.review != ReviewMode::Off && (is_seed || !is_hopeless(&function)) {
+            steps.extend(self.steps_of_review(prompts, &function, &experience)?);
         }
-        for (role, calls, share, (prompt_tokens, fixed), answer_tokens) in steps {
-            let llm = self.settings.llm_of(role);
-            let (answers, limit) = match role {
-                Role::Writer if !is_seed => (u64::from(llm.n.0), u64::from(llm.sampling.max_tokens)),
-                _ => (1, questions::LIMIT_FACTOR * u64::from(llm.sampling.max_tokens)),
-            };
-            self.likely[role as usize].add(f64::from(calls) * share, prompt_tokens, answers * answer_tokens.min(limit));
-            let has_cache = !llm.servers.llm_url.iter().any(|url| url.contains("//api.anthropic.com"));
-            if has_cache && fixed >= MIN_CACHED_TOKENS {
-                self.likely[role as usize].add_fixed(f64::from(calls) * share, fixed);
-            }
-            self.at_most[role as usize].add(f64::from(calls), prompt_tokens, answers * limit);
+
+        for step in steps {
+            self.add_step(&step, is_seed);
         }
         self.likely_samples += experience.accepted * f64::from(self.variants.max(1));
-        Ok(prompt.map(|(prompt, _)| prompt))
+        Ok(first_prompt.map(|prompt| prompt.text))
     }
 
-    /// Also returns the tokens of its fixed start.
-    fn first_prompt(&self, prompts: &Prompts, function: &Function) -> Result<Option<(String, u64)>, Failure> {
-        if function.lineage.is_some() {
-            let template = if self.variants > 0 { &prompts.switches } else { &prompts.derive };
-            let prompt = derive::prompt(template, function, PromptVariables::default(), self.seed);
-            let prompt = prompt.map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")))?;
-            let fixed = estimated_tokens(derive::fixed_start(template, function, &prompt));
-            return Ok(Some((prompt, fixed)));
+    fn experience_with(&self, function: &Function) -> Experience {
+        match function.lineage {
+            None => COLLECTED,
+            Some(_) if self.variants == 0 => DERIVED,
+            Some(_) => SWITCHED,
         }
+    }
+
+    fn prompt_for_deriving(&self, prompts: &Prompts, seed: &Function) -> Result<FirstPrompt, Failure> {
+        let template = if self.variants > 0 { &prompts.switches } else { &prompts.derive };
+        let text = derive::prompt(template, seed, PromptVariables::default(), self.seed)
+            .map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")))?;
+
+        let fixed_tokens = estimated_tokens(derive::fixed_start(template, seed, &text));
+        Ok(FirstPrompt::new(text, fixed_tokens))
+    }
+
+    /// Returns the prompt that asks for the function's inputs, or `None` if rules write them.
+    fn prompt_for_inputs(&self, prompts: &Prompts, function: &Function) -> Result<Option<FirstPrompt>, Failure> {
+        let output = &self.settings.output;
         // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
-        if self.settings.rules().go_first(function) && !self.settings.output.frugal {
+        if self.settings.rules().go_first(function) && !output.frugal {
             return Ok(None);
         }
-        let structured =
-            self.settings.output.structured == Structured::Json && InputsSchema::of_function(function).is_some();
+
+        let structured = output.structured == Structured::Json && InputsSchema::of_function(function).is_some();
         let template = if structured { &prompts.json } else { &prompts.python };
+        let is_reference_profile = output.ignores_calls;
         let variables = PromptVariables {
             structured,
-            release: self.settings.output.ignores_calls.then_some(RELEASES[0]),
-            may_decline: self.settings.output.review != ReviewMode::Off,
+            release: is_reference_profile.then_some(releases::V0_2),
+            may_decline: output.review != ReviewMode::Off,
             may_mend: true,
-            packages: &self.settings.output.packages,
+            packages: &output.packages,
             ..PromptVariables::default()
         };
-        let prompt = template.render(function, variables).map_err(|error| {
+        let text = template.render(function, variables).map_err(|error| {
             Failure::Usage(format!("prompt template {}: {error:#} (function {})", template.name, function.id))
         })?;
-        let fixed = estimated_tokens(template.fixed_start(&prompt, variables));
-        Ok(Some((prompt, fixed)))
+
+        let fixed_tokens = estimated_tokens(template.fixed_start(&text, variables));
+        Ok(Some(FirstPrompt::new(text, fixed_tokens)))
     }
 
-    /// `None` if a model has no price.
-    fn cost_of(&self, requests: &[Requests; 3]) -> Result<Option<f64>, Failure> {
+    /// Returns the three steps of a review: the review itself, the blind attempt, and the look at the reader's
+    /// questions.
+    fn steps_of_review(
+        &self,
+        prompts: &Prompts,
+        function: &Function,
+        experience: &Experience,
+    ) -> Result<[ExpectedStep; 3], Failure> {
+        // The function has no calls yet, so the prompts are rendered without them, and their usual length is added.
+        let listing = Listing { program: function.program(), ..Listing::default() };
+        let added_tokens = if self.variants > 0 { CALL_TOKENS + SWITCH_TOKENS } else { CALL_TOKENS };
+        let tokens_of = |template: &PromptTemplate| -> Result<PromptTokens, Failure> {
+            let prompt = questions::prompt(template, &function.name, &listing, PromptVariables::default())
+                .map_err(|error| Failure::Usage(error.to_string()))?;
+            let fixed_start = template.fixed_start(&prompt, PromptVariables::default());
+            Ok(PromptTokens { total: estimated_tokens(&prompt) + added_tokens, fixed: estimated_tokens(fixed_start) })
+        };
+
+        let review = tokens_of(if self.variants > 0 { &prompts.review_switches } else { &prompts.review })?;
+        let attempt = PromptTokens { total: added_tokens + estimated_tokens(questions::QUESTIONS), fixed: 0 };
+        let questions =
+            tokens_of(if self.variants > 0 { &prompts.clarify_switches } else { &prompts.review_questions })?;
+        Ok([
+            ExpectedStep { role: Role::Reviewer, calls: 1, prompt: review, experience: experience.review },
+            ExpectedStep { role: Role::Reader, calls: 1, prompt: attempt, experience: experience.attempt },
+            ExpectedStep { role: Role::Reviewer, calls: 1, prompt: questions, experience: experience.questions },
+        ])
+    }
+
+    /// Adds one step to the likely totals, and to the highest possible ones.
+    fn add_step(&mut self, step: &ExpectedStep, is_seed: bool) {
+        let llm = self.settings.llm_of(step.role);
+        let max_tokens = u64::from(llm.sampling.max_tokens);
+
+        // Only a request for inputs has several answers. All other requests have a higher token limit.
+        let asks_for_inputs = step.role == Role::Writer && !is_seed;
+        let answers = if asks_for_inputs { u64::from(llm.n.0) } else { 1 };
+        let token_limit = if asks_for_inputs { max_tokens } else { questions::LIMIT_FACTOR * max_tokens };
+
+        let likely = &mut self.likely[step.role as usize];
+        let likely_calls = f64::from(step.calls) * step.experience.share;
+        likely.add(likely_calls, step.prompt.total, answers * step.experience.answer_tokens.min(token_limit));
+
+        // Anthropic's OpenAI-compatible API caches no prompts.
+        let has_cache = !llm.servers.llm_url.iter().any(|url| url.contains("//api.anthropic.com"));
+        if has_cache && step.prompt.fixed >= MIN_CACHED_TOKENS {
+            likely.add_fixed_start(likely_calls, step.prompt.fixed);
+        }
+
+        self.at_most[step.role as usize].add(f64::from(step.calls), step.prompt.total, answers * token_limit);
+    }
+
+    /// Returns the cost of these requests, or `None` if a model has no price.
+    fn cost_of(&self, requests: &TotalsByRole) -> Result<Option<f64>, Failure> {
         let mut cost = 0.0;
         for (role, requests) in Role::ALL.into_iter().zip(requests) {
             let Some(price) = self.settings.llm_of(role).billed_price()? else { return Ok(None) };
@@ -205,7 +332,7 @@ impl Estimate {
         Ok(Some(cost))
     }
 
-    /// Makes it the estimate for an input that is so many times as large.
+    /// Scales the estimate to an input that is `factor` times as large.
     pub fn scale(&mut self, factor: f64) {
         for requests in self.likely.iter_mut().chain(&mut self.at_most) {
             requests.calls *= factor;
@@ -234,21 +361,29 @@ impl Estimate {
         if self.prompts.is_none() {
             return Ok("the builtin writer uses no model: no prompts, no calls, no tokens\n".to_owned());
         }
-        let row = |name: &str, count: fn(&Requests) -> f64| {
-            let [likely, at_most] = [self.likely, self.at_most].map(|all| all.iter().map(count).sum::<f64>());
+
+        let row = |name: &str, count_of: fn(&RequestTotals) -> f64| {
+            let likely: f64 = self.likely.iter().map(count_of).sum();
+            let at_most: f64 = self.at_most.iter().map(count_of).sum();
             format!("{name:<19}{likely:>12.0}{at_most:>14.0}\n")
         };
         let mut text = format!("{:<19}{:>12}{:>14}\n", "", "likely", "at most");
-        text += &row("calls", |it| it.calls);
-        text += &row("prompt tokens", |it| it.prompt_tokens);
-        text += &row("  of them cached", |it| it.cached_tokens);
-        text += &row("completion tokens", |it| it.completion_tokens);
+        text += &row("calls", |totals| totals.calls);
+        text += &row("prompt tokens", |totals| totals.prompt_tokens);
+        text += &row("  of them cached", |totals| totals.cached_tokens);
+        text += &row("completion tokens", |totals| totals.completion_tokens);
+
         let costs = self.cost_of(&self.likely)?.zip(self.cost_of(&self.at_most)?);
-        text.extend(costs.map(|(likely, at_most)| format!("{:<19}{likely:>12.4}{at_most:>14.4}\n", "cost")));
+        if let Some((likely, at_most)) = costs {
+            text += &format!("{:<19}{likely:>12.4}{at_most:>14.4}\n", "cost");
+        }
         text += &format!("{:<19}{:>12.0}\n", "samples", self.likely_samples);
-        if let Some((likely, _)) = costs.filter(|_| self.likely_samples > 0.0) {
+        if let Some((likely, _)) = costs
+            && self.likely_samples > 0.0
+        {
             text += &format!("{:<19}{:>12.6}\n", "cost for a sample", likely / self.likely_samples);
         }
+
         if costs.is_none() && self.settings.models().iter().any(|model| model.price.is_some()) {
             text += "The cost is unknown, because one of the models has no --price.\n";
         }

@@ -1,4 +1,5 @@
-//! Notices early that a model gives nothing usable. Otherwise a run would pay for all its functions, and reject them.
+//! Notices early that a model gives nothing usable. Without this check, a run would pay for all its functions, and
+//! then reject them.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -6,58 +7,68 @@ use queue::stage::StageError;
 use records::{GeneratedInputs, Rejection};
 use tokio::sync::OnceCell;
 
-/// If so many functions get no inputs before any gets some, the model is asked about an easy one.
+/// If this many functions get no inputs before any function gets some, the model is asked about an easy function.
 const MAX_FAILURES: u32 = 3;
 
 /// What a model has written for a function.
-pub(crate) type Written = Result<GeneratedInputs, NoInputs>;
+pub(crate) type WriteResult = Result<GeneratedInputs, NoInputs>;
 
 /// A function for which a model has written no inputs.
 pub(crate) struct NoInputs {
     pub rejection: Rejection,
-    /// Whether its answer has reached the limit of tokens.
+    /// Whether the model's answer has reached the token limit.
     pub is_cut_off: bool,
     /// Whether the servers have refused the request, so that the model was never asked.
     pub is_refused: bool,
 }
 
+/// Tracks whether a model can write inputs at all.
 #[derive(Debug, Default)]
 pub(crate) struct Fitness {
+    /// The number of functions that have got no inputs.
     failures: AtomicU32,
-    /// Why the model is of no use. `None` once it has written inputs.
+    /// This is set once: to `None` if the model has written inputs, or else to the reason why it is of no use.
     objection: OnceCell<Option<String>>,
 }
 
 impl Fitness {
-    /// Takes the result for a function, and says why the run must stop.
+    /// Notes the result for one function. Returns a reason to stop the run if the model fails on the easy function too.
     pub async fn objection<F>(
         &self,
-        written: &Written,
-        try_easy: impl FnOnce() -> F,
+        written: &WriteResult,
+        try_easy_function: impl FnOnce() -> F,
     ) -> Result<Option<String>, StageError>
     where
-        F: Future<Output = Result<Written, StageError>>,
+        F: Future<Output = Result<WriteResult, StageError>>,
     {
         if written.is_ok() {
-            let _ = self.objection.set(None); // it may be known already
+            // `set` fails if the model's fitness is known already, which does no harm.
+            let _ = self.objection.set(None);
             return Ok(None);
         }
-        if self.failures.fetch_add(1, Ordering::Relaxed) + 1 < MAX_FAILURES {
+
+        let failures = self.failures.fetch_add(1, Ordering::Relaxed) + 1;
+        if failures < MAX_FAILURES {
             return Ok(None);
         }
+
         let find_out = || async {
-            let Err(NoInputs { rejection, is_cut_off, .. }) = try_easy().await? else { return Ok(None) };
-            let advice = match is_cut_off {
-                true => {
-                    "It may be thinking: start a new run with a higher --max-tokens, or with less thinking (--extra-body)"
-                }
-                false => "Try it with `case2code doctor`, and start a new run with another model or other settings",
-            };
-            Ok(Some(format!(
-                "the model gives no usable inputs, not even for a very simple function: {}. {advice}",
-                rejection.detail.trim_end_matches('.')
-            )))
+            match try_easy_function().await? {
+                Ok(_) => Ok(None),
+                Err(no_inputs) => Ok(Some(describe_useless_model(&no_inputs))),
+            }
         };
         self.objection.get_or_try_init(find_out).await.cloned()
     }
+}
+
+/// Tells the user that the model has failed on the easy function, and what to do.
+fn describe_useless_model(no_inputs: &NoInputs) -> String {
+    let advice = if no_inputs.is_cut_off {
+        "It may be thinking: start a new run with a higher --max-tokens, or with less thinking (--extra-body)"
+    } else {
+        "Try it with `case2code doctor`, and start a new run with another model or other settings"
+    };
+    let detail = no_inputs.rejection.detail.trim_end_matches('.');
+    format!("the model gives no usable inputs, not even for a very simple function: {detail}. {advice}")
 }

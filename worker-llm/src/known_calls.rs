@@ -1,8 +1,9 @@
-//! Writes the calls that people wrote as example inputs.
+//! Uses *known calls* as example inputs. These are the calls that people wrote in docstrings, tests and other code.
 
 use records::{Function, GeneratedInputs, Origin};
 
-/// Removes the calls if they must not be used. Otherwise, a function without calls gets those in its docstring.
+/// Decides which known calls a function has. With `ignores_calls` it loses them all. Without that setting, a function
+/// that has none gets the calls in its docstring.
 pub(crate) fn prepare(function: &mut Function, ignores_calls: bool) {
     if ignores_calls {
         function.calls.clear();
@@ -11,13 +12,14 @@ pub(crate) fn prepare(function: &mut Function, ignores_calls: bool) {
     }
 }
 
-/// Each complete call as `dict(name=…)`.
+/// Writes each complete known call as `dict(name=…)`.
 pub(crate) fn entries(function: &Function) -> Vec<String> {
+    // A known call with this origin is only a hint: it lacks arguments, or calls a related function.
     let complete = function.calls.iter().filter(|call| call.origin != Origin::Rules);
     complete.map(|call| format!("dict({})", python::keyword_arguments(&call.arguments))).collect()
 }
 
-/// Adds the complete calls that the examples lack.
+/// Adds the complete known calls that the examples lack.
 pub(crate) fn add_to(inputs: &mut GeneratedInputs) {
     let calls = entries(&inputs.function);
     if !calls.is_empty()

@@ -1,29 +1,37 @@
-//! The steps that ask a model: it writes example inputs for functions, and reviews them once they are executed.
+//! The steps that ask a model: it writes example inputs for functions, and reviews the functions once they have run.
 //!
 //! Modules, in the order in which a function passes through them:
 //!
-//! - [`settings`]: the flags that a user can set
-//! - [`roles`]: which model does which step
-//! - [`task`]: the records that a worker receives, and its answers
-//! - [`writer`]: carries out the steps of [`review::writing`]
-//! - [`model`]: asks a model about one function, and asks again when an answer is unusable
-//! - [`prompt`]: renders the question from a template. `prompts` has all templates of a run
+//! - [`task`]: the pipeline stage. It receives a task, and passes it to one of the modules below
+//! - `derive`, `switches`: with `--derive` or `--variants`, ask the model to write the function itself
+//! - [`writer`]: gets inputs for a function from rules or from a model, as [`review::writing`] decides
+//! - [`model`]: asks a model for inputs, and asks again when an answer is unusable
+//! - [`prompt`]: renders a question from a template. `prompts` holds all templates of a run
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
 //! - `known_calls`: adds the calls that people wrote
 //! - `fill`: adds changed copies of inputs, up to `--inputs`
-//! - `questions`: asks the questions of a review, and finds out whether the model is fit for them
-//! - `opinion`: reads a verdict with its calls and its code
+//! - `questions`: asks the questions of a review, and tests whether the model is fit for them
+//! - `opinion`: reads the reviewer's verdict, with the calls and the code that come with it
 //!
-//! Beside that path:
+//! Settings and programs:
 //!
-//! - `easy_task`: the function that tests a server. `servers` keeps the servers of a fleet's worker
-//! - [`estimate`]: estimates calls, tokens and cost without sending a request
-//! - [`metrics`]: Prometheus metrics of the writer and its client
-//! - [`plan`]: its part of a run's plan, which `standing` follows
+//! - [`settings`]: the flags that a user can set
+//! - [`roles`]: which model does which step. `role` lists the roles
 //! - [`process`]: the program `worker-llm`. With `--run`, it is part of the `legacy` fleet
+//! - [`plan`]: the settings that a run sends to its workers. `standing` is the worker that follows them
+//! - `servers`: keeps the servers of a fleet's worker from one run to the next
+//!
+//! Beside the way of a function:
+//!
+//! - `compat`: words questions as older releases did, so that their cached answers are found
+//! - `easy_task`: the question that tests a server. `proofs` remembers which models have solved it
+//! - [`estimate`]: estimates calls, tokens and cost without sending a request
+//! - `fitness`: stops a run whose model gives no usable inputs at all
+//! - [`metrics`]: Prometheus metrics of the writer and its client
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
 //! - [`trial`]: tries a server with one small function
 
+mod compat;
 mod derive;
 mod easy_task;
 pub mod estimate;

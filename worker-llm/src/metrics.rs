@@ -6,7 +6,7 @@ use runtime::telemetry::Collectors;
 /// All metrics of a writer and its client. Clones share their values.
 #[derive(Clone, Debug)]
 pub struct Metrics {
-    /// Those of the requests.
+    /// The metrics of the requests to the servers.
     pub client: llm::Metrics,
     pub(crate) written: IntCounterVec,
     pub(crate) asked_again: IntCounterVec,
@@ -70,9 +70,9 @@ impl Metrics {
         })
     }
 
-    /// All metrics, for a registry.
+    /// Returns all metrics, so that the caller can register them.
     pub fn collectors(&self) -> Collectors {
-        let own: Collectors = vec![
+        let writer_metrics: Collectors = vec![
             Box::new(self.written.clone()),
             Box::new(self.asked_again.clone()),
             Box::new(self.repairs.clone()),
@@ -81,6 +81,6 @@ impl Metrics {
             Box::new(self.review_answers.clone()),
             Box::new(self.review_enabled.clone()),
         ];
-        self.client.collectors().into_iter().chain(own).collect()
+        self.client.collectors().into_iter().chain(writer_metrics).collect()
     }
 }

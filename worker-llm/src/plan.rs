@@ -1,4 +1,7 @@
-//! The part of a run's plan for worker-llm.
+//! The part of a run's plan that worker-llm follows.
+//!
+//! A *plan* has all settings that change the results of a run. The coordinator announces a draft, and fills in what
+//! only the workers know from their [`Offer`]s: the names of the models, and the result of the test of `--review auto`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,25 +20,27 @@ use crate::{
     settings::{ReviewMode, WriterKind, WriterOutput, WriterSettings},
 };
 
-/// All that changes the results of worker-llm.
+/// Everything that changes the results of worker-llm.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WritingPlan {
     #[serde(flatten)]
     output: WriterOutput,
-    /// The writer's model, and those of the roles that have their own. Empty for the builtin writer.
+    /// The writer's model, and the model of each role that has its own. Empty for the builtin writer.
     models: BTreeMap<Role, ModelPlan>,
     /// The result of the test of `--review auto`.
     pub grade: Option<Grade>,
-    /// The models that have solved the easy task on some server. Another server of theirs is broken if it does not.
+    /// The models that have solved the easy task, the question that tests a server. If such a model fails that task on
+    /// another server, that server is broken.
     #[serde(default)]
     pub proven_models: BTreeSet<String>,
 }
 
-/// All that changes a model's answers.
+/// Everything that changes a model's answers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct ModelPlan {
     /// `None` until a worker has offered a model.
     name: Option<String>,
+    /// The value of `--n`.
     answers: u32,
     #[serde(flatten)]
     sampling: Sampling,
@@ -44,11 +49,11 @@ struct ModelPlan {
 /// What a worker-llm offers for a plan.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Offer {
-    /// The roles that it serves, each with the name of its model.
+    /// The roles that the worker serves, each with the name of its model.
     pub models: BTreeMap<Role, String>,
-    /// The result of the review test, if it was asked to take that.
+    /// The result of the test of `--review auto`, if the worker was asked to take it.
     pub grade: Option<Grade>,
-    /// Those of its models that have solved the easy task.
+    /// The worker's models that have solved the easy task.
     #[serde(default)]
     pub proven_models: BTreeSet<String>,
 }
@@ -56,9 +61,9 @@ pub struct Offer {
 /// The field `usage` in the report of a worker-llm.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WorkerUsage {
-    /// Its calls and tokens.
+    /// The worker's calls and tokens.
     pub usage: Usage,
-    /// How it has changed the requests to suit its servers.
+    /// How the worker has changed the requests to suit its servers.
     pub adaptations: Vec<String>,
 }
 
@@ -67,41 +72,46 @@ impl ModelPlan {
         Self { name: settings.model.clone(), answers: settings.n.0, sampling: settings.sampling.clone() }
     }
 
-    /// The settings with which a worker asks its `own` servers for this model.
-    fn on(&self, own: &LlmSettings) -> LlmSettings {
+    /// Returns the settings with which a worker asks its own servers for this model.
+    fn applied_to(&self, worker: &LlmSettings) -> LlmSettings {
         let Self { name, answers, sampling } = self.clone();
-        let model = own.model.clone().or(name);
-        let n = AnswersPerRequest(answers);
-        LlmSettings { model, n, sampling, ..own.clone() }
+        let model = worker.model.clone().or(name);
+        LlmSettings { model, n: AnswersPerRequest(answers), sampling, ..worker.clone() }
     }
 }
 
 impl WritingPlan {
-    /// The plan of a run with these settings.
+    /// Drafts the plan of a run with these settings.
     ///
     /// # Errors
     /// [`Failure::Usage`] for a wrong setting or template.
     pub fn draft(settings: &WriterSettings) -> Result<Self, Failure> {
         settings.check()?;
+
         let mut models = BTreeMap::new();
+        // Workers cannot read the folder of templates, so the plan carries their texts.
         let mut output = WriterOutput { prompts_dir: None, ..settings.output.clone() };
         if settings.output.writer != WriterKind::Builtin {
             models.insert(Role::Writer, ModelPlan::of(&settings.llm));
             models.extend(settings.own_models.iter().map(|(role, llm)| (*role, ModelPlan::of(llm))));
             output.templates = Prompts::load(settings)?.own_texts;
         }
+
         Ok(Self { output, models, grade: None, proven_models: BTreeSet::new() })
     }
 
-    /// The name of a role's model, once it is known.
+    /// The name of a role's model, once it is known. A role without its own model has that of the role before it.
     pub fn model_of(&self, role: Role) -> Option<&str> {
-        self.models.range(..=role).next_back()?.1.name.as_deref()
+        let (_, model) = self.models.range(..=role).next_back()?;
+        model.name.as_deref()
     }
 
     /// Names the models that have no name yet.
     pub fn name_models(&mut self, name_of: impl Fn(Role) -> Option<String>) {
         for (role, model) in &mut self.models {
-            model.name = model.name.take().or_else(|| name_of(*role));
+            if model.name.is_none() {
+                model.name = name_of(*role);
+            }
         }
     }
 
@@ -115,22 +125,20 @@ impl WritingPlan {
         self.models.values().all(|model| model.name.as_ref().is_some_and(|name| self.proven_models.contains(name)))
     }
 
-    /// Whether the review test has yet to be taken.
+    /// Whether the test of `--review auto` has yet to be taken.
     pub fn needs_test(&self) -> bool {
         !self.models.is_empty() && self.output.review == ReviewMode::Auto && self.grade.is_none()
     }
 
     /// The roles that some worker must serve.
     pub fn roles(&self) -> &'static [Role] {
-        let has_failed = self.grade.as_ref().is_some_and(|grade| !grade.has_passed);
-        if self.models.is_empty() || self.output.review == ReviewMode::Off || has_failed {
-            &[Role::Writer]
-        } else {
-            &Role::ALL
-        }
+        let has_failed_test = self.grade.as_ref().is_some_and(|grade| !grade.has_passed);
+        let has_reviews = !self.models.is_empty() && self.output.review != ReviewMode::Off && !has_failed_test;
+        if has_reviews { &Role::ALL } else { &[Role::Writer] }
     }
 
-    /// What [`crate::Writer::identity`] is in one process. `settings` are those of the draft.
+    /// Returns what [`crate::Writer::identity`] would return if the run had only one process. `settings` must be those
+    /// from which the plan was drafted.
     ///
     /// # Errors
     /// [`Failure::Usage`] for a wrong template.
@@ -138,22 +146,28 @@ impl WritingPlan {
         if self.models.is_empty() {
             return Ok(json!({ "model": "builtin" }));
         }
-        Ok(Prompts::load(&self.on(settings))?.identity(Role::ALL.map(|role| self.model_of(role))))
+
+        let prompts = Prompts::load(&self.applied_to(settings))?;
+        Ok(prompts.identity(Role::ALL.map(|role| self.model_of(role))))
     }
 
-    /// The settings with which a worker follows the plan. Of its `own`, only the servers and the role count.
-    pub(crate) fn on(&self, own: &WriterSettings) -> WriterSettings {
-        let mut llm = own.llm.clone();
+    /// Returns the settings with which a worker follows the plan. The `worker`'s own settings give only its servers and
+    /// its role.
+    pub(crate) fn applied_to(&self, worker: &WriterSettings) -> WriterSettings {
+        let mut llm = worker.llm.clone();
         let mut own_models = Vec::new();
+
         for (role, model) in &self.models {
-            let servers = own.llm_of(own.only_role.unwrap_or(*role));
+            let workers_llm = worker.llm_of(worker.only_role.unwrap_or(*role));
+            let planned_llm = model.applied_to(workers_llm);
             if *role == Role::Writer {
-                llm = model.on(servers);
+                llm = planned_llm;
             } else {
-                let account = RoleOfModel { name: role.name(), key_variable: servers.key_variable() };
-                own_models.push((*role, LlmSettings { role: Some(account), ..model.on(servers) }));
+                let role_of_model = RoleOfModel { name: role.name(), key_variable: workers_llm.key_variable() };
+                own_models.push((*role, LlmSettings { role: Some(role_of_model), ..planned_llm }));
             }
         }
-        WriterSettings { output: self.output.clone(), llm, own_models, only_role: own.only_role }
+
+        WriterSettings { output: self.output.clone(), llm, own_models, only_role: worker.only_role }
     }
 }

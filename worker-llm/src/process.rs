@@ -1,4 +1,4 @@
-//! The program `worker-llm`. It takes functions from a run's queue, lets a model write example inputs for them, and publishes these.
+//! The program `worker-llm`. It takes tasks from a run's queues, asks a model, and publishes the results.
 
 use std::process::ExitCode;
 
@@ -11,11 +11,11 @@ use crate::{
     metrics::Metrics,
     roles::{Role, RoleArgs},
     settings::WriterSettings,
-    standing::{Servers, planned_flags},
+    standing::{LlmResources, planned_flags},
 };
 
 /// The settings of the writer that `-h` shows. `--help` shows all.
-const COMMON: [&str; 5] = ["role", "llm_url", "model", "concurrency", "cache"];
+const COMMON_OPTIONS: [&str; 5] = ["role", "llm_url", "model", "concurrency", "cache"];
 
 /// Which tasks a worker takes.
 #[derive(Args)]
@@ -31,24 +31,39 @@ pub async fn main() -> ExitCode {
     let command = Command::new("worker-llm").about("Fleet worker: writes example inputs and reviews with an LLM");
     let command = WriterSettings::augment_args(ProfileArg::augment_args(command));
     let command = OnlyRole::augment_args(RoleArgs::augment_args(command)).mut_args(|option| {
-        let is_common = COMMON.contains(&option.get_id().as_str());
+        let is_common = COMMON_OPTIONS.contains(&option.get_id().as_str());
         option.hide_short_help(!is_common)
     });
+
     WorkerProcess::run(command.next_help_heading("General"), work).await
 }
 
+/// Serves every run that announces itself. With `--run`, serves only that run of the old fleet.
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
-    let mut settings = worker.settings::<WriterSettings>()?.under(worker.settings::<ProfileArg>()?.profile);
+    let settings = read_settings(&worker)?;
+
+    // These metrics are registered before any run begins, so that they show at once whether the servers work.
+    let metrics = Metrics::unregistered()?;
+    worker.register(metrics.collectors())?;
+
+    match worker.own_run() {
+        None => worker.stand(LlmResources::new(settings, metrics.client)?, planned_flags()).await,
+        Some(run) => legacy::serve(&worker, run, settings, metrics).await,
+    }
+}
+
+fn read_settings(worker: &WorkerProcess) -> Result<WriterSettings, Failure> {
+    let settings = worker.settings::<WriterSettings>()?;
+    let profile = worker.settings::<ProfileArg>()?.profile;
+    let mut settings = settings.under(profile);
     settings.llm.is_in_fleet = true;
-    let settings = settings.with_roles(&worker.settings()?)?.serving(worker.settings::<OnlyRole>()?.role);
+
+    let settings = settings.with_roles(&worker.settings::<RoleArgs>()?)?;
+    let only_role = worker.settings::<OnlyRole>()?.role;
+    let settings = settings.serving(only_role);
+
     if settings.models().iter().any(|model| model.batch.is_some()) {
         return Err(Failure::Usage("batches work only in `case2code run`".into()));
     }
-    // They show from the start whether the servers work.
-    let metrics = Metrics::unregistered()?;
-    worker.register(metrics.collectors())?;
-    match worker.own_run() {
-        None => worker.stand(Servers::new(settings, metrics.client)?, planned_flags()).await,
-        Some(run) => legacy::serve(&worker, run, settings, metrics).await,
-    }
+    Ok(settings)
 }

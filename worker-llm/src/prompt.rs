@@ -1,12 +1,14 @@
 //! Renders the question to the model from a template that users can read and replace.
 
-use std::path::Path;
+use std::{fmt::Display, path::Path};
 
-use minijinja::{AutoEscape, Environment, UndefinedBehavior, context};
+use minijinja::{AutoEscape, Environment, Template, UndefinedBehavior, context};
 use python::ALLOWED_MODULES;
 use records::Function;
 use runtime::error::Failure;
 use sha2::{Digest, Sha256};
+
+use crate::{compat::releases, known_calls};
 
 /// Name and text of the built-in templates.
 const BUILTIN_TEMPLATES: [(&str, &str); 12] = [
@@ -24,44 +26,14 @@ const BUILTIN_TEMPLATES: [(&str, &str); 12] = [
     ("write-inputs-zero-shot", include_str!("../../prompts/write-inputs-zero-shot.jinja")),
 ];
 
-/// The releases whose caches have answers to other texts than today's.
-pub const RELEASES: [&str; 2] = ["0.2.0", "0.3.0"];
-
-/// The same for reviews.
-pub const RELEASED_REVIEW: &str = "0.7.0";
-
-/// The last release before the templates for inputs changed again.
-pub const LAST_RELEASE: &str = "0.8.0";
-
-/// The last release whose reviewer saw no docstrings, and judged no names.
-pub const REVIEW_WITHOUT_NAMES: &str = "0.9.0";
-
-/// All these releases, the oldest first. Where one has no text of its own, it has that of the next.
-const ALL_RELEASES: [&str; 5] = [RELEASES[0], RELEASES[1], RELEASED_REVIEW, LAST_RELEASE, REVIEW_WITHOUT_NAMES];
-
-/// The release, name and text of those templates.
-const RELEASED_TEMPLATES: [(&str, &str, &str); 13] = [
-    (REVIEW_WITHOUT_NAMES, "review", include_str!("../../prompts/0.9.0/review.jinja")),
-    (LAST_RELEASE, "repair", include_str!("../../prompts/0.8.0/repair.jinja")),
-    (LAST_RELEASE, "repair-generator", include_str!("../../prompts/0.8.0/repair-generator.jinja")),
-    (LAST_RELEASE, "review", include_str!("../../prompts/0.8.0/review.jinja")),
-    (LAST_RELEASE, "review-questions", include_str!("../../prompts/0.8.0/review-questions.jinja")),
-    (LAST_RELEASE, "write-inputs", include_str!("../../prompts/0.8.0/write-inputs.jinja")),
-    (LAST_RELEASE, "write-inputs-json", include_str!("../../prompts/0.8.0/write-inputs-json.jinja")),
-    (RELEASED_REVIEW, "review", include_str!("../../prompts/0.7.0/review.jinja")),
-    ("0.2.0", "repair", include_str!("../../prompts/0.2.0/repair.jinja")),
-    ("0.2.0", "write-inputs", include_str!("../../prompts/0.3.0/write-inputs.jinja")),
-    ("0.2.0", "write-inputs-json", include_str!("../../prompts/0.2.0/write-inputs-json.jinja")),
-    ("0.3.0", "repair", include_str!("../../prompts/0.3.0/repair.jinja")),
-    ("0.3.0", "write-inputs", include_str!("../../prompts/0.3.0/write-inputs.jinja")),
-];
-
 /// Number of inputs that a question asks for: the variable `count` of the templates.
 const INPUTS_PER_QUESTION: u32 = 10;
-/// Fewer are enough if a review follows, because it adds calls and a generator.
+
+/// Fewer inputs are enough if a review follows, because the reviewer adds calls and a generator.
 const INPUTS_BEFORE_REVIEW: u32 = 6;
 
-/// The oldest version that a sandbox runs. Inputs are written before it is known which sandbox gets them.
+/// The oldest Python version that a sandbox runs. Prompts for inputs name this version, because inputs are written
+/// before it is known which sandbox gets them.
 const OLDEST_PYTHON: &str = "3.9";
 
 /// A function for which every usable model can write inputs.
@@ -82,27 +54,28 @@ pub struct PromptVariables<'a> {
     pub so_far: Option<&'a str>,
     /// For a repair: the unusable answer, or the inputs that failed.
     pub answer: Option<&'a str>,
-    /// For a repair: what was wrong with them.
+    /// For a repair: what was wrong with that answer or those inputs.
     pub problem: Option<&'a str>,
     /// Whether the model has to answer in JSON.
     pub structured: bool,
-    /// Whether the model may say that the function is of no use. Only one that reviews may, and it needs no worked examples.
+    /// Whether the model may say that the function is of no use. Only a model that reviews may do so. Such a model is
+    /// strong, so its prompt has no worked examples.
     pub may_decline: bool,
-    /// The one of [`RELEASES`] whose wording to use, so that its cache can answer. The first lists no allowed modules.
+    /// An older release whose wording to use, so that its cached answer is found. `None` is the current wording.
     pub release: Option<&'static str>,
     /// The version of Python, if it is known.
     pub python: Option<&'a str>,
     /// For a review: the calls with their results, one on each line.
     pub numbered_calls: &'a str,
-    /// The level of a derived function.
+    /// How many times over the function is derived from collected code. A collected function has 0.
     pub level: u32,
-    /// What its author meant it to do.
+    /// What the model that derived the function meant it to do.
     pub intent: &'a str,
-    /// Whether the reviewer may mend it.
+    /// Whether the reviewer may mend the function.
     pub may_mend: bool,
-    /// For a seed: a kind of computation.
+    /// For `--derive`: the kind of computation that the new function should do.
     pub hint: Option<&'a str>,
-    /// For a judgement of calls: the generator's sentence that says which inputs count.
+    /// For a judgement of calls: the sentence in the function's generator of inputs that says which inputs count.
     pub inputs: Option<&'a str>,
     /// The modules of `--imports`, which inputs may use.
     pub packages: &'a [String],
@@ -115,8 +88,9 @@ pub struct PromptTemplate {
     pub name: String,
     /// SHA-256 of the template's text, in hexadecimal.
     pub sha256: String,
-    /// Its text, unless it is built in.
+    /// The text of the user's file. `None` for a built-in template.
     pub(crate) own_text: Option<String>,
+    /// Holds the current text under the template's name, and each older text under the name of its release.
     environment: Environment<'static>,
 }
 
@@ -126,82 +100,57 @@ impl PromptTemplate {
     /// # Errors
     /// [`Failure::Usage`] if the template does not exist, does not render, or does not show the function.
     pub fn load(name: &str, folder: Option<&Path>) -> Result<Self, Failure> {
-        if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
+        let Some(folder) = folder else { return Self::new(name, None) };
+        if !folder.is_dir() {
             return Err(Failure::Usage(format!("--prompts-dir {}: no such folder", folder.display())));
         }
-        let file = folder.map(|folder| folder.join(format!("{name}.jinja"))).filter(|file| file.exists());
-        let text = file.map(std::fs::read_to_string).transpose();
-        Self::new(name, text.map_err(|error| Failure::Usage(format!("prompt template {name}: {error}")))?)
+
+        let file = folder.join(format!("{name}.jinja"));
+        if !file.exists() {
+            return Self::new(name, None);
+        }
+        let own_text = std::fs::read_to_string(file).map_err(|error| invalid_template(name, error))?;
+        Self::new(name, Some(own_text))
     }
 
     /// Like [`Self::load`], with the text of the user's file if there is one.
     pub(crate) fn new(name: &str, own_text: Option<String>) -> Result<Self, Failure> {
-        let invalid = |problem: String| Failure::Usage(format!("prompt template {name}: {problem}"));
-        let cannot_render = |error: minijinja::Error| invalid(format!("{error:#}"));
-        // An unchanged copy changes nothing.
-        let is_builtin = own_text.as_ref().is_none_or(|own| BUILTIN_TEMPLATES.contains(&(name, own)));
-        let text = match (&own_text, BUILTIN_TEMPLATES.iter().find(|(known, _)| *known == name)) {
-            (Some(text), _) => text.clone(),
-            (None, Some((_, text))) => (*text).to_owned(),
-            (None, None) => {
-                let known = BUILTIN_TEMPLATES.map(|(name, _)| name).join(", ");
-                return Err(invalid(format!("choose one of {known}, or one in the folder of --prompts-dir")));
-            }
+        let text = match &own_text {
+            Some(text) => text.clone(),
+            None => builtin_text(name)?.to_owned(),
         };
         let sha256 = format!("{:x}", Sha256::digest(text.as_bytes()));
-        let mut environment = Environment::new();
-        environment.set_auto_escape_callback(|_| AutoEscape::None);
-        environment.set_undefined_behavior(UndefinedBehavior::Strict);
-        environment.add_template_owned(name.to_owned(), text).map_err(cannot_render)?;
-        for (release, _, text) in RELEASED_TEMPLATES.into_iter().filter(|(_, known, _)| *known == name && is_builtin) {
-            environment.add_template(release, text).map_err(cannot_render)?;
-        }
+        let environment = compile(name, text).map_err(|error| invalid_template(name, error))?;
+
         let template = Self { name: name.to_owned(), sha256, own_text, environment };
+        template.check()?;
+        Ok(template)
+    }
+
+    /// Renders the template for a made-up function, so that a wrong template fails before the run begins.
+    fn check(&self) -> Result<(), Failure> {
         let probe = Function {
-            id: String::new(),
             name: "probe".into(),
             parameters: vec!["a".into()],
             code: "def probe(a):\n    return '<&{{ a }}>'\n".into(),
-            context: String::new(),
-            validation: false,
-            lineage: None,
-            extraction: None,
-            is_mendable: false,
-            calls: Vec::new(),
-            meta: serde_json::Map::new(),
+            ..Function::default()
         };
-        let all_set = PromptVariables {
+        let render = |variables| self.render(&probe, variables).map_err(|error| invalid_template(&self.name, error));
+
+        // These variables lead into the branches of a template that the defaults skip.
+        render(PromptVariables {
             so_far: Some("[]"),
             answer: Some("[]"),
             problem: Some("none"),
             structured: true,
             ..PromptVariables::default()
-        };
-        template.render(&probe, all_set).map_err(cannot_render)?;
-        if !template.render(&probe, PromptVariables::default()).map_err(cannot_render)?.contains(probe.code.trim()) {
-            return Err(invalid("it does not show the function; add {{ program }} to it".into()));
-        }
-        Ok(template)
-    }
+        })?;
 
-    /// The first lines of a prompt from this template, as far as they are the same for all functions.
-    pub fn fixed_start<'p>(&self, prompt: &'p str, variables: PromptVariables) -> &'p str {
-        let PromptVariables { structured, may_decline, release, python, level, may_mend, packages, .. } = variables;
-        let shared = PromptVariables {
-            structured,
-            may_decline,
-            release,
-            python,
-            level,
-            may_mend,
-            packages,
-            ..PromptVariables::default()
-        };
-        let other =
-            Function { name: "\0".into(), code: "\0".into(), parameters: vec!["\0".into()], ..Function::default() };
-        let other = self.render(&other, shared).unwrap_or_default();
-        let lines = prompt.split_inclusive('\n').zip(other.split_inclusive('\n'));
-        &prompt[..lines.take_while(|(own, other)| own == other).map(|(line, _)| line.len()).sum()]
+        let prompt = render(PromptVariables::default())?;
+        if !prompt.contains(probe.code.trim()) {
+            return Err(invalid_template(&self.name, "it does not show the function; add {{ program }} to it"));
+        }
+        Ok(())
     }
 
     /// Renders the question about `function`.
@@ -209,41 +158,115 @@ impl PromptTemplate {
     /// # Errors
     /// The template uses an unknown variable, or fails on this function.
     pub fn render(&self, function: &Function, variables: PromptVariables) -> Result<String, minijinja::Error> {
-        let (code, context) = (function.code.trim(), function.context.trim());
+        let code = function.code.trim();
+        let context = function.context.trim();
         let program = if context.is_empty() { code.to_owned() } else { format!("{context}\n\n{code}") };
-        let (name, parameters) = (&function.name, &function.parameters);
-        let PromptVariables {
-            so_far,
-            answer,
-            problem,
-            structured,
-            may_decline,
-            release,
-            python,
-            numbered_calls,
-            level,
-            intent,
-            may_mend,
-            hint,
-            inputs,
-            packages,
-        } = variables;
-        let python = python.unwrap_or(OLDEST_PYTHON);
-        let is_recent = release.is_none_or(|release| release == LAST_RELEASE);
-        let count = if may_decline && is_recent { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION };
-        let modules: Vec<_> =
-            ALLOWED_MODULES.iter().copied().filter(|it| release != Some(RELEASES[0]) && *it != "__future__").collect();
-        let calls = crate::known_calls::entries(function);
-        let notes = function.extraction.as_ref().map_or("", |extraction| &extraction.notes);
-        let variadic = python::Variadic::of(code, name).map(|variadic| variadic.name);
-        let mut releases = ALL_RELEASES.into_iter().skip_while(|known| Some(*known) != release);
-        let released = releases.find_map(|release| self.environment.get_template(release).ok());
-        released.map_or_else(|| self.environment.get_template(&self.name), Ok)?.render(context! {
-            count, name, parameters, context, code, program, so_far, answer, problem, structured,
-            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint, notes, inputs, variadic,
-            packages => packages.to_vec()
+
+        self.template_of(variables.release)?.render(context! {
+            count => variables.input_count(),
+            name => &function.name,
+            parameters => &function.parameters,
+            context,
+            code,
+            program,
+            so_far => variables.so_far,
+            answer => variables.answer,
+            problem => variables.problem,
+            structured => variables.structured,
+            calls => known_calls::entries(function),
+            modules => variables.listed_modules(),
+            python => variables.python.unwrap_or(OLDEST_PYTHON),
+            numbered_calls => variables.numbered_calls,
+            may_decline => variables.may_decline,
+            level => variables.level,
+            intent => variables.intent,
+            may_mend => variables.may_mend,
+            hint => variables.hint,
+            notes => function.extraction.as_ref().map_or("", |extraction| &extraction.notes),
+            inputs => variables.inputs,
+            variadic => python::Variadic::of(code, &function.name).map(|variadic| variadic.name),
+            packages => variables.packages.to_vec(),
         })
     }
+
+    /// Returns the template as `release` had it. That is the current one if it has not changed since.
+    fn template_of(&self, release: Option<&str>) -> Result<Template<'_, '_>, minijinja::Error> {
+        if let Some(release) = release {
+            for same_or_later in releases::starting_with(release) {
+                if let Ok(template) = self.environment.get_template(same_or_later) {
+                    return Ok(template);
+                }
+            }
+        }
+        self.environment.get_template(&self.name)
+    }
+
+    /// Returns the first lines of a `prompt` from this template, as far as they are the same for all functions.
+    /// Providers can cache this start.
+    pub fn fixed_start<'p>(&self, prompt: &'p str, variables: PromptVariables) -> &'p str {
+        // The lines that a prompt shares with the prompt about a placeholder do not depend on the function.
+        let placeholder =
+            Function { name: "\0".into(), code: "\0".into(), parameters: vec!["\0".into()], ..Function::default() };
+        let placeholder_prompt = self.render(&placeholder, variables.without_texts_of_function()).unwrap_or_default();
+
+        let line_pairs = prompt.split_inclusive('\n').zip(placeholder_prompt.split_inclusive('\n'));
+        let shared_lines = line_pairs.take_while(|(line, placeholder_line)| line == placeholder_line);
+        let shared_bytes = shared_lines.map(|(line, _)| line.len()).sum();
+        &prompt[..shared_bytes]
+    }
+}
+
+impl PromptVariables<'_> {
+    /// How many inputs the question asks for.
+    fn input_count(&self) -> u32 {
+        let has_recent_wording = self.release.is_none_or(|release| release == releases::V0_8);
+        if self.may_decline && has_recent_wording { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION }
+    }
+
+    /// The modules that the prompt lists as allowed.
+    fn listed_modules(&self) -> Vec<&'static str> {
+        if self.release == Some(releases::V0_2) {
+            return Vec::new();
+        }
+        ALLOWED_MODULES.iter().copied().filter(|module| *module != "__future__").collect()
+    }
+
+    /// Keeps only the variables that many functions have in common.
+    fn without_texts_of_function(self) -> Self {
+        let Self { structured, may_decline, release, python, level, may_mend, packages, .. } = self;
+        Self { structured, may_decline, release, python, level, may_mend, packages, ..Self::default() }
+    }
+}
+
+fn builtin_text(name: &str) -> Result<&'static str, Failure> {
+    if let Some((_, text)) = BUILTIN_TEMPLATES.iter().find(|(builtin_name, _)| *builtin_name == name) {
+        return Ok(text);
+    }
+
+    let known = BUILTIN_TEMPLATES.map(|(builtin_name, _)| builtin_name).join(", ");
+    Err(invalid_template(name, format!("choose one of {known}, or one in the folder of --prompts-dir")))
+}
+
+/// Compiles the `text` of a template. For a built-in template, it also compiles the texts of older releases.
+fn compile(name: &str, text: String) -> Result<Environment<'static>, minijinja::Error> {
+    // A user's unchanged copy of a built-in template counts as built in.
+    let is_builtin = BUILTIN_TEMPLATES.contains(&(name, &text));
+
+    let mut environment = Environment::new();
+    environment.set_auto_escape_callback(|_| AutoEscape::None);
+    environment.set_undefined_behavior(UndefinedBehavior::Strict);
+    environment.add_template_owned(name.to_owned(), text)?;
+
+    if is_builtin {
+        for (release, older_text) in releases::texts_of(name) {
+            environment.add_template(release, older_text)?;
+        }
+    }
+    Ok(environment)
+}
+
+fn invalid_template(name: &str, problem: impl Display) -> Failure {
+    Failure::Usage(format!("prompt template {name}: {problem:#}"))
 }
 
 #[cfg(test)]

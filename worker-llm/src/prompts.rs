@@ -10,29 +10,30 @@ use crate::{prompt::PromptTemplate, settings::WriterSettings};
 /// The templates of all questions.
 #[derive(Debug)]
 pub struct Prompts {
-    /// Asks for Python code.
+    /// Asks for inputs as Python code.
     pub python: PromptTemplate,
-    /// Asks for JSON.
+    /// Asks for inputs as JSON.
     pub json: PromptTemplate,
-    /// Shows what was wrong with an answer. It can ask for both.
+    /// Shows what was wrong with an answer. It can ask for Python code or for JSON.
     pub repair: PromptTemplate,
     /// Asks for a review of a function.
     pub review: PromptTemplate,
     /// Asks which further calls to keep.
     pub review_calls: PromptTemplate,
-    /// Asks which calls of a blind reader to keep, and whether they show a bug.
+    /// Asks which calls of the blind reader to keep, and whether they show a bug. The blind reader is a model that sees
+    /// the finished prompt, but not the function.
     pub review_questions: PromptTemplate,
     /// Shows what was wrong with a generator.
     pub repair_generator: PromptTemplate,
-    /// Asks for a new function that grows out of a seed.
+    /// Asks for a new function that grows out of existing code (`--derive`).
     pub derive: PromptTemplate,
-    /// Asks for such a function with switches.
+    /// Asks for a new function with switches, each of which turns a rule on or off (`--variants`).
     pub switches: PromptTemplate,
-    /// Asks whether its sentences say all that it does.
+    /// Asks whether the sentences that describe the switches say all that the function does.
     pub review_switches: PromptTemplate,
-    /// Shows what a blind reader could not tell from them.
+    /// Shows what a blind reader could not tell from those sentences.
     pub clarify_switches: PromptTemplate,
-    /// The texts of those that are not built in, by name.
+    /// The texts of the user's own templates, by name.
     pub(crate) own_texts: BTreeMap<String, String>,
 }
 
@@ -48,9 +49,12 @@ impl Prompts {
                 Some(text) => PromptTemplate::new(name, Some(text.clone()))?,
                 None => PromptTemplate::load(name, settings.output.prompts_dir.as_deref())?,
             };
-            own_texts.extend(template.own_text.clone().map(|text| (name.to_owned(), text)));
+            if let Some(text) = &template.own_text {
+                own_texts.insert(name.to_owned(), text.clone());
+            }
             Ok::<_, Failure>(template)
         };
+
         Ok(Self {
             python: load(&settings.output.prompt)?,
             json: load(&settings.output.structured_prompt)?,
@@ -67,7 +71,7 @@ impl Prompts {
         })
     }
 
-    /// The part of a run's identity with the hashes of these templates, and the names of the writer, reviewer and reader.
+    /// Returns a part of the run's identity: the hashes of these templates, and the names of the three roles' models.
     pub(crate) fn identity(&self, [model, reviewer, reader]: [Option<&str>; 3]) -> Value {
         json!({
             "prompt_sha256": self.python.sha256,

@@ -21,7 +21,7 @@ impl Role {
     /// All roles, in the order of their steps.
     pub const ALL: [Self; 3] = [Self::Writer, Self::Reviewer, Self::Reader];
 
-    /// Its name in flags and messages.
+    /// The role's name in flags and messages.
     pub fn name(self) -> &'static str {
         match self {
             Self::Writer => "writer",
@@ -30,7 +30,7 @@ impl Role {
         }
     }
 
-    /// The queue in which its tasks wait if another worker has received them.
+    /// The queue to which a worker passes this role's tasks if it does not serve the role itself.
     pub fn queue(self) -> QueueName {
         match self {
             Self::Writer => QueueName::Functions,
@@ -49,6 +49,7 @@ impl Role {
         Route { from, ..Route::WRITE_INPUTS }
     }
 
+    /// The environment variable that holds the API key of the role's model.
     pub(crate) fn key_variable(self) -> &'static str {
         match self {
             Self::Writer => KEY_VARIABLE,

@@ -1,7 +1,10 @@
 //! The settings of a role that has its own model.
 //!
-//! Each task has a role. In a fleet, all tasks reach the writers' queues. A worker that does not serve a task's role
-//! passes it on to `.reviews` or `.attempts`.
+//! Each task has a [`Role`]. A role without its own model uses that of the role before it: the reader uses the
+//! reviewer's model, and the reviewer uses the main model, which is the writer's.
+//!
+//! In a fleet, all tasks reach the writers' queues. A worker that does not serve a task's role passes the task on to
+//! the queue `.reviews` or `.attempts`.
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
 use llm::{
@@ -34,7 +37,7 @@ impl std::fmt::Debug for RoleArgs {
     }
 }
 
-/// These hold for all models of a run together.
+/// These flags hold for all models of a run together, so a role cannot set them.
 const SHARED_FLAGS: [&str; 4] = ["cache", "max_cost", "max_tokens_total", "n"];
 
 impl RoleArgs {
@@ -42,11 +45,10 @@ impl RoleArgs {
     fn models(&self, main: &LlmSettings) -> Result<Vec<(Role, LlmSettings)>, Failure> {
         let mut models = Vec::new();
         for (role, text) in [(Role::Reviewer, &self.reviewer), (Role::Reader, &self.reader)] {
-            if let Some(text) = text.as_deref().filter(|text| !text.trim().is_empty()) {
-                let settings = settings_of(role, text, main);
-                models
-                    .push((role, settings.map_err(|problem| Failure::Usage(format!("--{}: {problem}", role.name())))?));
-            }
+            let Some(text) = text.as_deref().filter(|text| !text.trim().is_empty()) else { continue };
+            let settings = settings_of(role, text, main)
+                .map_err(|problem| Failure::Usage(format!("--{}: {problem}", role.name())))?;
+            models.push((role, settings));
         }
         Ok(models)
     }
@@ -59,19 +61,35 @@ impl WriterSettings {
     /// [`Failure::Usage`] for wrong flags, and for a role that would have nothing to do.
     pub fn with_roles(self, roles: &RoleArgs) -> Result<Self, Failure> {
         let own_models = roles.models(&self.llm)?;
-        match own_models.first() {
-            Some((role, _)) if self.output.writer == WriterKind::Builtin => Err(Failure::Usage(format!(
+
+        if self.output.writer == WriterKind::Builtin
+            && let Some((role, _)) = own_models.first()
+        {
+            return Err(Failure::Usage(format!(
                 "--{}: --writer builtin has no reviews; with --frugal, rules write most inputs",
                 role.name()
-            ))),
-            _ if self.output.review == ReviewMode::Off => Ok(self),
-            _ => Ok(Self { own_models, ..self }),
+            )));
+        }
+        if self.output.review == ReviewMode::Off {
+            return Ok(self);
+        }
+        Ok(Self { own_models, ..self })
+    }
+
+    /// The settings of the model that has this role. That may be the model of an earlier role.
+    pub fn llm_of(&self, role: Role) -> &LlmSettings {
+        match self.own_models.iter().rfind(|(owner, _)| *owner <= role) {
+            Some((_, llm)) => llm,
+            None => &self.llm,
         }
     }
 
-    /// The settings of the model that has this role.
-    pub fn llm_of(&self, role: Role) -> &LlmSettings {
-        self.own_models.iter().rfind(|(own, _)| *own <= role).map_or(&self.llm, |(_, settings)| settings)
+    /// Like [`Self::llm_of`], for changing the settings.
+    pub(crate) fn llm_of_mut(&mut self, role: Role) -> &mut LlmSettings {
+        match self.own_models.iter_mut().rfind(|(owner, _)| *owner <= role) {
+            Some((_, llm)) => llm,
+            None => &mut self.llm,
+        }
     }
 
     /// Whether this process answers the requests of this role. Without `--role`, it answers all.
@@ -87,67 +105,109 @@ impl WriterSettings {
         models
     }
 
-    /// Makes this a worker for one role. If the main flags name that role's model, it gets the role's key.
+    /// Makes this a worker for one role. If a reviewer or reader has no model of its own, the main flags describe its
+    /// model, and the role's API key is used for it.
     pub fn serving(mut self, role: Option<Role>) -> Self {
         self.only_role = role;
-        if let Some(role) = role.filter(|role| *role != Role::Writer && self.llm_of(*role).role.is_none()) {
+        let Some(role) = role else { return self };
+
+        let uses_main_flags = self.llm_of(role).role.is_none();
+        if role != Role::Writer && uses_main_flags {
             self.llm.role = Some(RoleOfModel { name: role.name(), key_variable: role.key_variable() });
         }
         self
     }
 
-    /// The settings that change the answers of a role's own model. Null if it has none.
+    /// The settings that change the answers of a role's own model. Null if the role has none.
     pub(crate) fn identity_of(&self, role: Role) -> Value {
-        let own = self.own_models.iter().find(|(own, _)| *own == role);
-        own.map_or(Value::Null, |(_, llm)| llm.with_sampling(json!({})))
+        match self.own_models.iter().find(|(owner, _)| *owner == role) {
+            Some((_, llm)) => llm.with_sampling(json!({})),
+            None => Value::Null,
+        }
     }
 }
 
+/// Makes the settings of a role's model from the `text` of `--reviewer` or `--reader`.
+fn settings_of(role: Role, text: &str, main: &LlmSettings) -> Result<LlmSettings, String> {
+    let matches = parse(text)?;
+    if let Some(name) = SHARED_FLAGS.into_iter().find(|name| is_given(&matches, name)) {
+        return Err(format!("--{} belongs to the whole run; give it outside the quotes", name.replace('_', "-")));
+    }
+
+    let mut settings = LlmSettings::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+    settings.batch = BatchArgs::from_arg_matches(&matches).map_err(|error| error.to_string())?.mode();
+    if !is_given(&matches, "llm_url") {
+        settings = inherit_from_main(settings, &matches, main)?;
+    }
+
+    settings.role = Some(RoleOfModel { name: role.name(), key_variable: choose_key_variable(role, &settings, main) });
+    settings.servers.cache = main.servers.cache.clone();
+    settings.is_in_fleet = main.is_in_fleet;
+    settings.max_wait = main.max_wait;
+
+    settings.check().map_err(|failure| failure.to_string())?;
+    settings.price().map_err(|failure| failure.to_string())?;
+    Ok(settings)
+}
+
+/// Parses the text of `--reviewer` or `--reader` like a command line.
 fn parse(text: &str) -> Result<ArgMatches, String> {
     let words = shlex::split(text).ok_or("a quote is not closed")?;
     if words.first().is_some_and(|word| !word.starts_with("--")) {
         return Err("give the flags of a model as one text, such as '--model NAME'".into());
     }
+
     let command = Command::new("role").no_binary_name(true).disable_help_flag(true);
     let command = BatchArgs::augment_args(LlmSettings::augment_args(command));
-    let matches = command.mut_arg("llm_url", |url| url.env(None::<&str>)).try_get_matches_from(words);
-    matches.map_err(|error| error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ").into())
+    // The address in the environment belongs to the main model.
+    let command = command.mut_arg("llm_url", |url| url.env(None::<&str>));
+
+    command.try_get_matches_from(words).map_err(|error| {
+        let message = error.to_string();
+        let first_line = message.lines().next().unwrap_or_default();
+        first_line.trim_start_matches("error: ").to_owned()
+    })
 }
 
-fn settings_of(role: Role, text: &str, main: &LlmSettings) -> Result<LlmSettings, String> {
-    let matches = parse(text)?;
-    let is_given = |name: &str| matches.value_source(name) == Some(ValueSource::CommandLine);
-    if let Some(name) = SHARED_FLAGS.into_iter().find(|name| is_given(name)) {
-        return Err(format!("--{} belongs to the whole run; give it outside the quotes", name.replace('_', "-")));
-    }
-    let mut own = LlmSettings::from_arg_matches(&matches).map_err(|error| error.to_string())?;
-    own.batch = BatchArgs::from_arg_matches(&matches).map_err(|error| error.to_string())?.mode();
-    if !is_given("llm_url") {
-        let mut merged = json!(main);
-        for (name, value) in json!(own).as_object().into_iter().flatten().filter(|(name, _)| is_given(name)) {
-            merged[name] = value.clone();
+/// Whether the role's text itself has this flag, as opposed to a default or the environment.
+fn is_given(matches: &ArgMatches, name: &str) -> bool {
+    matches.value_source(name) == Some(ValueSource::CommandLine)
+}
+
+/// Returns the settings of the `main` model, with the flags that the role's text gives in their place. `parsed` is
+/// what that text gives on its own.
+fn inherit_from_main(parsed: LlmSettings, matches: &ArgMatches, main: &LlmSettings) -> Result<LlmSettings, String> {
+    // In JSON, each field has the name of its flag.
+    let mut fields = json!(main);
+    for (name, value) in json!(parsed).as_object().into_iter().flatten() {
+        if is_given(matches, name) {
+            fields[name] = value.clone();
         }
-        let mut merged: LlmSettings = serde_json::from_value(merged).map_err(|error| error.to_string())?;
-        merged.servers.llm_header =
-            if is_given("llm_header") { own.servers.llm_header } else { main.servers.llm_header.clone() };
-        own = LlmSettings {
-            // Another model has another price.
-            price: if merged.model == main.model { merged.price.clone() } else { own.price },
-            batch: own.batch.or_else(|| main.batch.clone()),
-            ..merged
-        };
     }
-    let is_main_server =
-        |url: &String| main.servers.llm_url.iter().any(|it| it.trim_end_matches('/') == url.trim_end_matches('/'));
-    let has_key = std::env::var(role.key_variable()).is_ok_and(|key| !key.trim().is_empty());
-    let shares_key = !has_key && own.servers.llm_url.iter().all(is_main_server);
-    own.role = Some(RoleOfModel {
-        name: role.name(),
-        key_variable: if shares_key { KEY_VARIABLE } else { role.key_variable() },
-    });
-    (own.servers.cache, own.is_in_fleet, own.max_wait) = (main.servers.cache.clone(), main.is_in_fleet, main.max_wait);
-    own.check().and(own.price()).map_err(|failure| failure.to_string())?;
-    Ok(own)
+    let mut merged: LlmSettings = serde_json::from_value(fields).map_err(|error| error.to_string())?;
+
+    // The headers and the batch mode do not pass through JSON.
+    merged.servers.llm_header =
+        if is_given(matches, "llm_header") { parsed.servers.llm_header } else { main.servers.llm_header.clone() };
+    merged.batch = parsed.batch.or_else(|| main.batch.clone());
+
+    // Another model does not inherit the main model's price.
+    if merged.model != main.model {
+        merged.price = parsed.price;
+    }
+    Ok(merged)
+}
+
+/// Chooses the environment variable with the role's API key. A role without a key gets the main key, but only if all
+/// its servers are those of the main model.
+fn choose_key_variable(role: Role, settings: &LlmSettings, main: &LlmSettings) -> &'static str {
+    let is_main_server = |url: &String| {
+        main.servers.llm_url.iter().any(|main_url| main_url.trim_end_matches('/') == url.trim_end_matches('/'))
+    };
+    let has_own_key = std::env::var(role.key_variable()).is_ok_and(|key| !key.trim().is_empty());
+
+    let shares_main_key = !has_own_key && settings.servers.llm_url.iter().all(is_main_server);
+    if shares_main_key { KEY_VARIABLE } else { role.key_variable() }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The servers of a fleet's worker. They outlive its runs, and so does their health.
+//! The LLM servers of a fleet's worker. All runs share them, so what is known of their health outlives each run.
 
 use std::sync::Arc;
 
@@ -7,26 +7,27 @@ use runtime::error::Failure;
 
 use crate::settings::WriterSettings;
 
-/// The default has no servers, so each client gets its own.
+/// The servers of each model of a worker. The default value has none, so that each client starts its own.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedServers {
-    /// By [`LlmSettings::server_group`].
+    /// The servers of each model. [`LlmSettings::server_group`] is an index into this list.
     groups: Vec<Arc<Servers>>,
-    /// Identifies the run that uses them.
+    /// Identifies the run that uses the servers.
     account: Option<String>,
 }
 
 impl SharedServers {
-    /// Begins to watch the servers of each model, and notes in `settings` which these are.
+    /// Begins to watch the servers of each model, and stores their index in that model's settings.
     pub fn start(settings: &mut WriterSettings, metrics: &llm::Metrics) -> Result<Self, Failure> {
         let mut groups = Vec::new();
-        for llm in settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]) {
+        for llm in settings.all_models_mut() {
             llm.server_group = Some(groups.len());
             groups.push(Servers::start(llm, metrics)?);
         }
         Ok(Self { groups, account: None })
     }
 
+    /// Returns the same servers for the run that `account` identifies.
     pub fn for_run(&self, account: &str) -> Self {
         Self { groups: self.groups.clone(), account: Some(account.to_owned()) }
     }
@@ -36,6 +37,7 @@ impl SharedServers {
         self.groups.iter().any(|servers| servers.are_down())
     }
 
+    /// Connects a client to the shared servers of its model. If there are none, the client starts its own.
     pub async fn connect(
         &self,
         settings: &LlmSettings,

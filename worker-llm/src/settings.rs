@@ -90,8 +90,8 @@ pub struct WriterOutput {
     /// works in `run` and in a fleet. The reference profile sets it to `off`
     #[arg(long, value_enum, default_value_t = ReviewMode::Auto)]
     pub review: ReviewMode,
-    /// Whether prompts are as bare as the paper's: without the calls that people wrote, and without the allowed modules. Only the
-    /// reference profile sets it.
+    /// Whether prompts are as bare as the paper's: without the calls that people wrote, and without the allowed
+    /// modules. Only the reference profile sets it.
     #[arg(skip)]
     pub ignores_calls: bool,
     /// The modules of `--imports`, which prompts offer for inputs.
@@ -144,16 +144,23 @@ impl WriterSettings {
         check_range("inputs", self.output.inputs, 0..=1_000)
     }
 
+    /// The settings of every model, whether this process serves its role or not. The main model comes last.
+    pub(crate) fn all_models_mut(&mut self) -> impl Iterator<Item = &mut LlmSettings> {
+        self.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut self.llm])
+    }
+
     /// Lets all models remember their batches in this folder. `waits` says whether the process waits for their results.
     pub fn set_state(&mut self, folder: &Path, waits: bool) {
-        // While the run waits for a batch, all its functions are unfinished. A model without batches must keep its answers too.
-        let answers = folder.join(llm::salvage::DIRECT_ANSWERS);
-        let keeps_answers = answers.exists() || self.models().iter().any(|model| model.batch.is_some());
-        for settings in self.own_models.iter_mut().map(|(_, settings)| settings).chain([&mut self.llm]) {
+        // While the run waits for the batch of one model, all its functions are unfinished. So the models without
+        // batches need a cache too, or a restart would pay for their answers again.
+        let answers_folder = folder.join(llm::salvage::DIRECT_ANSWERS);
+        let keeps_answers = answers_folder.exists() || self.models().iter().any(|model| model.batch.is_some());
+
+        for settings in self.all_models_mut() {
             settings.state = Some(folder.to_owned());
             settings.leaves_batches = !waits;
             if keeps_answers && settings.batch.is_none() {
-                settings.servers.cache.get_or_insert_with(|| answers.clone());
+                settings.servers.cache.get_or_insert_with(|| answers_folder.clone());
             }
         }
     }
@@ -174,10 +181,18 @@ impl WriterSettings {
         let models = self.models();
         let mut prices = Prices::from(models[0].price()?);
         for model in models {
-            prices.of_roles.extend(model.role_name().zip(Some(model.price()?)));
+            let price = model.price()?;
+            if let Some(role_name) = model.role_name() {
+                prices.of_roles.insert(role_name, price);
+            }
         }
-        let budget = self.llm.budget_at(prices.clone(), before.clone())?;
-        Ok(if self.output.writer == WriterKind::Builtin { Budget::new(prices, None, None, before) } else { budget })
+
+        // This also checks the limits, so it is done for the builtin writer too.
+        let with_limits = self.llm.budget_at(prices.clone(), before.clone())?;
+        if self.output.writer == WriterKind::Builtin {
+            return Ok(Budget::new(prices, None, None, before));
+        }
+        Ok(with_limits)
     }
 
     /// Adapts the settings to a profile. The published data was made without repairs and added inputs, so the reference
@@ -198,6 +213,7 @@ impl WriterSettings {
         self
     }
 
+    /// For which functions the builtin rules write the inputs.
     pub(crate) fn rules(&self) -> Rules {
         match self.output.writer {
             WriterKind::Builtin => Rules::Always,
@@ -212,11 +228,14 @@ impl WriterSettings {
         if self.output.writer == WriterKind::Builtin {
             return json!({ "writer": self.output.writer, "added_inputs": self.output.inputs });
         }
+
         let mut identity = json!(self.output);
         if let Some(fields) = identity.as_object_mut() {
-            // In an identity, `inputs` names the input files. Other settings stand for the rest.
+            // In an identity, the name `inputs` is taken by the input files, so `--inputs` is called `added_inputs`.
+            // The other three fields follow from settings that the identity has elsewhere.
             fields.retain(|name, _| !["inputs", "ignores_calls", "templates", "packages"].contains(&name.as_str()));
         }
+
         identity["added_inputs"] = json!(self.output.inputs);
         identity["answers"] = json!(self.llm.n);
         identity["reviewer"] = self.identity_of(Role::Reviewer);

@@ -1,4 +1,7 @@
-//! How a standing worker-llm follows a plan.
+//! A *standing* worker-llm, which keeps running and serves any run that announces itself.
+//!
+//! The run's *plan* has all settings that change the results. The worker brings only its servers, and tells the run in
+//! an *offer* which models they have.
 
 use std::sync::Arc;
 
@@ -7,7 +10,7 @@ use llm::{
     other_model,
     settings::{AnswersPerRequest, Sampling, SpendingLimits},
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use prometheus::Registry;
 use queue::{
     consume::Route,
@@ -32,73 +35,109 @@ use crate::{
     writer::Writer,
 };
 
-/// The flags that a run decides.
+/// The flags whose values come from a run's plan, and not from the worker's command line.
 pub(crate) fn planned_flags() -> Vec<String> {
     [flags_of::<WriterOutput>(), flags_of::<Sampling>(), flags_of::<AnswersPerRequest>(), flags_of::<SpendingLimits>()]
         .concat()
 }
 
-/// The resources of a standing worker-llm.
-pub(crate) struct Servers {
+/// What a standing worker-llm brings to every run.
+pub(crate) struct LlmResources {
+    /// The settings from the worker's command line.
     settings: WriterSettings,
     servers: SharedServers,
-    /// Only its metrics of the servers are used.
+    /// Only the metrics about servers are used here. Each run has its own copy of the others.
     metrics: llm::Metrics,
 }
 
-impl Servers {
+impl LlmResources {
+    /// Checks the settings, and begins to watch the servers.
     pub fn new(mut settings: WriterSettings, metrics: llm::Metrics) -> Result<Self, Failure> {
         settings.check()?;
-        for llm in settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]) {
+        for llm in settings.all_models_mut() {
+            // This only checks that `--price` is valid.
             llm.price()?;
+            // Each run decides how much may be spent on it.
             llm.limits = SpendingLimits::default();
         }
+
         let servers = SharedServers::start(&mut settings, &metrics)?;
         Ok(Self { settings, servers, metrics })
     }
 
-    fn roles(&self) -> impl Iterator<Item = Role> {
+    fn served_roles(&self) -> impl Iterator<Item = Role> {
         Role::ALL.into_iter().filter(|role| self.settings.serves(*role))
     }
 
-    /// The settings with which it follows a plan. Fails if its own flags name another model.
+    /// Returns the settings with which the worker follows a plan. Fails if the worker's flags name another model than
+    /// the plan does.
     fn settings_for(&self, plan: &WritingPlan) -> Result<WriterSettings, Failure> {
-        let mut settings = plan.on(&self.settings);
-        for role in self.roles() {
-            let Some(wanted) = plan.model_of(role) else { continue };
-            let of_role = settings.own_models.iter_mut().rfind(|(first_role, _)| *first_role <= role);
-            let llm = of_role.map_or(&mut settings.llm, |(_, llm)| llm);
-            if let Some(own) = llm.model.as_deref().filter(|own| *own != wanted) {
-                return Err(other_model(own, wanted, role.name()));
+        let mut settings = plan.applied_to(&self.settings);
+
+        for role in self.served_roles() {
+            let Some(planned_model) = plan.model_of(role) else { continue };
+            let llm = settings.llm_of_mut(role);
+            if let Some(workers_model) = llm.model.as_deref()
+                && workers_model != planned_model
+            {
+                return Err(other_model(workers_model, planned_model, role.name()));
             }
 
-            let is_named = self.settings.models().iter().any(|own| own.model.as_deref() == Some(wanted));
-            if !is_named {
+            // If only the plan names the model, the client has to check that the servers list it.
+            let is_named_in_flags =
+                self.settings.models().iter().any(|flags| flags.model.as_deref() == Some(planned_model));
+            if !is_named_in_flags {
                 llm.planned_for.get_or_insert(role.name());
             }
         }
         Ok(settings)
     }
+
+    /// Finds out what the worker can tell the run about its models.
+    async fn make_offer(&self, order: &WorkOrder<'_>, plan: &WritingPlan, writer: &Writer) -> Result<Offer, Failure> {
+        let mut offer = Offer::default();
+        for role in self.served_roles() {
+            let model_name = writer.model(role).map_or("builtin", ModelWriter::model);
+            offer.models.insert(role, model_name.to_owned());
+        }
+
+        for client in writer.clients() {
+            if plan.proven_models.contains(&client.model) {
+                client.trust_model();
+            } else if !order.run.is_fixed && client.solves_easy_task().await {
+                offer.proven_models.insert(client.model.clone());
+            }
+        }
+
+        if order.is_examiner {
+            match writer.take_test().await {
+                Ok(grade) => offer.grade = Some(grade),
+                // The budget has halted. The worker's next report says so, and that halts the run.
+                Err(_) if writer.budget().why().is_some() => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+        Ok(offer)
+    }
 }
 
-/// The budget of the latest attempt to follow a plan. It begins with the usage of the attempts before.
+/// What the worker has spent on one run.
 #[derive(Default)]
-pub(crate) struct Account(Mutex<Option<Budget>>);
+pub(crate) struct RunSpending {
+    /// The budget of the latest attempt to follow the plan. It includes the usage of all earlier attempts.
+    budget: Mutex<Option<Budget>>,
+}
 
-impl Account {
-    fn budget(&self) -> MutexGuard<'_, Option<Budget>> {
-        self.0.lock()
-    }
-
+impl RunSpending {
     fn total(&self) -> Usage {
-        self.budget().as_ref().map(Budget::total).unwrap_or_default()
+        self.budget.lock().as_ref().map(Budget::total).unwrap_or_default()
     }
 }
 
-impl Resources for Servers {
+impl Resources for LlmResources {
     type Stage = LlmWorker;
     type Metrics = Metrics;
-    type Account = Account;
+    type Account = RunSpending;
     const PROGRAM: &str = "worker-llm";
     const REPORT: RecordType = RecordType::LlmReport;
     const ANSWERS_REQUESTS: bool = false;
@@ -116,53 +155,39 @@ impl Resources for Servers {
 
     async fn follow(
         &self,
-        job: &WorkOrder<'_>,
+        order: &WorkOrder<'_>,
         metrics: &Metrics,
-        account: &Account,
+        spending: &RunSpending,
     ) -> Result<Follower<LlmWorker>, Failure> {
-        let plan = job.run.plan.as_ref().ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
-        let plan = WritingPlan::deserialize(&plan.writing)?;
+        let whole_plan = order.run.plan.as_ref().ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
+        let plan = WritingPlan::deserialize(&whole_plan.writing)?;
         let settings = self.settings_for(&plan)?;
-        let budget = settings.budget(account.total())?.with_permit(job.permit.clone());
-        *account.budget() = Some(budget.clone());
-        let servers = self.servers.for_run(&job.run.account);
+
+        let budget = settings.budget(spending.total())?.with_permit(order.permit.clone());
+        *spending.budget.lock() = Some(budget.clone());
+
+        let servers = self.servers.for_run(&order.run.account);
         let writer = Writer::start_in_fleet(&settings, &servers, budget, metrics.clone()).await?;
-        let mut offer = Offer::default();
-        for role in self.roles() {
-            let name = writer.model(role).map_or("builtin", ModelWriter::model);
-            offer.models.insert(role, name.to_owned());
-        }
-        for client in writer.clients() {
-            if plan.proven_models.contains(&client.model) {
-                client.trust_model();
-            } else if !job.run.is_fixed && client.solves_easy_task().await {
-                offer.proven_models.insert(client.model.clone());
-            }
-        }
-        if job.is_examiner {
-            match writer.take_test().await {
-                Ok(grade) => offer.grade = Some(grade),
-                Err(_) if writer.budget().why().is_some() => {} // the report halts the run
-                Err(failure) => return Err(failure),
-            }
-        }
+        let offer = self.make_offer(order, &plan, &writer).await?;
+
         Ok(Follower {
-            stage: Arc::new(LlmWorker::planned(writer, plan.grade, job.servers.clone())),
+            stage: Arc::new(LlmWorker::planned(writer, plan.grade, order.servers.clone())),
             route: settings.only_role.map_or(Route::WRITE_INPUTS, Role::route),
-            // The next request is at hand when a server has answered one.
+            // With twice as many tasks as the servers take, the next request is at hand as soon as one is answered.
             concurrency: 2 * settings.concurrency(),
             offer: json!(offer),
         })
     }
 
-    fn has_paid_requests(account: &Account) -> bool {
-        account.budget().as_ref().is_some_and(Budget::has_requests_under_way)
+    fn has_paid_requests(spending: &RunSpending) -> bool {
+        spending.budget.lock().as_ref().is_some_and(Budget::has_requests_under_way)
     }
 
-    fn complete(account: &Account, stage: Option<&LlmWorker>, report: &mut Report) {
+    fn complete(spending: &RunSpending, stage: Option<&LlmWorker>, report: &mut Report) {
         let adaptations = stage.map(|stage| stage.writer.adaptations()).unwrap_or_default();
-        report.usage = json!(WorkerUsage { usage: account.total(), adaptations });
+        report.usage = json!(WorkerUsage { usage: spending.total(), adaptations });
         report.server_groups = stage.map(LlmWorker::server_groups).unwrap_or_default();
+
         if let Some(reason) = stage.and_then(|stage| stage.writer.budget().why()) {
             report.state = WorkerState::Halted(reason);
         }

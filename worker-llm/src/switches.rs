@@ -1,10 +1,14 @@
-//! Asks the model about a function with switches. `worker-exec` says what to ask, and checks the answers.
+//! Asks the model about a function with switches (`--variants`). `worker-exec` says what to ask, and checks the
+//! answers.
+//!
+//! The model derives such a function from existing code, its *seed*. Each *switch* turns a part of the function on or
+//! off, and has a sentence that describes it.
 
 use llm::request_seed;
 use queue::stage::StageError;
 use records::{
     Function, Generation,
-    review::Listing,
+    review::{Listing, Opinion},
     variants::{SwitchQuestion, SwitchReply, SwitchRequest},
 };
 
@@ -16,7 +20,7 @@ use crate::{
     questions::{Conversation, has_code},
 };
 
-/// Follows the prompt of a blind attempt.
+/// The text after the prompt of a blind attempt. It asks the reader what the prompt leaves open.
 const OPEN_POINTS: &str = include_str!("../../prompts/open-points.txt");
 
 /// The name under which the tokens of a question are counted.
@@ -30,35 +34,7 @@ pub fn step_of(question: &SwitchQuestion) -> &'static str {
     }
 }
 
-/// The name of the step, and the text of the question.
-pub fn question(
-    prompts: &Prompts,
-    seed: &Function,
-    question: &SwitchQuestion,
-    run_seed: u64,
-) -> Result<(&'static str, String), minijinja::Error> {
-    let (plain, of_code) =
-        (PromptVariables::default(), |code: &str| Function { code: code.into(), ..Function::default() });
-    let text = match question {
-        SwitchQuestion::Write => derive::prompt(&prompts.switches, seed, plain, run_seed)?,
-        SwitchQuestion::Repair { answer, problem } => {
-            let variables = PromptVariables { answer: Some(answer), problem: Some(problem), ..plain };
-            derive::prompt(&prompts.switches, seed, variables, run_seed)?
-        }
-        SwitchQuestion::Review { draft, evidence } => {
-            let variables = PromptVariables { numbered_calls: evidence, may_mend: !draft.is_mended, ..plain };
-            prompts.review_switches.render(&of_code(&draft.switched_code), variables)?
-        }
-        SwitchQuestion::Attempt { prompt, .. } => format!("{prompt}\n{}", OPEN_POINTS.trim_end()),
-        SwitchQuestion::Clarify { draft, evidence } => {
-            let variables = PromptVariables { numbered_calls: evidence, ..plain };
-            prompts.clarify_switches.render(&of_code(&draft.switched_code), variables)?
-        }
-    };
-    Ok((step_of(question), text))
-}
-
-/// The model's answer, whatever it is.
+/// Asks the model the question of `request`, and returns its answer unchecked.
 ///
 /// # Errors
 /// A server fails.
@@ -68,45 +44,92 @@ pub async fn answer(
     run_seed: u64,
     wants_review: bool,
 ) -> Result<SwitchReply, StageError> {
-    let (step, prompt) = question(model.prompts(), &request.function, &request.question, run_seed)
+    let step = step_of(&request.question);
+    let prompt = render_question(model.prompts(), &request.function, &request.question, run_seed)
         .map_err(|error| StageError::Failed(format!("a prompt template for switches: {error:#}")))?;
-    let seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
-    let mut conversation = Conversation::new(model, step, seed);
-    let Prompts { switches, review_switches, clarify_switches, .. } = model.prompts();
-    let starts = [switches, review_switches, clarify_switches]
-        .map(|template| derive::fixed_start(template, &request.function, &prompt));
-    conversation.fixed_bytes = starts.map(str::len).into_iter().max().unwrap_or_default();
+
+    let random_seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
+    let mut conversation = Conversation::new(model, step, random_seed);
+    conversation.fixed_bytes = fixed_bytes(model.prompts(), &request.function, &prompt);
+
     let (opinion, answer) = match request.question {
         SwitchQuestion::Review { .. } => {
-            // This review has no calls to drop.
-            let read = |text: &str| opinion::read(&format!("{text}\n\ndrop: none"), &Listing::default());
-            conversation.decide(&prompt, &["verdict", "reason"], read).await?.unzip()
+            conversation.decide(&prompt, &["verdict", "reason"], read_verdict).await?.unzip()
         }
         _ => (None, conversation.ask(&prompt, None, &has_code).await?),
     };
-    let Generation { prompt_tokens, completion_tokens, .. } = request.generation;
-    if matches!(request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
-        let template = &model.prompts().switches;
-        request.generation = Generation {
-            prompt: template.name.clone(),
-            prompt_sha256: template.sha256.clone(),
-            completion: answer.clone().unwrap_or_default(),
-            reviewer: request.generation.reviewer,
-            reader: request.generation.reader,
-            ..model.empty_generation(seed)
-        };
-    } else if answer.is_none() {
-        tracing::warn!(
-            step,
+
+    note_who_answered(&mut request, model, answer.as_deref(), random_seed);
+    request.generation.prompt_tokens += conversation.prompt_tokens;
+    request.generation.completion_tokens += conversation.completion_tokens;
+    Ok(SwitchReply { request, answer, opinion, wants_review })
+}
+
+fn render_question(
+    prompts: &Prompts,
+    seed: &Function,
+    question: &SwitchQuestion,
+    run_seed: u64,
+) -> Result<String, minijinja::Error> {
+    let defaults = PromptVariables::default();
+    let function_with = |code: &str| Function { code: code.into(), ..Function::default() };
+
+    match question {
+        SwitchQuestion::Write => derive::prompt(&prompts.switches, seed, defaults, run_seed),
+        SwitchQuestion::Repair { answer, problem } => {
+            let variables = PromptVariables { answer: Some(answer), problem: Some(problem), ..defaults };
+            derive::prompt(&prompts.switches, seed, variables, run_seed)
+        }
+        SwitchQuestion::Review { draft, evidence } => {
+            let variables = PromptVariables { numbered_calls: evidence, may_mend: !draft.is_mended, ..defaults };
+            prompts.review_switches.render(&function_with(&draft.switched_code), variables)
+        }
+        SwitchQuestion::Attempt { prompt, .. } => Ok(format!("{prompt}\n{}", OPEN_POINTS.trim_end())),
+        SwitchQuestion::Clarify { draft, evidence } => {
+            let variables = PromptVariables { numbered_calls: evidence, ..defaults };
+            prompts.clarify_switches.render(&function_with(&draft.switched_code), variables)
+        }
+    }
+}
+
+/// Returns the length of the prompt's start that other functions share. Each template is tried, and the one that has
+/// rendered the prompt gives the longest start.
+fn fixed_bytes(prompts: &Prompts, seed: &Function, prompt: &str) -> usize {
+    let templates = [&prompts.switches, &prompts.review_switches, &prompts.clarify_switches];
+    let lengths = templates.map(|template| derive::fixed_start(template, seed, prompt).len());
+    lengths.into_iter().max().unwrap_or_default()
+}
+
+/// Reads the verdict of a review. This review has no calls to drop, but [`opinion::read`] demands a list of them.
+fn read_verdict(text: &str) -> Option<Opinion> {
+    opinion::read(&format!("{text}\n\ndrop: none"), &Listing::default())
+}
+
+/// Notes in the request's [`Generation`] that `model` has written, reviewed or attempted the function.
+fn note_who_answered(request: &mut SwitchRequest, model: &ModelWriter, answer: Option<&str>, random_seed: u64) {
+    let generation = &mut request.generation;
+    match request.question {
+        SwitchQuestion::Write | SwitchQuestion::Repair { .. } => {
+            let template = &model.prompts().switches;
+            *generation = Generation {
+                prompt: template.name.clone(),
+                prompt_sha256: template.sha256.clone(),
+                completion: answer.unwrap_or_default().to_owned(),
+                prompt_tokens: generation.prompt_tokens,
+                completion_tokens: generation.completion_tokens,
+                reviewer: generation.reviewer.take(),
+                reader: generation.reader.take(),
+                ..model.empty_generation(random_seed)
+            };
+        }
+        _ if answer.is_none() => tracing::warn!(
+            step = step_of(&request.question),
             id = request.function.id,
             "a question of a review has got no usable answer, so it is left out"
-        );
-    } else if matches!(request.question, SwitchQuestion::Attempt { .. }) {
-        request.generation.reader = Some(model.model().to_owned());
-    } else {
-        request.generation.reviewer = Some(model.model().to_owned());
+        ),
+        SwitchQuestion::Attempt { .. } => generation.reader = Some(model.model().to_owned()),
+        SwitchQuestion::Review { .. } | SwitchQuestion::Clarify { .. } => {
+            generation.reviewer = Some(model.model().to_owned());
+        }
     }
-    request.generation.prompt_tokens = prompt_tokens + conversation.tokens[0];
-    request.generation.completion_tokens = completion_tokens + conversation.tokens[1];
-    Ok(SwitchReply { request, answer, opinion, wants_review })
 }

@@ -22,28 +22,67 @@ use crate::{
 /// How long the trial waits for a server that fails or limits the rate.
 const MAX_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
 
+/// How often the trial tries again after it has waited for [`MAX_WAIT`] while answers were coming.
 const MAX_REPEATS: usize = 4;
-/// Fewer tokens than this may be an error of the estimate.
-const MIN_THOUGHTS: u64 = 50;
+
+/// A model counts as thinking from this many tokens of thoughts on. Fewer may be an error of the estimate.
+const MIN_THOUGHT_TOKENS: u64 = 50;
 
 /// One result of a trial.
 #[derive(Debug)]
-pub struct Finding {
+pub struct TrialFinding {
     /// What was tried.
     pub subject: &'static str,
-    /// Whether it works without restrictions.
+    /// Whether the subject works without restrictions.
     pub is_fine: bool,
     /// What was found.
     pub explanation: String,
 }
 
-/// Asks the server at `url`, which is one of `llm`, for the inputs of a function, in JSON if it can.
+impl TrialFinding {
+    fn fine(subject: &'static str, explanation: impl Into<String>) -> Self {
+        Self { subject, is_fine: true, explanation: explanation.into() }
+    }
+
+    fn restricted(subject: &'static str, explanation: impl Into<String>) -> Self {
+        Self { subject, is_fine: false, explanation: explanation.into() }
+    }
+}
+
+/// Tries the server at `url`, which is one of the servers in `llm`. The model is asked for the inputs of a function,
+/// in JSON if it can, and takes the test for reviews.
 ///
 /// # Errors
 /// A run with this server would fail or wait.
-pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str) -> Result<Vec<Finding>, Failure> {
+pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str) -> Result<Vec<TrialFinding>, Failure> {
+    let settings = settings_for_trial(settings, llm, url);
+    settings.check()?;
+    let budget = settings.budget(Usage::default())?;
+    let writer = ModelWriter::start(&settings, &SharedServers::default(), &Metrics::unregistered()?, &budget).await?;
+
+    let inputs_finding = try_inputs(&writer, &budget).await?;
+    let review_finding = try_review(&writer, &budget).await?;
+
+    let usage = budget.total();
+    let mut findings = vec![
+        TrialFinding::fine("model", writer.model()),
+        describe_adaptations(&writer),
+        inputs_finding,
+        review_finding,
+        TrialFinding::fine("usage", format!("this trial took {} requests and {} tokens", usage.calls, usage.tokens())),
+    ];
+
+    let thought_tokens = writer.client().usual_thoughts();
+    if thought_tokens >= MIN_THOUGHT_TOKENS {
+        findings.push(TrialFinding::restricted("thinking", cost_of_thinking(thought_tokens, llm.billed_price()?)));
+    }
+    Ok(findings)
+}
+
+/// Returns settings that send one question for JSON to the server at `url`, without a cache and without repairs.
+fn settings_for_trial(settings: &WriterSettings, llm: &LlmSettings, url: &str) -> WriterSettings {
     let servers = ServerSettings { llm_url: vec![url.to_owned()], cache: None, ..llm.servers.clone() };
-    let settings = WriterSettings {
+    WriterSettings {
         llm: LlmSettings { servers, max_wait: Some(MAX_WAIT), ..llm.clone() },
         own_models: Vec::new(),
         output: WriterOutput {
@@ -54,62 +93,70 @@ pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str)
             ..settings.output.clone()
         },
         ..settings.clone()
-    };
-    settings.check()?;
-    let budget = settings.budget(Usage::default())?;
-    let writer = ModelWriter::start(&settings, &SharedServers::default(), &Metrics::unregistered()?, &budget).await?;
-    let (is_fine, inputs) = match while_answered(&budget, || writer.write(easy_function(), 1, false)).await {
-        Ok(StageDecision::Pass(inputs)) => match inputs.generation.method.write {
-            WriteMethod::Structured => (true, "written under a JSON schema".to_owned()),
-            WriteMethod::Salvaged => (false, "cut short: raise --max-tokens".to_owned()),
-            _ => (false, "written as Python code: the server refuses or ignores JSON schemas".to_owned()),
-        },
-        Ok(StageDecision::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
-        Err(StageError::Refused(why)) => (false, format!("none for a small function: {why}")),
-        Err(error) => return Err(Failure::Unavailable(error.to_string())),
-    };
-    let grade = while_answered(&budget, || exam::take(&writer))
-        .await
-        .map_err(|error| Failure::Unavailable(error.to_string()))?;
-    let review = format!("--review auto is {}: {}", if grade.has_passed { "on" } else { "off" }, grade.explanation);
-    let (changes, usage) = (writer.adaptations().join(", "), budget.total());
-    let finding = |subject, is_fine, explanation| Finding { subject, is_fine, explanation };
-    let mut findings = vec![
-        finding("model", true, writer.model().to_owned()),
-        finding("fields", changes.is_empty(), if changes.is_empty() { "all are accepted".into() } else { changes }),
-        finding("inputs", is_fine, inputs),
-        finding("review", grade.has_passed, review),
-        finding("usage", true, format!("this trial took {} requests and {} tokens", usage.calls, usage.tokens())),
-    ];
-    let thoughts = writer.client().usual_thoughts();
-    if thoughts >= MIN_THOUGHTS {
-        findings.push(finding("thinking", false, cost_of_thinking(thoughts, llm.billed_price()?)));
     }
-    Ok(findings)
 }
 
-/// Long thoughts outlast [`MAX_WAIT`]. So this tries again while answers come. None is paid for twice.
-async fn while_answered<T, F>(budget: &Budget, attempt: impl Fn() -> F) -> Result<T, StageError>
+/// Asks for the inputs of a very simple function.
+async fn try_inputs(writer: &ModelWriter, budget: &Budget) -> Result<TrialFinding, Failure> {
+    let restricted = |explanation: &str| TrialFinding::restricted("inputs", explanation);
+
+    Ok(match retry_while_answers_come(budget, || writer.write(easy_function(), 1, false)).await {
+        Ok(StageDecision::Pass(inputs)) => match inputs.generation.method.write {
+            WriteMethod::Structured => TrialFinding::fine("inputs", "written under a JSON schema"),
+            WriteMethod::Salvaged => restricted("cut short: raise --max-tokens"),
+            _ => restricted("written as Python code: the server refuses or ignores JSON schemas"),
+        },
+        Ok(StageDecision::Reject(rejection)) => restricted(&format!("none for a small function: {}", rejection.detail)),
+        Err(StageError::Refused(why)) => restricted(&format!("none for a small function: {why}")),
+        Err(error) => return Err(Failure::Unavailable(error.to_string())),
+    })
+}
+
+/// Lets the model take the test of `--review auto`.
+async fn try_review(writer: &ModelWriter, budget: &Budget) -> Result<TrialFinding, Failure> {
+    let result = retry_while_answers_come(budget, || exam::take(writer)).await;
+    let grade = result.map_err(|error| Failure::Unavailable(error.to_string()))?;
+
+    let on_or_off = if grade.has_passed { "on" } else { "off" };
+    let explanation = format!("--review auto is {on_or_off}: {}", grade.explanation);
+    Ok(TrialFinding { subject: "review", is_fine: grade.has_passed, explanation })
+}
+
+/// Says which fields of the requests had to be changed for the server.
+fn describe_adaptations(writer: &ModelWriter) -> TrialFinding {
+    let adaptations = writer.adaptations().join(", ");
+    if adaptations.is_empty() {
+        return TrialFinding::fine("fields", "all are accepted");
+    }
+    TrialFinding::restricted("fields", adaptations)
+}
+
+/// Repeats an `attempt` that has run out of time although the model has produced tokens. A model with long thoughts
+/// needs more than [`MAX_WAIT`]. No answer is paid for twice.
+async fn retry_while_answers_come<T, F>(budget: &Budget, attempt: impl Fn() -> F) -> Result<T, StageError>
 where
     F: Future<Output = Result<T, StageError>>,
 {
-    let answers = || budget.total().steps.values().map(|step| step.completion_tokens).sum::<u64>();
+    let completion_tokens = || budget.total().steps.values().map(|step| step.completion_tokens).sum::<u64>();
+
     for _ in 0..MAX_REPEATS {
-        let before = answers();
+        let tokens_before = completion_tokens();
         match attempt().await {
-            Err(StageError::Unavailable(_)) if answers() > before + MIN_THOUGHTS => {}
+            Err(StageError::Unavailable(_)) if completion_tokens() > tokens_before + MIN_THOUGHT_TOKENS => {}
             result => return result,
         }
     }
     attempt().await
 }
 
+/// Tells the user what it costs for 1,000 functions if the model thinks for `per_answer` tokens before each answer.
 fn cost_of_thinking(per_answer: u64, price: Option<Price>) -> String {
     let tokens = (1_000.0 * answers_per_function()) as u64 * per_answer;
     let cost = match price {
         Some(price) => format!(", which cost {:.2}", price.of(Tokens::new(0, tokens))),
         None => " (--price gives their cost)".to_owned(),
     };
+
     format!(
         "the model thinks for about {per_answer} tokens before an answer. For 1,000 functions, that adds {:.1} million \
          tokens to the estimate of --dry-run{cost}. Harder functions take more",

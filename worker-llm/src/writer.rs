@@ -1,4 +1,7 @@
-//! The pipeline stage that turns a function into example inputs.
+//! Gets example inputs for a function, from rules or from a model, and completes them.
+//!
+//! [`Writer`] owns the models of a process. It is also the whole pipeline stage of the command `write-inputs`, which
+//! has no reviews.
 
 use std::sync::Arc;
 
@@ -53,10 +56,94 @@ pub struct Writer {
     /// One for each of [`WriterSettings::models`]. Empty for the builtin writer.
     pub(crate) models: Vec<ModelWriter>,
     pub(crate) settings: WriterSettings,
-    /// The value of `--inputs`.
-    min_inputs: usize,
     metrics: Metrics,
     budget: Budget,
+}
+
+impl Writer {
+    /// Writes or repairs the inputs of one function. If the function `is_reviewed`, the model may decline it, once.
+    ///
+    /// # Errors
+    /// A server fails. An unusable answer is no error.
+    pub(crate) async fn write(
+        &self,
+        task: WriteTask,
+        run_seed: u64,
+        is_reviewed: bool,
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
+        let function_seed = request_seed(run_seed, &task.function().id);
+        let step = self.choose_step(task, run_seed);
+
+        // If all earlier inputs have failed, the known calls among them may be the cause. They are not added again.
+        let have_all_inputs_failed = matches!(&step, WriteStep::Repair(request) if !request.keep);
+
+        let decision = match step {
+            WriteStep::Written(decision) => *decision,
+            WriteStep::Repair(request) => self.writing_model().repair(*request, function_seed).await?,
+            WriteStep::Ask { function, may_decline, fallback } => {
+                let answer = self.writing_model().write(*function, function_seed, is_reviewed && may_decline).await?;
+                writing::take_answer(answer, fallback, run_seed)
+            }
+        };
+        let mut written = match decision {
+            StageDecision::Pass(written) if written.declined.is_none() => written,
+            rejected_or_declined => return Ok(rejected_or_declined),
+        };
+
+        // The reference profile leaves the inputs as they were written.
+        if !self.settings.output.ignores_calls {
+            fit_inputs_to_program(&mut written);
+        }
+        if written.generation.method.write != WriteMethod::Builtin && !have_all_inputs_failed {
+            known_calls::add_to(&mut written);
+        }
+        self.add_changed_copies(&mut written, function_seed);
+
+        self.metrics.written.with_label_values(&[&written.generation.method.to_string()]).inc();
+        Ok(StageDecision::Pass(written))
+    }
+
+    /// Lets [`review::writing`] decide what the task needs. If rules write the inputs, the step already has them.
+    fn choose_step(&self, task: WriteTask, run_seed: u64) -> WriteStep {
+        let ignores_calls = self.settings.output.ignores_calls;
+        match task {
+            WriteTask::Write(mut function) => {
+                known_calls::prepare(&mut function, ignores_calls);
+                writing::begin(function, self.settings.rules(), run_seed)
+            }
+            WriteTask::Repair(mut request) => {
+                known_calls::prepare(&mut request.inputs.function, ignores_calls);
+                writing::repair(request, self.settings.rules())
+            }
+        }
+    }
+
+    fn writing_model(&self) -> &ModelWriter {
+        self.model(Role::Writer).expect("without a model, rules write all inputs")
+    }
+
+    /// Adds changed copies of the inputs until there are as many as `--inputs` asks for.
+    fn add_changed_copies(&self, written: &mut GeneratedInputs, seed: u64) {
+        let wanted = self.settings.output.inputs as usize;
+        if wanted > 0 {
+            let added = fill(written, wanted, seed);
+            self.metrics.mutated_inputs.inc_by(added as u64);
+        }
+    }
+}
+
+/// Changes the code of the inputs so that it works beside the function's program.
+fn fit_inputs_to_program(written: &mut GeneratedInputs) {
+    let program = written.function.program();
+
+    // An import in the inputs must not rebind a name of the program.
+    written.examples = without_clashing_imports(&written.examples, &program);
+
+    // If the inputs define record types for their arguments, these definitions move into the program.
+    if let Some((definitions, remaining_examples)) = split_records(&written.examples, &written.examples, &program) {
+        written.function.add_to_context(&definitions);
+        written.examples = remaining_examples;
+    }
 }
 
 impl Writer {
@@ -76,40 +163,44 @@ impl Writer {
         metrics: Metrics,
     ) -> Result<Arc<Self>, Failure> {
         settings.check()?;
+
         let mut models = Vec::new();
-        for llm in settings.models().into_iter().filter(|_| settings.output.writer != WriterKind::Builtin) {
-            let own = WriterSettings { llm: llm.clone(), ..settings.clone() };
-            let model = ModelWriter::start(&own, servers, &metrics, &budget).await;
-            models.push(model.map_err(|failure| of_role(llm.role_name(), failure))?);
+        if settings.output.writer != WriterKind::Builtin {
+            for llm in settings.models() {
+                let model_settings = WriterSettings { llm: llm.clone(), ..settings.clone() };
+                let started = ModelWriter::start(&model_settings, servers, &metrics, &budget).await;
+                models.push(started.map_err(|failure| with_role_flag(llm.role_name(), failure))?);
+            }
         }
-        Ok(Arc::new(Self {
-            models,
-            settings: settings.clone(),
-            min_inputs: settings.output.inputs as usize,
-            metrics,
-            budget,
-        }))
+
+        Ok(Arc::new(Self { models, settings: settings.clone(), metrics, budget }))
     }
 
     /// The model that has a role. `None` for the builtin writer, and if this process does not serve the role.
     pub(crate) fn model(&self, role: Role) -> Option<&ModelWriter> {
-        let name = self.settings.llm_of(role).role_name();
-        self.models.iter().find(|model| model.role_name() == name).filter(|_| self.settings.serves(role))
+        if !self.settings.serves(role) {
+            return None;
+        }
+        let role_name = self.settings.llm_of(role).role_name();
+        self.models.iter().find(|model| model.role_name() == role_name)
     }
 
-    /// The clients of all models, with that of the last step first.
+    /// The clients of all models, in the order reader, reviewer, writer.
     pub fn clients(&self) -> impl Iterator<Item = &Client> {
         self.models.iter().rev().map(ModelWriter::client)
     }
 
-    /// All that the result of the review test depends on. `None` if this process takes no such test.
+    /// Everything that decides the result of the test of `--review auto`. `None` if this process takes no such test.
     pub fn test_identity(&self) -> Option<Value> {
-        let reviewer = self.model(Role::Reviewer).filter(|_| self.settings.output.review == ReviewMode::Auto)?;
+        if self.settings.output.review != ReviewMode::Auto {
+            return None;
+        }
+        let reviewer = self.model(Role::Reviewer)?;
         let identity = json!({ "model": reviewer.model(), "prompt": reviewer.prompts().review.sha256 });
         Some(self.settings.llm_of(Role::Reviewer).with_sampling(identity))
     }
 
-    /// Takes the review test.
+    /// Lets the reviewer take the test of `--review auto`.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if no server works.
@@ -123,13 +214,14 @@ impl Writer {
         &self.budget
     }
 
-    /// How the requests differ from what the settings say, in words.
+    /// Describes how the requests were changed to suit the servers.
     pub fn adaptations(&self) -> Vec<String> {
-        let of_model = |model: &ModelWriter| {
-            let role = model.role_name().map(|role| format!("--{role}: ")).unwrap_or_default();
-            model.adaptations().into_iter().map(move |change| format!("{role}{change}"))
-        };
-        self.models.iter().flat_map(of_model).collect()
+        let mut adaptations = Vec::new();
+        for model in &self.models {
+            let role_flag = model.role_name().map(|role| format!("--{role}: ")).unwrap_or_default();
+            adaptations.extend(model.adaptations().into_iter().map(|change| format!("{role_flag}{change}")));
+        }
+        adaptations
     }
 
     /// The metrics of the writer. The caller has to register them.
@@ -142,63 +234,6 @@ impl Writer {
         let Some(model) = self.models.first() else { return json!({ "model": "builtin" }) };
         let name_of = |role| self.model(role).map(ModelWriter::model);
         model.prompts().identity([Some(model.model()), name_of(Role::Reviewer), name_of(Role::Reader)])
-    }
-}
-
-impl Writer {
-    /// Does a task. A model that `reviews` may decline a function, once.
-    ///
-    /// # Errors
-    /// A server fails. An unusable answer is no error.
-    pub(crate) async fn write(
-        &self,
-        mut task: WriteTask,
-        seed: u64,
-        reviews: bool,
-    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
-        let request_seed = request_seed(seed, &task.function().id);
-        let function = match &mut task {
-            WriteTask::Write(function) => function,
-            WriteTask::Repair(request) => &mut request.inputs.function,
-        };
-        known_calls::prepare(function, self.settings.output.ignores_calls);
-        let step = match task {
-            WriteTask::Write(function) => writing::begin(function, self.settings.rules(), seed),
-            WriteTask::Repair(request) => writing::repair(request, self.settings.rules()),
-        };
-        // If all of a model's list failed, the calls in it may be the cause.
-        let have_calls_failed = matches!(&step, WriteStep::Repair(request) if !request.keep);
-        let model = || self.model(Role::Writer).expect("without a model, rules write all inputs");
-        let verdict = match step {
-            WriteStep::Written(verdict) => *verdict,
-            WriteStep::Repair(request) => model().repair(*request, request_seed).await?,
-            WriteStep::Ask { function, may_decline, fallback } => {
-                let answer = model().write(*function, request_seed, reviews && may_decline).await?;
-                writing::take_answer(answer, fallback, seed)
-            }
-        };
-        let mut written = match verdict {
-            StageDecision::Pass(written) if written.declined.is_none() => written,
-            other => return Ok(other),
-        };
-        if !self.settings.output.ignores_calls {
-            written.examples = without_clashing_imports(&written.examples, &written.function.program());
-        }
-        if !self.settings.output.ignores_calls
-            && let Some((records, rest)) =
-                split_records(&written.examples, &written.examples, &written.function.program())
-        {
-            written.function.add_to_context(&records);
-            written.examples = rest;
-        }
-        if written.generation.method.write != WriteMethod::Builtin && !have_calls_failed {
-            known_calls::add_to(&mut written);
-        }
-        if self.min_inputs > 0 {
-            self.metrics.mutated_inputs.inc_by(fill(&mut written, self.min_inputs, request_seed) as u64);
-        }
-        self.metrics.written.with_label_values(&[&written.generation.method.to_string()]).inc();
-        Ok(StageDecision::Pass(written))
     }
 }
 
@@ -220,13 +255,15 @@ impl Stage for Writer {
     }
 }
 
-/// Says which role's model has failed.
-fn of_role(role: Option<&str>, failure: Failure) -> Failure {
-    match (role, failure) {
-        (Some(role), Failure::Usage(problem)) if !problem.starts_with(llm::OTHER_MODEL) => {
+/// Puts the flag of the role, such as `--reviewer`, in front of the message of a model that could not start.
+fn with_role_flag(role: Option<&str>, failure: Failure) -> Failure {
+    let Some(role) = role else { return failure };
+    match failure {
+        // The message about another model names the role already.
+        Failure::Usage(problem) if !problem.starts_with(llm::OTHER_MODEL) => {
             Failure::Usage(format!("--{role}: {problem}"))
         }
-        (Some(role), Failure::Unavailable(problem)) => Failure::Unavailable(format!("--{role}: {problem}")),
-        (_, failure) => failure,
+        Failure::Unavailable(problem) => Failure::Unavailable(format!("--{role}: {problem}")),
+        failure => failure,
     }
 }

@@ -1,69 +1,133 @@
-//! Finds the labelled values in a model's answer, such as `drop: 1, 4`. Markdown, JSON, tables and tags around a label
-//! are decoration.
+//! Finds the labelled values in a model's answer, such as `drop: 1, 4`.
+//!
+//! Models decorate labels in many ways: `**Drop:** 1`, `"drop": [1]`, `| drop | 1 |`, `<drop>1</drop>`, or the heading
+//! `## Drop`. All of these are understood.
 
 const LABELS: [&str; 6] = ["skip", "verdict", "reason", "mask", "drop", "invalid"];
-/// So many words may stand before a label, as in `My final verdict:`.
+
+/// At most this many words may stand before a label, as in `My final verdict:`.
 const MAX_LEADING_WORDS: usize = 2;
 
-/// A label, and the text up to the next one.
+/// A label, and the text up to the next label.
 #[derive(Debug, PartialEq)]
-pub struct Field {
+pub struct LabelledField {
     pub label: &'static str,
     pub text: String,
 }
 
-/// The fields outside of Python code, in order.
-pub fn fields(answer: &str) -> Vec<Field> {
-    let (mut fields, mut is_code) = (Vec::<Field>::new(), false);
-    for mut line in answer.lines() {
-        if let Some(language) = line.trim().strip_prefix("```").filter(|it| !it.contains('`')) {
-            is_code = language.to_lowercase().starts_with("py");
-            line = "";
+/// A line that is split at a label.
+struct SplitLine<'a> {
+    /// The text that still belongs to the previous field.
+    before: &'a str,
+    label: &'static str,
+    /// The text after the label and its separator.
+    after: &'a str,
+}
+
+/// Returns the fields of an answer in their order. Blocks of Python code are skipped.
+pub fn fields(answer: &str) -> Vec<LabelledField> {
+    let mut fields = Vec::new();
+    let mut is_in_python_block = false;
+
+    for line in answer.lines() {
+        let fence_language = language_of_fence(line);
+        if let Some(language) = fence_language {
+            is_in_python_block = language.to_lowercase().starts_with("py");
         }
-        let mut rest = if is_code { "" } else { line };
-        let mut begins_line = true;
-        while let Some((before, label, after)) = next_label(rest, begins_line) {
-            fields.last_mut().into_iter().for_each(|field| field.text += before);
-            fields.push(Field { label, text: String::new() });
-            (rest, begins_line) = (after, false);
-        }
-        if let Some(field) = fields.last_mut() {
-            field.text.extend([rest.replace(&format!("</{}>", field.label), "").as_str(), "\n"]);
-        }
+
+        // A fence or a line of code counts as an empty line.
+        let is_prose = fence_language.is_none() && !is_in_python_block;
+        add_line(&mut fields, if is_prose { line } else { "" });
     }
     fields
 }
 
-fn is_decoration(it: char) -> bool {
-    it.is_whitespace() || "*_`\"'".contains(it)
+/// If the line opens or closes a code block, returns the name of the language after the fence, which may be empty.
+fn language_of_fence(line: &str) -> Option<&str> {
+    line.trim().strip_prefix("```").filter(|language| !language.contains('`'))
 }
 
-/// Splits a line at its first label: what belongs to the field before, the label, and its value.
-fn next_label(line: &str, begins_line: bool) -> Option<(&str, &'static str, &str)> {
-    let lower = line.to_ascii_lowercase();
-    let mut found: Vec<_> =
-        LABELS.iter().flat_map(|label| lower.match_indices(label).map(|(at, _)| (at, *label))).collect();
-    found.sort_unstable();
-    found.into_iter().find_map(|(at, label)| {
-        let (before, after) = (&line[..at], line[at + label.len()..].trim_start_matches(is_decoration));
-        if before.ends_with(|it: char| it.is_alphanumeric() || it == '/') {
-            return None;
+/// Begins a new field at each label in the line. All other text is appended to the latest field.
+fn add_line(fields: &mut Vec<LabelledField>, line: &str) {
+    let mut rest = line;
+    let mut begins_line = true;
+    while let Some(split) = split_at_first_label(rest, begins_line) {
+        if let Some(previous) = fields.last_mut() {
+            previous.text += split.before;
         }
-        let is_heading = after.is_empty() && before.contains(['#', '*']);
-        let value = match before.strip_suffix('<') {
-            Some(before) => return Some((before, label, after.strip_prefix('>')?)),
-            None if is_heading && begins_line => after,
-            None if label == "mask" && after.starts_with('=') => return None, // an argument of a call
-            None => after.strip_prefix([':', '：', '=', '|'])?,
-        };
-        // Within a line, a label follows the end of a sentence, or of another field.
-        let clause = before.rfind([',', ';', '{', '|', '.']).map_or(0, |end| end + 1);
-        let (earlier, leading) = before.split_at(clause);
-        let words = leading.split(|it: char| !it.is_alphabetic()).filter(|it| !it.is_empty()).count();
-        let is_in_remark = leading.contains([':', '(']) || earlier.matches('(').count() > earlier.matches(')').count();
-        let is_label = (begins_line || clause > 0) && words <= MAX_LEADING_WORDS && !is_in_remark;
-        // The number of an enumeration belongs to no field.
-        is_label
-            .then(|| (if begins_line && !earlier.contains(char::is_alphabetic) { "" } else { earlier }, label, value))
-    })
+        fields.push(LabelledField { label: split.label, text: String::new() });
+        rest = split.after;
+        begins_line = false;
+    }
+
+    if let Some(field) = fields.last_mut() {
+        let closing_tag = format!("</{}>", field.label);
+        field.text += &rest.replace(&closing_tag, "");
+        field.text.push('\n');
+    }
+}
+
+/// Splits `text` at its first label. `begins_line` is false if `text` is the rest of a line after another label.
+fn split_at_first_label(text: &str, begins_line: bool) -> Option<SplitLine<'_>> {
+    let lowercase = text.to_ascii_lowercase();
+    let mut candidates = Vec::new();
+    for label in LABELS {
+        candidates.extend(lowercase.match_indices(label).map(|(start, _)| (start, label)));
+    }
+    candidates.sort_unstable();
+
+    candidates.into_iter().find_map(|(start, label)| split_at_label(text, start, label, begins_line))
+}
+
+/// Splits `text` at the word `label`, which begins at the byte `start`. Returns `None` if it is an ordinary word there.
+fn split_at_label<'a>(text: &'a str, start: usize, label: &'static str, begins_line: bool) -> Option<SplitLine<'a>> {
+    let before = &text[..start];
+    let after = text[start + label.len()..].trim_start_matches(is_decoration);
+
+    // The label is only the end of a longer word, or stands in a closing tag.
+    if before.ends_with(|character: char| character.is_alphanumeric() || character == '/') {
+        return None;
+    }
+    if let Some(before_tag) = before.strip_suffix('<') {
+        return Some(SplitLine { before: before_tag, label, after: after.strip_prefix('>')? });
+    }
+    // `mask=` is more likely an argument of a call.
+    if label == "mask" && after.starts_with('=') {
+        return None;
+    }
+
+    // Only a heading needs no separator after the label.
+    let is_heading = begins_line && after.is_empty() && before.contains(['#', '*']);
+    let after = if is_heading { after } else { after.strip_prefix([':', '：', '=', '|'])? };
+
+    let before = text_of_previous_field(before, begins_line)?;
+    Some(SplitLine { before, label, after })
+}
+
+/// Returns the part of the text `before` a label that belongs to the previous field. Returns `None` if no label can
+/// follow this text: a label must stand near the start of its line or clause, and not inside a remark.
+fn text_of_previous_field(before: &str, begins_line: bool) -> Option<&str> {
+    let clause_start = before.rfind([',', ';', '{', '|', '.']).map_or(0, |separator| separator + 1);
+    let (earlier_clauses, lead_in) = before.split_at(clause_start);
+
+    let begins_line_or_clause = begins_line || clause_start > 0;
+    let leading_words = alphabetic_words(lead_in).count();
+    let has_open_parenthesis = earlier_clauses.matches('(').count() > earlier_clauses.matches(')').count();
+    let is_in_remark = lead_in.contains([':', '(']) || has_open_parenthesis;
+    if !begins_line_or_clause || leading_words > MAX_LEADING_WORDS || is_in_remark {
+        return None;
+    }
+
+    // In `2. drop: 1`, the number of the enumeration belongs to no field.
+    let is_only_numbering = begins_line && !earlier_clauses.contains(char::is_alphabetic);
+    Some(if is_only_numbering { "" } else { earlier_clauses })
+}
+
+/// Returns each run of letters in a text.
+pub fn alphabetic_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|character: char| !character.is_alphabetic()).filter(|word| !word.is_empty())
+}
+
+fn is_decoration(character: char) -> bool {
+    character.is_whitespace() || "*_`\"'".contains(character)
 }

@@ -1,8 +1,22 @@
-//! Reads a model's judgement: labelled values, a block of calls, and a block with a rewrite. An answer is read whole or
-//! not at all. If it can be understood in two ways, the model is asked again.
+//! Reads the answer of a reviewer, which looks like this and may be followed by blocks of Python code:
+//!
+//! ```text
+//! verdict: keep
+//! reason: It counts the runs of equal values.
+//! drop: 2, 5
+//! invalid: none
+//! ```
+//!
+//! An answer is read whole or not at all. If it can be understood in two ways, the model is asked again.
+//!
+//! `fields` splits the answer at its labels. `verdict` reads the verdict and its reason. `calls` reads the lists of
+//! calls, with the help of `numbers` and `tokens`.
 
+mod calls;
 mod fields;
 mod numbers;
+mod tokens;
+mod verdict;
 
 use python::{
     answer::{generator_in, program_in},
@@ -13,156 +27,132 @@ use records::{
     review::{Fault, Listing, Opinion},
 };
 
-use self::fields::{Field, fields};
+pub use self::verdict::VERDICTS;
+use self::{
+    calls::ListedCalls,
+    fields::{LabelledField, fields},
+    verdict::{ReviewerVerdict, explanation, lowercase_words},
+};
 
-/// Longest explanation in `rejected/`.
-const MAX_SENTENCE_CHARS: usize = 400;
-
-/// The verdicts, and the fault that each stands for.
-pub const VERDICTS: [(&str, Option<Reason>); 4] = [
-    ("keep", None),
-    ("buggy", Some(Reason::Buggy)),
-    ("trivial", Some(Reason::Trivial)),
-    ("not_inferable", Some(Reason::NotInferable)),
-];
-
-/// The verdict with its reason and its calls. `None` if there is none, if it is unclear, or if it keeps the function
-/// without a word about its calls.
+/// Reads the last verdict of an answer, with its reason or its lists of calls. Returns `None` if there is no verdict,
+/// if it is unclear, or if it keeps the function without a word about its calls.
 pub fn read(text: &str, listing: &Listing) -> Option<Opinion> {
-    let all = fields(text);
-    let last = all.iter().rposition(|field| field.label == "verdict")?;
-    let (fault, mut prose) = verdict(&all[last].text)?;
-    // What a draft with another verdict says does not count.
-    let is_other = |field: &Field| field.label == "verdict" && verdict(&field.text).is_none_or(|it| it.0 != fault);
-    let own = if all.iter().any(is_other) { &all[last..] } else { &all[..] };
-    let find = |label: &str| own.iter().rfind(|field| field.label == label);
-    let opinion = match fault {
-        Some(reason) => {
-            Opinion { fault: Some(Fault { reason, sentence: sentence(find("reason")) }), ..Opinion::default() }
-        }
-        None => {
-            let has_own_list = all[last..].iter().any(|field| field.label == "drop");
-            let (dropped, after_drop) = dropped(if has_own_list { &all[last..] } else { own }, listing)?;
-            let (invalid, after_invalid) = find("invalid").map_or(Some(Default::default()), |it| calls(it, listing))?;
-            let is_last = |label| all[last..].iter().any(|field| field.label == label);
-            prose.extend(
-                [("drop", after_drop), ("invalid", after_invalid)]
-                    .into_iter()
-                    .filter(|it| is_last(it.0))
-                    .map(|it| it.1 + "\n"),
-            );
-            Opinion { kept: others(&dropped, listing), invalid, ..Opinion::default() }
+    let all_fields = fields(text);
+    let last_verdict = all_fields.iter().rposition(|field| field.label == "verdict")?;
+    let final_fields = &all_fields[last_verdict..];
+    let (verdict, mut later_prose) = ReviewerVerdict::read(&final_fields[0].text)?;
+
+    // If the model has changed its mind, the fields of its draft do not count.
+    let has_changed_mind = all_fields.iter().any(|field| is_other_verdict(field, verdict));
+    let valid_fields = if has_changed_mind { final_fields } else { &all_fields };
+
+    let opinion = match verdict {
+        ReviewerVerdict::Keep => read_lists_of_calls(valid_fields, final_fields, listing, &mut later_prose)?,
+        ReviewerVerdict::Reject(reason) => {
+            let sentence = explanation(last_field(valid_fields, "reason"));
+            Opinion { fault: Some(Fault { reason, sentence }), ..Opinion::default() }
         }
     };
-    let reasons = all[last..].iter().filter(|field| matches!(field.label, "reason" | "mask"));
-    prose.extend(reasons.filter_map(|field| Some(field.text.trim().split_once("\n\n")?.1)));
-    (!is_contradicted(fault, &words(&prose))).then_some(opinion)
+
+    // The model may take its verdict back in free text, as in "Wait, it is buggy after all."
+    for field in final_fields.iter().filter(|field| matches!(field.label, "reason" | "mask")) {
+        if let Some((_, further_paragraphs)) = field.text.trim().split_once("\n\n") {
+            later_prose += further_paragraphs;
+        }
+    }
+    if verdict.is_contradicted_by(&lowercase_words(&later_prose)) {
+        return None;
+    }
+    Some(opinion)
 }
 
-/// Whether a review says that the function's name is to be masked.
+/// Whether the field is a verdict that is unclear, or differs from `verdict`.
+fn is_other_verdict(field: &LabelledField, verdict: ReviewerVerdict) -> bool {
+    field.label == "verdict" && ReviewerVerdict::read(&field.text).is_none_or(|(other, _)| other != verdict)
+}
+
+/// Reads the lists `drop` and `invalid` of an answer that keeps the function. `final_fields` are those from the last
+/// verdict on. If a list is among them, the prose after that list is appended to `later_prose`.
+fn read_lists_of_calls(
+    valid_fields: &[LabelledField],
+    final_fields: &[LabelledField],
+    listing: &Listing,
+    later_prose: &mut String,
+) -> Option<Opinion> {
+    let is_final = |label| last_field(final_fields, label).is_some();
+
+    let fields_with_drop = if is_final("drop") { final_fields } else { valid_fields };
+    let dropped = ListedCalls::read_dropped(fields_with_drop, listing)?;
+    let invalid = match last_field(valid_fields, "invalid") {
+        Some(field) => ListedCalls::read(field, listing)?,
+        None => ListedCalls::default(),
+    };
+
+    for (label, list) in [("drop", &dropped), ("invalid", &invalid)] {
+        if is_final(label) {
+            later_prose.push_str(&list.prose);
+            later_prose.push('\n');
+        }
+    }
+    Some(Opinion { kept: dropped.other_indices(listing), invalid: invalid.indices, ..Opinion::default() })
+}
+
+/// Reads an answer that only has a list `drop`. Returns the indices of the executions that it does not drop.
+pub fn kept_calls(text: &str, listing: &Listing) -> Option<Vec<usize>> {
+    let dropped = ListedCalls::read_dropped(&fields(text), listing)?;
+    Some(dropped.other_indices(listing))
+}
+
+/// Whether a review says that the function's name is to be hidden from the prompt.
 pub fn masks_name(text: &str) -> bool {
-    let said = fields(text).into_iter().rfind(|field| field.label == "mask").map(|field| words(&field.text));
-    said.is_some_and(|words| matches!(words[0].as_str(), "yes" | "true"))
+    let all_fields = fields(text);
+    let Some(field) = last_field(&all_fields, "mask") else { return false };
+    lowercase_words(&field.text).first().is_some_and(|word| word == "yes" || word == "true")
 }
 
-/// Why a function is of no use, if the answer to the request for its inputs says so.
+/// Reads an answer to the request for inputs. If it says `skip` in place of inputs, returns the function's fault.
 pub fn declined(text: &str) -> Option<Fault> {
-    let all = fields(text);
-    let find = |label: &str| all.iter().rfind(|field| field.label == label);
-    let said = words(find("skip")?.text.trim().lines().next()?).join("_");
-    let mut reasons = VERDICTS.into_iter().filter_map(|(_, fault)| fault).chain([Reason::NeedsObjects]);
-    let reason = reasons.find(|it| said.starts_with(it.as_str()))?;
-    Some(Fault { reason, sentence: sentence(find("reason")) })
+    let all_fields = fields(text);
+    let skip_line = last_field(&all_fields, "skip")?.text.trim().lines().next()?;
+    let in_snake_case = lowercase_words(skip_line).join("_");
+
+    let faults_of_review = VERDICTS.into_iter().filter_map(|(_, verdict)| verdict.fault());
+    let mut allowed_reasons = faults_of_review.chain([Reason::NeedsObjects]);
+    let reason = allowed_reasons.find(|reason| in_snake_case.starts_with(reason.as_str()))?;
+    Some(Fault { reason, sentence: explanation(last_field(&all_fields, "reason")) })
 }
 
-/// Adds the code in the answer to an opinion about the function `name`.
+fn last_field<'a>(fields: &'a [LabelledField], label: &str) -> Option<&'a LabelledField> {
+    fields.iter().rfind(|field| field.label == label)
+}
+
+/// Adds the code in the answer `text` to an opinion about the function `name`: further inputs, a rewrite of the
+/// function, and a generator of inputs.
 pub fn with_code(opinion: Opinion, text: &str, name: &str) -> Opinion {
     let blocks = closed_python_blocks(text);
-    Opinion {
-        examples: blocks
-            .iter()
-            .filter_map(|block| calls_in(block))
-            .reduce(|all, more| merged(&all, &more).unwrap_or(all)),
-        rewrite: program_in(text, name),
-        generator: generator_in(text, name).filter(|_| opinion.fault.is_none()),
-        ..opinion
+    let lists_of_inputs = blocks.iter().filter_map(|block| examples_in(block));
+    let examples = lists_of_inputs.reduce(|so_far, next| merged(&so_far, &next).unwrap_or(so_far));
+
+    let rewrite = program_in(text, name);
+    let generator = if opinion.fault.is_none() { generator_in(text, name) } else { None };
+    Opinion { examples, rewrite, generator, ..opinion }
+}
+
+/// Returns the inputs in a code block, as code that builds the list `examples`.
+fn examples_in(block: &str) -> Option<String> {
+    if let Ok(examples) = follow_up_examples_block(block) {
+        return Some(examples.source);
     }
-}
 
-/// The list `examples` of a block. A list of calls counts under any name, or without one.
-fn calls_in(block: &str) -> Option<String> {
-    let start = block.find("dict(").filter(|at| !block[..*at].contains(['(', ':']));
-    let entries = start.map(|at| block[at..].trim_end().trim_end_matches(']'));
-    let source = |text: &str| Some(follow_up_examples_block(text).ok()?.source);
-    source(block).or_else(|| source(&format!("examples = [{}\n]", entries?)))
-}
-
-/// The indices of the executions whose calls the answer does not drop.
-pub fn kept_calls(text: &str, listing: &Listing) -> Option<Vec<usize>> {
-    Some(others(&dropped(&fields(text), listing)?.0, listing))
-}
-
-/// The list `drop` with the prose after it, unless another such list or a later remark says otherwise.
-fn dropped(fields: &[Field], listing: &Listing) -> Option<(Vec<usize>, String)> {
-    let (from_list, count) = (&fields[fields.iter().position(|field| field.label == "drop")?..], listing.calls.len());
-    let named = numbers::read(&from_list[0].text, count)?.0;
-    let agrees = |field: &Field| match field.label {
-        "drop" if numbers::read(&field.text, count).is_none_or(|(other, _)| other != named) => false,
-        "invalid" => {
-            numbers::read(&field.text, count).is_none_or(|(_, prose)| !numbers::may_amend(&prose, &named, count))
-        }
-        _ => !numbers::may_amend(&field.text, &named, count),
-    };
-    calls(&from_list[0], listing).filter(|_| from_list.iter().all(agrees))
-}
-
-fn others(named: &[usize], listing: &Listing) -> Vec<usize> {
-    listing.calls.iter().map(|(index, _)| *index).filter(|index| !named.contains(index)).collect()
-}
-
-/// The indices of the executions that a field names, and the prose after them.
-fn calls(field: &Field, listing: &Listing) -> Option<(Vec<usize>, String)> {
-    let (numbers, prose) = numbers::read(&field.text, listing.calls.len())?;
-    let named = listing.calls.iter().zip(1..).filter(|(_, number)| numbers.contains(number));
-    Some((named.map(|((index, _), _)| *index).collect(), prose))
-}
-
-/// The words in lower case. `not inferable` is one.
-fn words(text: &str) -> Vec<String> {
-    let text = text
-        .to_lowercase()
-        .split(|it: char| !it.is_alphabetic())
-        .filter(|it| !it.is_empty())
-        .collect::<Vec<_>>()
-        .join(" ");
-    text.replace("not inferable", "not_inferable").split(' ').map(str::to_owned).collect()
-}
-
-fn named(word: &str) -> Option<Option<Reason>> {
-    VERDICTS.iter().find(|(name, _)| *name == word).map(|(_, fault)| *fault)
-}
-
-/// The verdict at the start of a text, and the text after its line.
-fn verdict(text: &str) -> Option<(Option<Reason>, String)> {
-    let mut lines = text.lines().skip_while(|line| !line.contains(char::is_alphabetic));
-    let words = words(lines.next()?);
-    let words = words.strip_prefix(&["reject".to_owned()]).unwrap_or(&words);
-    let fault = named(words.first()?)?;
-    (!is_contradicted(fault, words)).then(|| (fault, lines.flat_map(|line| [line, "\n"]).collect()))
-}
-
-/// Whether the words name a fault although the verdict is to keep, or the other way round.
-fn is_contradicted(fault: Option<Reason>, words: &[String]) -> bool {
-    let is_opposite = |at: usize| named(&words[at]).is_some_and(|other| other.is_some() != fault.is_some());
-    (0..words.len()).any(|at| is_opposite(at) && (at == 0 || words[at - 1] != "not"))
-}
-
-fn sentence(reason: Option<&Field>) -> String {
-    let line = reason.and_then(|field| field.text.lines().find(|line| line.contains(char::is_alphanumeric)));
-    let line =
-        line.unwrap_or("the model gave no reason").trim_matches(|it: char| it.is_whitespace() || "*|,}".contains(it));
-    let unquoted = ['"', '\''].iter().find_map(|quote| line.strip_prefix(*quote)?.strip_suffix(*quote));
-    unquoted.unwrap_or(line).chars().take(MAX_SENTENCE_CHARS).collect()
+    // A list of `dict(…)` also counts under another name, or without a name. After `(` or `:`, such a `dict` would be
+    // a part of other code.
+    let (before, from_first_entry) = block.split_at(block.find("dict(")?);
+    if before.contains(['(', ':']) {
+        return None;
+    }
+    let entries = from_first_entry.trim_end().trim_end_matches(']');
+    let examples = follow_up_examples_block(&format!("examples = [{entries}\n]")).ok()?;
+    Some(examples.source)
 }
 
 #[cfg(test)]
@@ -243,7 +233,9 @@ mod tests {
 
     #[test]
     fn the_last_verdict_counts_if_it_is_clear() {
-        let fault = |text: &str| read(text, &listing()).map(|it| it.fault.map(|it| (it.reason, it.sentence)));
+        let fault = |text: &str| {
+            read(text, &listing()).map(|opinion| opinion.fault.map(|fault| (fault.reason, fault.sentence)))
+        };
         let found = fault("Hm.\n**Verdict:** Not inferable\n**Reason:** `k` is arbitrary.");
         assert_eq!(found, Some(Some((Reason::NotInferable, "`k` is arbitrary.".into()))));
         for text in [
@@ -296,7 +288,7 @@ mod tests {
         let text =
             "```python\n[dict(a=1)]\n```\n```python\nmore = [dict(a=2)]\n```\n```python\nexamples += [dict(a=3)]\n```";
         let examples = with_code(Opinion::default(), text, "f").examples.unwrap_or_default();
-        assert_eq!(python::entries(&examples).map(|it| it.len()), Some(3), "{examples}");
+        assert_eq!(python::entries(&examples).map(|entries| entries.len()), Some(3), "{examples}");
     }
 
     #[test]

@@ -1,166 +1,225 @@
-//! Reads a list of numbered calls, such as `1, 4-6 (absurd)`. It reads all of the list, or nothing.
+//! Reads a list of numbered calls from a model's answer, such as `1, 4-6 (absurd)`.
+//!
+//! The prompt numbers the calls from 1 to `call_count`. Models add remarks to their lists, and a remark may name a
+//! further call or take one back. Half a list would keep the wrong calls, so in doubt nothing is read.
 
 use std::collections::BTreeSet;
 
-#[derive(Clone, Debug, PartialEq)]
-enum Token {
-    Number(usize),
-    Word(String),
-    /// Any dash, or `..`.
-    Dash,
-    Colon,
-    Comma,
-}
-use Token::{Colon, Comma, Dash, Number, Word};
+use super::tokens::{
+    ListToken::{self, Colon, Comma, Dash, Number, Word},
+    leading_number, skip_fillers, tokenize,
+};
 
-/// The numbers in the text of a field, and the prose after them. There are `count` calls, from 1.
-pub fn read(text: &str, count: usize) -> Option<(BTreeSet<usize>, String)> {
-    // An indented line goes on with the remark of its bullet.
-    let is_remark = |line: &str| line.starts_with("  ") && !matches!(without_prefix(&tokens(line)), [Number(_), ..]);
-    let has_bullets = text.lines().any(|line| line.starts_with(['-', '*', '•', '+']));
-    let mut lines =
-        text.lines().enumerate().filter(|(at, it)| *at == 0 || !has_bullets || !is_remark(it)).map(|it| it.1.trim());
-    let first = lines.next().unwrap_or_default().split(" # ").next().unwrap_or_default();
-    let is_empty = tokens(first).iter().all(|it| *it == Comma);
-    let is_open = is_empty && !first.contains(']') || first.ends_with(',') && !first.contains([']', '"']);
-    let mut numbers = if is_empty { first.contains('[').then(BTreeSet::new) } else { Some(line(first, count, false)?) };
-    let mut lines = lines.filter(|it| !it.is_empty()).peekable();
-    while let Some(next) = lines.peek() {
-        let bullet = next.strip_prefix(['-', '*', '•', '+']).filter(|it| it.starts_with(' '));
-        // `4. Further calls` is a heading or an enumeration.
-        let is_enumerated = next.trim_start_matches(|it: char| it.is_ascii_digit()).starts_with(['.', ')']);
-        let item = bullet.unwrap_or(next);
-        let begins_with_call = matches!(without_prefix(&tokens(item)), [Number(_), ..]);
-        if numbers.is_some() && (is_enumerated || !begins_with_call) {
-            // A bullet may name a call in other words.
-            if bullet.is_some() && is_open {
+const BULLETS: [char; 4] = ['-', '*', '•', '+'];
+
+/// The words with which a model says that its list is empty.
+const WORDS_FOR_NONE: [&str; 5] = ["none", "nothing", "no", "null", "n/a"];
+
+/// Beside the number of a listed call, these words may take the call off the list.
+const WORDS_THAT_TAKE_BACK: [&str; 5] = ["fine", "stay", "stays", "keep", "except"];
+
+/// Beside the number of another call, these words may add the call to the list.
+const WORDS_THAT_ADD: [&str; 5] = ["also", "drop", "same", "maybe", "perhaps"];
+
+/// A list of calls in the text of a field.
+pub struct NumberList {
+    pub numbers: BTreeSet<usize>,
+    /// The lines of the field that follow the list.
+    pub prose: String,
+}
+
+/// Reads the list in the text of a field. Returns `None` if there is no list, or if it is unclear.
+pub fn read(text: &str, call_count: usize) -> Option<NumberList> {
+    let mut lines = lines_without_indented_remarks(text);
+    let first_line = lines.next().unwrap_or_default();
+    let ListStart { mut numbers, is_open } = read_first_line(first_line, call_count)?;
+
+    let mut lines = lines.filter(|line| !line.is_empty()).peekable();
+    while let Some(&line) = lines.peek() {
+        let after_bullet = line.strip_prefix(BULLETS).filter(|rest| rest.starts_with(' '));
+        let is_bullet = after_bullet.is_some();
+        let item = after_bullet.unwrap_or(line);
+
+        if is_enumerated(line) {
+            break;
+        }
+        // The first item may be a word such as `none`. After that, a line without a number ends the list.
+        if numbers.is_some() && !begins_with_number(item) {
+            // In an open list, such a bullet may name a call in other words.
+            if is_bullet && is_open {
                 return None;
             }
             break;
         }
-        let named = line(item, count, bullet.is_some()).filter(|_| !is_enumerated)?;
-        // After a complete list, further lines can only explain it.
-        if !is_open && !numbers.as_ref().is_some_and(|it| it.is_superset(&named)) {
+
+        let named = read_line(item, call_count, is_bullet)?;
+        // After a complete list, further lines may only explain it.
+        let only_explains = numbers.as_ref().is_some_and(|numbers| numbers.is_superset(&named));
+        if !is_open && !only_explains {
             return None;
         }
         numbers.get_or_insert_default().extend(named);
         lines.next();
     }
-    Some((numbers?, lines.collect::<Vec<_>>().join("\n")))
+
+    Some(NumberList { numbers: numbers?, prose: lines.collect::<Vec<_>>().join("\n") })
 }
 
-/// Whether some text may add a call to those that are `named`, or take one back.
-pub fn may_amend(text: &str, named: &BTreeSet<usize>, count: usize) -> bool {
-    let amends = |clause: &str| {
-        let tokens = tokens(clause);
-        let says =
-            |cues: &str| tokens.iter().any(|it| matches!(it, Word(word) if cues.split(' ').any(|cue| cue == word)));
-        let calls = || tokens.iter().filter_map(|it| if let Number(number) = it { Some(*number) } else { None });
-        let is_bullet = clause.trim_start().starts_with(['-', '*']);
-        let has_other = calls().any(|it| (1..=count).contains(&it) && !named.contains(&it));
-        let names_call = matches!(without_prefix(tokens.strip_prefix(&[Dash]).unwrap_or(&tokens)), [Number(it), ..] if !named.contains(it));
-        match says("fine stay stays keep except") {
-            true => calls().any(|it| named.contains(&it)),
-            false => has_other && (says("also drop same maybe perhaps") || is_bullet && names_call),
-        }
-    };
-    text.split(['\n', ';', '(', ')', '.']).flat_map(|it| it.split(" # ")).any(amends)
+/// Returns the trimmed lines of a text. In a list with bullets, an indented line that begins with no number continues
+/// the remark of its bullet, and is left out.
+fn lines_without_indented_remarks(text: &str) -> impl Iterator<Item = &str> {
+    let has_bullets = text.lines().any(|line| line.starts_with(BULLETS));
+    let is_remark = move |line: &str| has_bullets && line.starts_with("  ") && !begins_with_number(line);
+
+    let mut lines = text.lines();
+    let first_line = lines.next();
+    let further_lines = lines.filter(move |line| !is_remark(line));
+    first_line.into_iter().chain(further_lines).map(str::trim)
 }
 
-/// Leaves out decoration, remarks in parentheses, and values such as `x=3` or `[1, 2]` in a remark.
-fn tokens(line: &str) -> Vec<Token> {
-    let has_outer_text = !line.trim_start_matches([' ', '*', '`', '"']).starts_with('(');
-    let (mut tokens, mut depth, mut rest) = (Vec::new(), 0, line);
-    while let Some(first) = rest.chars().next() {
-        let length = match first {
-            _ if first.is_ascii_digit() => rest.find(|it: char| !it.is_ascii_digit()),
-            _ if first.is_alphabetic() => rest.find(|it: char| !it.is_alphanumeric() && !"_=/".contains(it)),
-            _ => Some(if rest.starts_with("..") { 2 } else { first.len_utf8() }),
-        };
-        let (text, after) = rest.split_at(length.unwrap_or(rest.len()));
-        let is_remark = first == '(' && has_outer_text || first == '[' && (depth > 0 || tokens.contains(&Colon));
-        match first {
-            _ if is_remark => depth += 1,
-            ')' | ']' if depth > 0 => depth -= 1,
-            _ if depth > 0 => {}
-            _ if first.is_ascii_digit() => tokens.push(Number(text.parse().unwrap_or(usize::MAX))),
-            _ if first.is_alphabetic() => tokens.push(Word(text.to_lowercase())),
-            '-' | '\u{2010}'..='\u{2015}' | '\u{2212}' | '~' => tokens.push(Dash),
-            '.' if text == ".." => tokens.push(Dash),
-            ':' | '→' => tokens.push(Colon),
-            ',' | ';' | '&' | '，' | '、' => tokens.push(Comma),
-            _ => {}
-        }
-        rest = after;
+/// What the line of the label says about a list.
+struct ListStart {
+    /// `None` if the list has not begun yet.
+    numbers: Option<BTreeSet<usize>>,
+    /// Whether the list goes on in the next lines.
+    is_open: bool,
+}
+
+fn read_first_line(line: &str, call_count: usize) -> Option<ListStart> {
+    let without_comment = line.split(" # ").next().unwrap_or_default();
+    let has_content = tokenize(without_comment).iter().any(|token| *token != Comma);
+
+    if !has_content {
+        // `[]` is a complete list, and `[` begins one.
+        let numbers = without_comment.contains('[').then(BTreeSet::new);
+        return Some(ListStart { numbers, is_open: !without_comment.contains(']') });
     }
-    tokens
+
+    // A comma after `]` or a quote belongs to the JSON around the list.
+    let is_open = without_comment.ends_with(',') && !without_comment.contains([']', '"']);
+    Some(ListStart { numbers: Some(read_line(without_comment, call_count, false)?), is_open })
 }
 
-/// Skips what may stand before a number.
-fn without_prefix(mut tokens: &[Token]) -> &[Token] {
-    while let [first, rest @ ..] = tokens
-        && (*first == Comma || matches!(first, Word(it) if ["and", "call", "calls"].contains(&it.as_str())))
-    {
-        tokens = rest;
-    }
-    tokens
+fn begins_with_number(text: &str) -> bool {
+    leading_number(&tokenize(text)).is_some()
 }
 
-/// The calls in one line. `None` if a remark may name further ones, or take some back.
-fn line(text: &str, count: usize, is_bullet: bool) -> Option<BTreeSet<usize>> {
-    let (tokens, mut named) = (tokens(text), BTreeSet::new());
-    let mut rest = without_prefix(&tokens);
-    match rest {
-        [Number(_), ..] => {}
-        [Dash] => return Some(named),
-        [Word(word), remark @ ..] if ["none", "nothing", "no", "null", "n/a"].contains(&word.as_str()) => rest = remark,
+/// Whether the line begins like `4. Further calls`. Such a number counts headings or items, and names no call.
+fn is_enumerated(line: &str) -> bool {
+    line.trim_start_matches(|character: char| character.is_ascii_digit()).starts_with(['.', ')'])
+}
+
+/// Reads the calls in one line. Returns `None` if a remark in it may name further calls, or take some back.
+fn read_line(line: &str, call_count: usize, is_bullet: bool) -> Option<BTreeSet<usize>> {
+    let tokens = tokenize(line);
+    let list = skip_fillers(&tokens);
+    match list {
+        [Number(_), ..] => read_numbers(list, line, call_count, is_bullet),
+        [Dash] => Some(BTreeSet::new()),
+        [first, rest @ ..] if first.is_any_of(&WORDS_FOR_NONE) => read_numbers(rest, line, call_count, is_bullet),
+        // `all calls are fine` means the opposite, so only a separator may follow `all`.
         [Word(word), remark @ ..] if word == "all" && matches!(remark, [] | [Dash | Colon | Comma, ..]) => {
-            let has_exception = remark.iter().any(|it| matches!(it, Number(_)));
-            return (!has_exception).then(|| (1..=count).collect());
+            let has_exception = remark.iter().any(|token| matches!(token, Number(_)));
+            if has_exception { None } else { Some((1..=call_count).collect()) }
         }
-        _ => return None,
+        _ => None,
     }
-    while let [Number(first), after @ ..] = rest {
-        let (last, after) = match after {
-            [Dash, Number(last), after @ ..] if last > first => (*last, after),
-            [Word(word), Number(last), after @ ..] if last > first && (word == "to" || word == "through") => {
-                (*last, after)
-            }
-            _ => (*first, after),
-        };
-        // `3 - 5 items are too many` is no range.
-        if last > *first && text.contains(" - ") && matches!(without_prefix(after), [Word(_), ..]) {
-            return None;
-        }
-        named.extend(*first..=last.min(count));
-        // `2 calls (1 and 4)` begins with a count.
-        if matches!(after, [Word(word)] if word == "calls") {
-            return None;
-        }
-        rest = without_prefix(after);
-        // A remark may be followed by another call with its remark.
-        if matches!(rest, [Dash | Colon, ..]) {
-            let begins_item = |at: &usize| {
-                rest[*at] == Comma && matches!(without_prefix(&rest[*at..]), [Number(_), Dash | Colon, Word(_), ..])
-            };
-            if let Some(next) = (0..rest.len()).find(begins_item) {
-                is_only_remark(&rest[..next], &named, count, is_bullet).then_some(())?;
-                rest = without_prefix(&rest[next..]);
-            }
-        }
-    }
-    is_only_remark(rest, &named, count, is_bullet).then_some(named)
 }
 
-/// A bullet is about one call, so a number in its remark is a value, unless it stands like a call in a list.
-fn is_only_remark(remark: &[Token], named: &BTreeSet<usize>, count: usize, is_bullet: bool) -> bool {
-    let may_be_call = |(at, token): (usize, &Token)| match token {
-        Number(number) if (1..=count).contains(number) && !named.contains(number) => {
-            !is_bullet || at == 0 || without_prefix(&remark[at - 1..=at]).len() == 1
+/// Reads the numbers and ranges at the start of `tokens`, which come from `line`, and checks the remarks after them.
+fn read_numbers(tokens: &[ListToken], line: &str, call_count: usize, is_bullet: bool) -> Option<BTreeSet<usize>> {
+    let mut named = BTreeSet::new();
+    let mut rest = tokens;
+
+    while let [Number(first), after_first @ ..] = rest {
+        let (last, after_range) = end_of_range(*first, after_first);
+
+        // `3 - 5 items are too many` is a call with a remark, and no range.
+        let is_followed_by_word = matches!(skip_fillers(after_range), [Word(_), ..]);
+        if last > *first && line.contains(" - ") && is_followed_by_word {
+            return None;
+        }
+        // `2 calls (1 and 4)` begins with a count, and not with a call.
+        if matches!(after_range, [Word(word)] if word == "calls") {
+            return None;
+        }
+        named.extend(*first..=last.min(call_count));
+        rest = skip_fillers(after_range);
+
+        if let Some(next_item) = item_after_remark(rest) {
+            let (remark, further_items) = rest.split_at(next_item);
+            if may_change_list(remark, &named, call_count, is_bullet) {
+                return None;
+            }
+            rest = skip_fillers(further_items);
+        }
+    }
+
+    if may_change_list(rest, &named, call_count, is_bullet) { None } else { Some(named) }
+}
+
+/// Reads the end of a range such as `2-4` or `2 to 4`, and returns it with the tokens after it. If the number `first`
+/// begins no range, it is also the end.
+fn end_of_range(first: usize, after_first: &[ListToken]) -> (usize, &[ListToken]) {
+    if let [link, Number(last), after_range @ ..] = after_first
+        && (*link == Dash || link.is_any_of(&["to", "through"]))
+        && *last > first
+    {
+        return (*last, after_range);
+    }
+    (first, after_first)
+}
+
+/// If the tokens are a remark that is followed by another call with its own remark, as in `- absurd; 3: garbled`,
+/// returns the position of the separator before that call.
+fn item_after_remark(tokens: &[ListToken]) -> Option<usize> {
+    if !matches!(tokens, [Dash | Colon, ..]) {
+        return None;
+    }
+    (0..tokens.len()).find(|&position| {
+        tokens[position] == Comma && matches!(skip_fillers(&tokens[position..]), [Number(_), Dash | Colon, Word(_), ..])
+    })
+}
+
+/// Whether a remark in the line of a list may name a call besides the `named` ones, or take one back.
+fn may_change_list(remark: &[ListToken], named: &BTreeSet<usize>, call_count: usize, is_bullet: bool) -> bool {
+    remark.iter().enumerate().any(|(position, token)| match token {
+        Number(number) if is_other_call(*number, named, call_count) => {
+            // A bullet is about one call. So a number in its remark is a value, unless it stands like a call in a list.
+            let stands_like_call = position == 0 || remark[position - 1].is_filler();
+            !is_bullet || stands_like_call
         }
         Word(word) if word == "keep" => !named.is_empty(),
-        Word(word) => !is_bullet && ["first", "last"].contains(&&**word),
-        _ => false,
-    };
-    !remark.iter().enumerate().any(may_be_call)
+        // `the last one` names a call without its number.
+        _ => !is_bullet && token.is_any_of(&["first", "last"]),
+    })
+}
+
+/// Whether the `prose` after a list may add a call to the `named` ones, or take one back.
+pub fn may_amend(prose: &str, named: &BTreeSet<usize>, call_count: usize) -> bool {
+    let mut clauses = prose.split(['\n', ';', '(', ')', '.']).flat_map(|clause| clause.split(" # "));
+    clauses.any(|clause| clause_may_amend(clause, named, call_count))
+}
+
+fn clause_may_amend(clause: &str, named: &BTreeSet<usize>, call_count: usize) -> bool {
+    let tokens = tokenize(clause);
+    let has_any_of = |words: &[&str]| tokens.iter().any(|token| token.is_any_of(words));
+    let mut numbers = tokens.iter().filter_map(ListToken::as_number);
+
+    if has_any_of(&WORDS_THAT_TAKE_BACK) {
+        return numbers.any(|number| named.contains(&number));
+    }
+    if !numbers.any(|number| is_other_call(number, named, call_count)) {
+        return false;
+    }
+
+    let is_bullet = clause.trim_start().starts_with(['-', '*']);
+    let after_dash = tokens.strip_prefix(&[Dash]).unwrap_or(&tokens);
+    let begins_with_new_number = leading_number(after_dash).is_some_and(|number| !named.contains(&number));
+    has_any_of(&WORDS_THAT_ADD) || (is_bullet && begins_with_new_number)
+}
+
+/// Whether `number` is that of a call which is not among the `named` ones.
+fn is_other_call(number: usize, named: &BTreeSet<usize>, call_count: usize) -> bool {
+    (1..=call_count).contains(&number) && !named.contains(&number)
 }

@@ -1,7 +1,7 @@
 //! Asks a model about one function, and asks once more if its decision is unclear.
 
 use llm::Request;
-use python::{answer::functions_in, presentation::for_reviewer, without_reasoning};
+use python::{answer::functions_in, without_reasoning};
 use queue::stage::StageError;
 use records::{
     Function,
@@ -10,17 +10,19 @@ use records::{
 use serde_json::{Map, Value, json};
 
 use crate::{
-    model::ModelWriter,
+    compat,
+    model::{ModelWriter, SEED_MASK},
     opinion,
-    prompt::{LAST_RELEASE, PromptTemplate, PromptVariables, RELEASED_REVIEW, REVIEW_WITHOUT_NAMES},
+    prompt::{PromptTemplate, PromptVariables},
 };
 
 /// An answer holds calls and a whole program, so it may take this multiple of `--max-tokens`.
 pub const LIMIT_FACTOR: u64 = 2;
-/// Asks again after an unclear answer.
+
+/// The prompt that follows an unclear answer. It has the placeholders `{question}`, `{answer}` and `{keys}`.
 const UNCLEAR: &str = include_str!("../../../prompts/unclear.txt");
 
-/// The question about a listing.
+/// Renders a question about the function `name`. `listing` has its program and the calls to show.
 pub fn prompt(
     template: &PromptTemplate,
     name: &str,
@@ -28,46 +30,72 @@ pub fn prompt(
     variables: PromptVariables,
 ) -> Result<String, StageError> {
     let function = Function { name: name.to_owned(), code: listing.program.clone(), ..Function::default() };
-    let mut calls: Vec<String> =
-        listing.calls.iter().zip(1..).map(|((_, call), number)| format!("{number}. {call}")).collect();
-    if !listing.long_calls.is_empty() {
-        calls.push(format!(
-            "\nThese calls are dropped already, because they are too long to show:\n\n{}",
-            listing.long_calls.join("\n")
-        ));
-    }
-    let variables = PromptVariables { numbered_calls: &calls.join("\n"), ..variables };
+    let variables = PromptVariables { numbered_calls: &numbered_calls(listing), ..variables };
+
     let rendered = template.render(&function, variables);
     rendered.map_err(|error| StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
 }
 
-/// Whether an answer defines a function. One that should, and does not, may come from a broken server.
+/// Lists the calls one on each line, numbered from 1. The model's answer refers to these numbers.
+fn numbered_calls(listing: &Listing) -> String {
+    let numbered = listing.calls.iter().zip(1..);
+    let mut lines: Vec<String> = numbered.map(|((_, call), number)| format!("{number}. {call}")).collect();
+
+    if !listing.long_calls.is_empty() {
+        lines.push(format!(
+            "\nThese calls are dropped already, because they are too long to show:\n\n{}",
+            listing.long_calls.join("\n")
+        ));
+    }
+    lines.join("\n")
+}
+
+/// Whether an answer defines a function. If it should and does not, the server may be broken.
 pub fn has_code(answer: &str) -> bool {
     !functions_in(answer).is_empty()
 }
 
-/// The questions about one function.
+/// The requests for one question about a function. It counts their tokens, and gives each its own seed.
 pub struct Conversation<'a> {
     model: &'a ModelWriter,
     /// The name under which the tokens are counted.
     step: &'static str,
-    /// The run's seed and the function's id decide the seed of each request.
+    /// The seed of the next request.
     seed: u64,
-    /// See [`Request::fixed_bytes`].
+    /// The length of the prompt's start that other functions share. See [`Request::fixed_bytes`].
     pub fixed_bytes: usize,
-    /// The prompt and completion tokens so far.
-    pub tokens: [u64; 2],
+    /// The prompt tokens of all requests so far.
+    pub prompt_tokens: u64,
+    /// The completion tokens of all requests so far.
+    pub completion_tokens: u64,
     /// Whether the token limit has cut an answer off.
     pub is_cut_off: bool,
 }
 
 impl<'a> Conversation<'a> {
     pub fn new(model: &'a ModelWriter, step: &'static str, seed: u64) -> Self {
-        Self { model, step, seed, fixed_bytes: 0, tokens: [0, 0], is_cut_off: false }
+        Self { model, step, seed, fixed_bytes: 0, prompt_tokens: 0, completion_tokens: 0, is_cut_off: false }
     }
 
-    /// The question about a listing. It has the words of an earlier release if the answer to those is paid for.
-    pub async fn question(
+    /// Asks for the review of the function `name`. Returns `None` if the model gives no clear verdict.
+    pub async fn ask_for_review(
+        &mut self,
+        name: &str,
+        listing: &Listing,
+        variables: PromptVariables<'_>,
+    ) -> Result<Option<Opinion>, StageError> {
+        let prompt = self.word_question(&self.model.prompts().review, name, listing, variables).await?;
+
+        let keys = ["verdict", "reason", "drop", "invalid"];
+        let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
+        let Some((mut opinion, answer)) = decided else { return Ok(None) };
+
+        opinion.masks_name = opinion::masks_name(&answer);
+        Ok(Some(opinion::with_code(opinion, &answer, name)))
+    }
+
+    /// Renders a question about a listing. It uses the words of an older release if only their answer is paid for.
+    pub async fn word_question(
         &mut self,
         template: &PromptTemplate,
         name: &str,
@@ -76,31 +104,67 @@ impl<'a> Conversation<'a> {
     ) -> Result<String, StageError> {
         let current = prompt(template, name, listing, variables)?;
 
-        let bare = Listing { program: for_reviewer(&listing.program, false), ..listing.clone() };
-        let worded_by =
-            |release| prompt(template, name, &bare, PromptVariables { release: Some(release), ..variables });
-        let may_mend = variables.may_mend && variables.level > 0;
-        let older = PromptVariables { release: Some(RELEASED_REVIEW), may_mend, ..variables };
-        let oldest = prompt(template, name, &Listing { long_calls: Vec::new(), ..bare.clone() }, older)?;
-
-        for released in [worded_by(REVIEW_WITHOUT_NAMES)?, worded_by(LAST_RELEASE)?, oldest] {
-            if self.saves_a_request(&released, &current).await {
-                return Ok(released);
+        let render = |listing: &Listing, variables| prompt(template, name, listing, variables);
+        for older in compat::wording::review_prompts(listing, variables, render)? {
+            if self.saves_a_request(&older, &current).await {
+                return Ok(older);
             }
         }
+
         self.fixed_bytes = template.fixed_start(&current, variables).len();
         Ok(current)
     }
 
-    /// Whether only the `released` wording of a question has its answer already.
-    pub async fn saves_a_request(&self, released: &str, current: &str) -> bool {
-        released != current && self.is_paid(released).await && !self.is_paid(current).await
+    /// Asks for a decision that `read` understands, and returns it with the text of the first answer.
+    ///
+    /// If `read` finds the first answer unclear, the model is asked once more, for only the values of `keys` as JSON.
+    /// Returns `None` if that is unclear too, or if an answer is cut off.
+    pub async fn decide<T>(
+        &mut self,
+        prompt: &str,
+        keys: &[&str],
+        read: impl Fn(&str) -> Option<T> + Sync,
+    ) -> Result<Option<(T, String)>, StageError> {
+        let is_usable = |text: &str| read(text).is_some();
+
+        let Some(first_answer) = self.ask(prompt, None, &is_usable).await? else { return Ok(None) };
+        if let Some(decision) = read(&first_answer) {
+            return Ok(Some((decision, first_answer)));
+        }
+
+        let follow_up = follow_up_prompt(prompt, &first_answer, keys);
+        let second_answer = self.ask(&follow_up, Some(&schema_of(keys)), &is_usable).await?;
+        let decision = second_answer.and_then(|text| read(&text));
+        Ok(decision.map(|decision| (decision, first_answer)))
     }
 
+    /// Sends one request. Returns the answer without the model's thoughts, or `None` if it is incomplete.
+    pub async fn ask(
+        &mut self,
+        prompt: &str,
+        schema: Option<&Value>,
+        is_usable: &(dyn Fn(&str) -> bool + Sync),
+    ) -> Result<Option<String>, StageError> {
+        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await?;
+
+        self.seed = (self.seed + 1) & SEED_MASK;
+        self.prompt_tokens += reply.prompt_tokens;
+        self.completion_tokens += reply.completion_tokens;
+        self.is_cut_off |= reply.finish_reason == "length";
+
+        Ok(reply.is_complete().then(|| without_reasoning(&reply.text)))
+    }
+
+    /// Whether the `older` wording of a question has its answer already, while the `current` wording has none.
+    pub async fn saves_a_request(&self, older: &str, current: &str) -> bool {
+        older != current && self.is_paid(older).await && !self.is_paid(current).await
+    }
+
+    /// Whether the request that [`Self::ask`] would send for this prompt has its answer already.
     async fn is_paid(&self, prompt: &str) -> bool {
         let mut request = self.request(prompt);
         request.change_limit(|limit| limit.saturating_mul(LIMIT_FACTOR));
-        self.model.is_paid(&request).await
+        compat::wording::is_paid(self.model.client(), &request).await
     }
 
     fn request(&self, prompt: &str) -> Request {
@@ -110,63 +174,26 @@ impl<'a> Conversation<'a> {
             ..self.model.client().request(prompt, self.seed)
         }
     }
-
-    /// The text of the answer, unless it is cut off.
-    pub async fn ask(
-        &mut self,
-        prompt: &str,
-        schema: Option<&Value>,
-        is_usable: &(dyn Fn(&str) -> bool + Sync),
-    ) -> Result<Option<String>, StageError> {
-        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await?;
-        self.seed = (self.seed + 1) & 0x7fff_ffff;
-        self.tokens = [self.tokens[0] + reply.prompt_tokens, self.tokens[1] + reply.completion_tokens];
-        self.is_cut_off |= reply.finish_reason == "length";
-        Ok(reply.is_complete().then(|| without_reasoning(&reply.text)))
-    }
-
-    /// Asks for a decision that `read` understands, and returns it with the first answer. If that is unclear, it asks
-    /// once for the values of `keys` alone.
-    pub async fn decide<T>(
-        &mut self,
-        prompt: &str,
-        keys: &[&str],
-        read: impl Fn(&str) -> Option<T> + Sync,
-    ) -> Result<Option<(T, String)>, StageError> {
-        let is_usable = |text: &str| read(text).is_some();
-        let Some(answer) = self.ask(prompt, None, &is_usable).await? else { return Ok(None) };
-        if let Some(decision) = read(&answer) {
-            return Ok(Some((decision, answer)));
-        }
-        let request = UNCLEAR.trim_end().replace("{keys}", &keys.join(", "));
-        let (before, after) = request.split_once("{answer}").unwrap_or_default();
-        let request = [&before.replace("{question}", prompt), answer.trim(), after].concat();
-        let second = self.ask(&request, Some(&schema_of(keys)), &is_usable).await?;
-        Ok(second.and_then(|text| read(&text)).map(|decision| (decision, answer)))
-    }
-
-    pub async fn opinion(
-        &mut self,
-        name: &str,
-        listing: &Listing,
-        variables: PromptVariables<'_>,
-    ) -> Result<Option<Opinion>, StageError> {
-        let prompt = self.question(&self.model.prompts().review, name, listing, variables).await?;
-        let keys = ["verdict", "reason", "drop", "invalid"];
-        let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
-        Ok(decided.map(|(opinion, answer)| {
-            opinion::with_code(Opinion { masks_name: opinion::masks_name(&answer), ..opinion }, &answer, name)
-        }))
-    }
 }
 
-/// The JSON schema of a decision with these keys.
+/// Fills in the placeholders of [`UNCLEAR`].
+fn follow_up_prompt(question: &str, unclear_answer: &str, keys: &[&str]) -> String {
+    let template = UNCLEAR.trim_end().replace("{keys}", &keys.join(", "));
+
+    // Splitting first leaves it alone if the question or the answer contains the text of a placeholder.
+    let (before_answer, after_answer) = template.split_once("{answer}").unwrap_or_default();
+    [&before_answer.replace("{question}", question), unclear_answer.trim(), after_answer].concat()
+}
+
+/// Returns the JSON schema of a decision with these keys.
 fn schema_of(keys: &[&str]) -> Value {
-    let property = |key: &&str| match *key {
+    let schema_of_value = |key: &str| match key {
         "verdict" => json!({ "type": "string", "enum": opinion::VERDICTS.map(|(name, _)| name) }),
         "reason" => json!({ "type": "string" }),
+        // All other keys hold the numbers of calls.
         _ => json!({ "type": "array", "items": { "type": "integer" } }),
     };
-    let properties: Map<String, Value> = keys.iter().map(|key| ((*key).to_owned(), property(key))).collect();
+
+    let properties: Map<String, Value> = keys.iter().map(|&key| (key.to_owned(), schema_of_value(key))).collect();
     json!({ "type": "object", "properties": properties, "required": keys, "additionalProperties": false })
 }

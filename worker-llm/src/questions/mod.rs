@@ -1,4 +1,7 @@
 //! The model's side of a review. `worker-exec` says what to ask, and checks the answers.
+//!
+//! Most questions go to the *reviewer*, which sees the function and its calls. [`Question::Attempt`] goes to the *blind
+//! reader*, which sees only the finished prompt, and tries to write the function.
 
 mod conversation;
 pub mod exam;
@@ -7,17 +10,17 @@ use llm::request_seed;
 use python::answer::generator_in;
 use queue::stage::StageError;
 use records::{
-    Function,
-    review::{Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
+    ExecutedFunction,
+    review::{Listing, Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
 };
 
 pub use self::conversation::{Conversation, LIMIT_FACTOR, has_code, prompt};
-use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables};
+use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts};
 
-/// Follows the prompt of a blind attempt.
+/// The text after the prompt of a blind attempt. It asks the reader for calls whose results the prompt leaves open.
 pub const QUESTIONS: &str = include_str!("../../../prompts/questions.txt");
 
-/// The reply of a worker whose model does not review.
+/// Returns the reply of a worker whose model does not review.
 pub fn unanswered(ReviewRequest { executed, question, phase }: ReviewRequest) -> ReviewReply {
     let answer = match question {
         Question::Review(_) => ReviewAnswer::Review(None),
@@ -44,78 +47,136 @@ pub fn step_of(question: &Question) -> &'static str {
 pub async fn answer(
     model: &ModelWriter,
     metrics: &Metrics,
-    ReviewRequest { mut executed, question, phase }: ReviewRequest,
-    seed: u64,
+    request: ReviewRequest,
+    run_seed: u64,
 ) -> Result<ReviewReply, StageError> {
-    let Function { id, name, lineage, .. } = &executed.function;
+    let ReviewRequest { mut executed, question, phase } = request;
     let step = step_of(&question);
-    let mut conversation = Conversation::new(model, step, request_seed(seed, &format!("{id}/review")));
-    let python = executed.sandbox.python.rsplit_once('.').map(|(minor, _)| minor);
-    let usable = |is_usable: bool| if is_usable { "usable" } else { "unusable" };
-    let verdict = |opinion: &Option<Opinion>| {
-        let fault = opinion.as_ref().and_then(|it| Some(it.fault.as_ref()?.reason.as_str()));
-        fault.unwrap_or(usable(opinion.is_some()))
-    };
-    let (level, intent) = lineage.as_ref().map_or((0, ""), |it| (it.level, &it.intent));
-    let may_mend = executed.function.may_be_mended();
+    let seed = request_seed(run_seed, &format!("{}/review", executed.function.id));
+
+    let mut conversation = Conversation::new(model, step, seed);
+    let answer = ask(&mut conversation, model.prompts(), &executed, &question).await?;
+
+    let generation = &mut executed.generation;
+    match question {
+        Question::Attempt(_) => generation.reader = Some(model.model().to_owned()),
+        _ => generation.reviewer = Some(model.model().to_owned()),
+    }
+    generation.prompt_tokens += conversation.prompt_tokens;
+    generation.completion_tokens += conversation.completion_tokens;
+
+    let outcome = if conversation.is_cut_off { "cut_off" } else { outcome_label(&answer) };
+    count_answer(metrics, step, outcome, &executed.function.id);
+    Ok(ReviewReply { executed, answer, phase })
+}
+
+/// Words the question, sends it, and reads the answer.
+async fn ask(
+    conversation: &mut Conversation<'_>,
+    prompts: &Prompts,
+    executed: &ExecutedFunction,
+    question: &Question,
+) -> Result<ReviewAnswer, StageError> {
+    let name = &executed.function.name;
     let generator = executed.review.as_ref().and_then(|review| review.generator.as_deref());
-    let sentence = generator.and_then(inputs::wide::inputs_sentence);
-    let variables =
-        PromptVariables { python, level, intent, may_mend, inputs: sentence.as_deref(), ..PromptVariables::default() };
-    let (outcome, answer) = match &question {
-        Question::Review(listing) => {
-            let opinion = conversation.opinion(name, listing, variables).await?;
-            (verdict(&opinion), ReviewAnswer::Review(opinion))
-        }
+    let inputs_sentence = generator.and_then(inputs::wide::inputs_sentence);
+    let variables = variables_of(executed, inputs_sentence.as_deref());
+
+    Ok(match question {
+        Question::Review(listing) => ReviewAnswer::Review(conversation.ask_for_review(name, listing, variables).await?),
         Question::Generator { listing, source, problem } => {
             let variables = PromptVariables { answer: Some(source.trim_end()), problem: Some(problem), ..variables };
-            let prompt = conversation.question(&model.prompts().repair_generator, name, listing, variables).await?;
+            let prompt = conversation.word_question(&prompts.repair_generator, name, listing, variables).await?;
             let text = conversation.ask(&prompt, None, &has_code).await?;
-            let source = text.and_then(|text| generator_in(&text, name));
-            (usable(source.is_some()), ReviewAnswer::Generator(source))
+            ReviewAnswer::Generator(text.and_then(|text| generator_in(&text, name)))
+        }
+        Question::Attempt(sample_prompt) => {
+            let prompt = attempt_prompt(conversation, sample_prompt, name, inputs_sentence.as_deref()).await;
+            ReviewAnswer::Attempt(conversation.ask(&prompt, None, &has_code).await?)
         }
         Question::Questions(listing) => {
-            let prompt = conversation.question(&model.prompts().review_questions, name, listing, variables).await?;
-            let keys = ["verdict", "reason", "drop"];
-            let decided = conversation.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
-            let opinion = decided.map(|(opinion, text)| opinion::with_code(opinion, &text, name));
-            (verdict(&opinion), ReviewAnswer::Questions(opinion))
-        }
-        Question::Attempt(prompt) => {
-            let plain = format!("{prompt}\n{}", QUESTIONS.trim_end());
-            // The reviewer would drop other calls. The sentence must not give a masked name away.
-            let domain = sentence.as_ref().filter(|sentence| prompt.contains(name) || !sentence.contains(name));
-            let limited =
-                domain.map_or(plain.clone(), |domain| format!("{plain}\n\nAsk only about these inputs: {domain}"));
-            let request = if conversation.saves_a_request(&plain, &limited).await { plain } else { limited };
-            let text = conversation.ask(&request, None, &has_code).await?;
-            (usable(text.is_some()), ReviewAnswer::Attempt(text))
+            let prompt = conversation.word_question(&prompts.review_questions, name, listing, variables).await?;
+            ReviewAnswer::Questions(judge_calls_of_reader(conversation, &prompt, name, listing).await?)
         }
         Question::Calls(listing) => {
-            let prompt = conversation.question(&model.prompts().review_calls, name, listing, variables).await?;
-            let kept = conversation.decide(&prompt, &["drop"], |text| opinion::kept_calls(text, listing)).await?;
-            let kept = kept.map(|(kept, _)| kept);
-            (usable(kept.is_some()), ReviewAnswer::Calls(kept))
+            let prompt = conversation.word_question(&prompts.review_calls, name, listing, variables).await?;
+            let decided = conversation.decide(&prompt, &["drop"], |text| opinion::kept_calls(text, listing)).await?;
+            ReviewAnswer::Calls(decided.map(|(kept, _)| kept))
         }
+    })
+}
+
+/// Returns the variables that all questions about a function have. `inputs_sentence` comes from the function's
+/// generator, and says which inputs count.
+fn variables_of<'a>(executed: &'a ExecutedFunction, inputs_sentence: Option<&'a str>) -> PromptVariables<'a> {
+    let lineage = executed.function.lineage.as_ref();
+    PromptVariables {
+        python: executed.sandbox.python.rsplit_once('.').map(|(major_and_minor, _)| major_and_minor),
+        level: lineage.map_or(0, |lineage| lineage.level),
+        intent: lineage.map_or("", |lineage| &lineage.intent),
+        may_mend: executed.function.may_be_mended(),
+        inputs: inputs_sentence,
+        ..PromptVariables::default()
+    }
+}
+
+/// Returns the prompt for the blind reader. If possible, it tells the reader which inputs count, because the reviewer
+/// would drop calls with other inputs.
+async fn attempt_prompt(
+    conversation: &Conversation<'_>,
+    sample_prompt: &str,
+    name: &str,
+    inputs_sentence: Option<&str>,
+) -> String {
+    let unrestricted = format!("{sample_prompt}\n{}", QUESTIONS.trim_end());
+    let Some(sentence) = inputs_sentence else { return unrestricted };
+
+    let gives_masked_name_away = sentence.contains(name) && !sample_prompt.contains(name);
+    if gives_masked_name_away {
+        return unrestricted;
+    }
+
+    let restricted = format!("{unrestricted}\n\nAsk only about these inputs: {sentence}");
+    if conversation.saves_a_request(&unrestricted, &restricted).await { unrestricted } else { restricted }
+}
+
+/// Asks the reviewer which calls of the blind reader to keep, and whether they show a fault of the function.
+async fn judge_calls_of_reader(
+    conversation: &mut Conversation<'_>,
+    prompt: &str,
+    name: &str,
+    listing: &Listing,
+) -> Result<Option<Opinion>, StageError> {
+    let keys = ["verdict", "reason", "drop"];
+    let decided = conversation.decide(prompt, &keys, |text| opinion::read(text, listing)).await?;
+    Ok(decided.map(|(opinion, text)| opinion::with_code(opinion, &text, name)))
+}
+
+/// Returns the label of an answer in the metrics: the fault that it names, or else whether it is usable.
+fn outcome_label(answer: &ReviewAnswer) -> &'static str {
+    let is_usable = match answer {
+        ReviewAnswer::Review(opinion) | ReviewAnswer::Questions(opinion) => {
+            if let Some(Opinion { fault: Some(fault), .. }) = opinion {
+                return fault.reason.as_str();
+            }
+            opinion.is_some()
+        }
+        ReviewAnswer::Generator(text) | ReviewAnswer::Attempt(text) => text.is_some(),
+        ReviewAnswer::Calls(kept) => kept.is_some(),
     };
-    let [prompt_tokens, completion_tokens] = conversation.tokens;
-    match question {
-        Question::Attempt(_) => executed.generation.reader = Some(model.model().to_owned()),
-        _ => executed.generation.reviewer = Some(model.model().to_owned()),
+    if is_usable { "usable" } else { "unusable" }
+}
+
+/// Counts an answer about the function `id`. For each step, the first answer that is cut off or unusable is logged.
+fn count_answer(metrics: &Metrics, step: &str, outcome: &str, id: &str) {
+    let counter = metrics.review_answers.with_label_values(&[step, outcome]);
+    let is_first = counter.get() == 0;
+
+    if is_first && outcome == "cut_off" {
+        tracing::warn!(step, "an answer in a review was cut off, so it is not used; a higher --max-tokens avoids that");
     }
-    executed.generation.prompt_tokens += prompt_tokens;
-    executed.generation.completion_tokens += completion_tokens;
-    let outcome = if conversation.is_cut_off { "cut_off" } else { outcome };
-    match (outcome, metrics.review_answers.with_label_values(&[step, outcome]).get()) {
-        ("cut_off", 0) => {
-            tracing::warn!(
-                step,
-                "an answer in a review was cut off, so it is not used; a higher --max-tokens avoids that"
-            );
-        }
-        ("unusable", 0) => tracing::warn!(step, id, "an answer in a review was unclear, so it is not used"),
-        _ => {}
+    if is_first && outcome == "unusable" {
+        tracing::warn!(step, id, "an answer in a review was unclear, so it is not used");
     }
-    metrics.review_answers.with_label_values(&[step, outcome]).inc();
-    Ok(ReviewReply { executed, answer, phase })
+    counter.inc();
 }

@@ -1,0 +1,161 @@
+//! Sends one question for inputs, and repeats it while the answers are cut short or unusable.
+
+use std::time::Instant;
+
+use llm::{CallError, Reply, Request, settings::Api};
+use queue::stage::StageError;
+use records::Function;
+
+use super::{
+    ModelWriter, SEED_MASK, SEEDS_PER_ANSWER,
+    answer::{AnswerFormat, AnswerQuality, BLOCK_END, BLOCK_START, InputsAnswer},
+};
+use crate::{
+    compat,
+    prompt::{PromptTemplate, PromptVariables},
+    settings::ReviewMode,
+    structured::InputsSchema,
+};
+
+/// A question for the inputs of one function, and how to ask it.
+///
+/// The answers refer to the templates, so these have the longer lifetime `'t`.
+pub(super) struct InputsQuestion<'t, 'a> {
+    pub function: &'a Function,
+    pub python_template: &'t PromptTemplate,
+    pub json_template: &'t PromptTemplate,
+    pub variables: PromptVariables<'a>,
+    /// `None` asks for Python code.
+    pub schema: Option<&'a InputsSchema>,
+    pub seed: u64,
+    pub max_attempts: u64,
+    /// How many answers each attempt asks for.
+    pub answer_count: usize,
+    pub deadline: Instant,
+}
+
+impl ModelWriter {
+    /// Asks for JSON if the question has a schema and the server accepts it, and otherwise for Python code.
+    pub(super) async fn ask<'t>(&self, question: &InputsQuestion<'t, '_>) -> Result<Vec<InputsAnswer<'t>>, CallError> {
+        if question.schema.is_some() && !self.refuses_all_schemas() {
+            let json = AnswerFormat { template: question.json_template, schema: question.schema, opens_block: false };
+            match self.ask_until_complete(question, json).await {
+                Ok(answers) => return Ok(answers),
+                Err(error) => self.allow_request_without_schema(error).await?,
+            }
+        }
+
+        let opens_block = self.settings.llm.sampling.api == Api::Completion;
+        let python = AnswerFormat { template: question.python_template, schema: None, opens_block };
+        self.ask_until_complete(question, python).await
+    }
+
+    /// Repeats a question until an answer is complete. If none is, returns the answers of the best attempt.
+    async fn ask_until_complete<'t>(
+        &self,
+        question: &InputsQuestion<'t, '_>,
+        format: AnswerFormat<'t, '_>,
+    ) -> Result<Vec<InputsAnswer<'t>>, CallError> {
+        let mut best_answers = Vec::new();
+        for attempt in 0..question.max_attempts {
+            let answers = self.ask_once(question, format, question.seed + attempt).await?;
+
+            let may_decline = question.variables.may_decline;
+            let has_declined = may_decline && answers.iter().any(|answer| answer.declined().is_some());
+            if has_declined || answers.iter().any(InputsAnswer::has_complete_inputs) {
+                return Ok(answers);
+            }
+
+            let quality = AnswerQuality::best_of(&answers);
+            if attempt + 1 < question.max_attempts {
+                self.count_further_attempt(quality);
+            }
+            if quality > AnswerQuality::best_of(&best_answers) {
+                best_answers = answers;
+            }
+        }
+        Ok(best_answers)
+    }
+
+    /// Counts in the metrics that a question is sent again, because its best answer had only this quality.
+    fn count_further_attempt(&self, quality: Option<AnswerQuality>) {
+        let label = match quality {
+            Some(AnswerQuality::Unusable(reason)) => reason.as_str(),
+            Some(AnswerQuality::HasInputs) | None => "salvaged",
+        };
+        self.metrics.asked_again.with_label_values(&[label]).inc();
+    }
+
+    /// Makes one attempt. It can take several requests, because some servers give only one answer to each.
+    async fn ask_once<'t>(
+        &self,
+        question: &InputsQuestion<'t, '_>,
+        format: AnswerFormat<'t, '_>,
+        attempt_seed: u64,
+    ) -> Result<Vec<InputsAnswer<'t>>, CallError> {
+        let has_usable_answer = |reply: &Reply| reply.clone().split().any(|single| format.read(single).is_usable());
+
+        let mut answers = Vec::new();
+        while answers.len() < question.answer_count {
+            let missing = question.answer_count - answers.len();
+            let seed = attempt_seed + SEEDS_PER_ANSWER * answers.len() as u64;
+            let request_with = |variables| self.build_request(question.function, variables, format, seed, missing);
+            let request = self.choose_wording(question.variables, request_with).await?;
+
+            let reply = self.client.ask(&request, Some(&has_usable_answer), question.deadline).await?;
+            answers.extend(reply.split().take(missing).map(|single| format.read(single)));
+        }
+        Ok(answers)
+    }
+
+    /// Returns the request for these variables, or the same request in other words if their answer is paid for.
+    async fn choose_wording<'a>(
+        &self,
+        variables: PromptVariables<'a>,
+        request_with: impl Fn(PromptVariables<'a>) -> Result<Request, CallError>,
+    ) -> Result<Request, CallError> {
+        let mut request = request_with(variables)?;
+
+        // With batches, the first questions are sent together with the test of `--review auto`, and are worded as if
+        // the model had passed. Their answers are still of use if it has failed.
+        if self.settings.output.review == ReviewMode::Auto && !variables.may_decline {
+            let asked_ahead = request_with(PromptVariables { may_decline: true, ..variables })?;
+            if self.client.is_answered_in_batch(&asked_ahead).await {
+                request = asked_ahead;
+            }
+        }
+
+        let is_reference_profile = self.settings.output.ignores_calls;
+        compat::wording::request_for_inputs(&self.client, request, variables, is_reference_profile, request_with).await
+    }
+
+    fn build_request(
+        &self,
+        function: &Function,
+        variables: PromptVariables,
+        format: AnswerFormat,
+        seed: u64,
+        answer_count: usize,
+    ) -> Result<Request, CallError> {
+        let template = format.template;
+        let variables = PromptVariables { structured: format.schema.is_some(), ..variables };
+        let mut prompt = template.render(function, variables).map_err(|error| {
+            CallError::Service(StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
+        })?;
+        if format.opens_block {
+            prompt.push_str(BLOCK_START);
+        }
+
+        let mut request = self.client.request(&prompt, seed & SEED_MASK);
+        request.step = Some(if variables.problem.is_some() { "repair" } else { "inputs" });
+        request.fixed_bytes = Some(template.fixed_start(&prompt, variables).len());
+        request.set_answer_count(answer_count);
+        if let Some(schema) = format.schema {
+            request.set_schema(&schema.to_json());
+        }
+        if format.opens_block {
+            request.add_stop(BLOCK_END);
+        }
+        Ok(request)
+    }
+}

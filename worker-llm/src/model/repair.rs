@@ -1,0 +1,144 @@
+//! Repairs inputs: shows the model its unusable answer or its failed inputs, says what is wrong, and asks for new ones.
+
+use std::{borrow::Cow, time::Instant};
+
+use llm::CallError;
+use python::{entries, literals::Literal};
+use queue::stage::{StageDecision, StageError};
+use records::{GeneratedInputs, RepairRequest, WriteMethod};
+
+use super::{
+    ModelWriter, SANDBOX_REPAIR_SEED_OFFSET,
+    answer::{InputsAnswer, add_answer},
+    ask::InputsQuestion,
+};
+use crate::{prompt::PromptVariables, settings::Structured};
+
+/// Maximum length of the failed inputs that a repair prompt shows.
+const MAX_SHOWN_CHARS: usize = 4_000;
+
+/// What a repair is about.
+pub(super) struct FailedInputs<'a> {
+    /// The unusable answer, or the inputs that have failed in the sandbox.
+    pub text: &'a str,
+    /// What is wrong with the text. The model reads this.
+    pub problem: &'a str,
+    /// The label `cause` in the metric of repairs: `answer` or `sandbox`.
+    pub cause_label: &'static str,
+}
+
+impl ModelWriter {
+    /// Replaces inputs that all failed when they were executed, or adds to inputs that show too little of the function.
+    /// Without a usable answer, the inputs stay as they are.
+    ///
+    /// # Errors
+    /// See [`Self::write`].
+    pub async fn repair(
+        &self,
+        request: RepairRequest,
+        seed: u64,
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
+        let RepairRequest { inputs: mut old, problem, keep } = request;
+        let mut repaired = if keep { old.clone() } else { self.without_inputs(&old, seed) };
+
+        let repair_seed = seed + SANDBOX_REPAIR_SEED_OFFSET + u64::from(old.repairs_left);
+        let failed = FailedInputs { text: &old.examples, problem: &problem, cause_label: "sandbox" };
+        self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
+
+        old.repairs_left = old.repairs_left.saturating_sub(1);
+        repaired.repairs_left = old.repairs_left;
+        Ok(StageDecision::Pass(if repaired.examples.is_empty() { old } else { repaired }))
+    }
+
+    /// Returns a new record for the function of `old`. It has no inputs, but counts the tokens that were spent so far.
+    fn without_inputs(&self, old: &GeneratedInputs, seed: u64) -> GeneratedInputs {
+        let mut record = self.empty_record(old.function.clone(), seed);
+        record.wants_review = old.wants_review;
+        record.generation.prompt_tokens = old.generation.prompt_tokens;
+        record.generation.completion_tokens = old.generation.completion_tokens;
+        record
+    }
+
+    /// Asks for one repair. If the answer has inputs, they are added to `record`.
+    pub(super) async fn ask_for_repair(
+        &self,
+        record: &mut GeneratedInputs,
+        failed: FailedInputs<'_>,
+        seed: u64,
+        deadline: Instant,
+    ) -> Result<(), StageError> {
+        let shown_text = shortened(failed.text);
+        let schema = if self.repairs_in_json(record, &shown_text) { self.schema_for(&record.function) } else { None };
+        let question = InputsQuestion {
+            function: &record.function,
+            python_template: &self.prompts.repair,
+            json_template: &self.prompts.repair,
+            variables: PromptVariables {
+                answer: Some(&shown_text),
+                problem: Some(failed.problem),
+                packages: &self.settings.output.packages,
+                ..PromptVariables::default()
+            },
+            schema: schema.as_ref(),
+            seed,
+            max_attempts: 1,
+            answer_count: 1,
+            deadline,
+        };
+
+        let usable_answer = match self.ask(&question).await {
+            Ok(mut answers) => answers.pop().and_then(marked_as_repaired),
+            Err(CallError::OnlyThoughts(_)) => None,
+            Err(error) => return Err(error.into()),
+        };
+
+        let outcome = if usable_answer.is_some() { "mended" } else { "useless" };
+        self.metrics.repairs.with_label_values(&[failed.cause_label, outcome]).inc();
+        if let Some(answer) = usable_answer {
+            add_answer(record, answer);
+        }
+        Ok(())
+    }
+
+    /// Whether the repair should ask for JSON.
+    ///
+    /// JSON helps a model that cannot write Python, but it cannot express tuples, sets or objects. So unless the user
+    /// demands JSON, it is used only if the model does not review, and if the failed inputs have no such values.
+    fn repairs_in_json(&self, record: &GeneratedInputs, failed_text: &str) -> bool {
+        if self.settings.output.structured == Structured::Json {
+            return true;
+        }
+        !record.wants_review && has_only_json_arguments(failed_text)
+    }
+}
+
+/// Cuts a text off after [`MAX_SHOWN_CHARS`] characters.
+fn shortened(text: &str) -> Cow<'_, str> {
+    match text.char_indices().nth(MAX_SHOWN_CHARS) {
+        Some((end, _)) => Cow::Owned(format!("{}\n…", &text[..end])),
+        None => Cow::Borrowed(text),
+    }
+}
+
+/// Notes in an answer that its inputs come from a repair. Returns `None` if it has no inputs.
+fn marked_as_repaired(mut answer: InputsAnswer<'_>) -> Option<InputsAnswer<'_>> {
+    let inputs = answer.inputs.as_mut().ok()?;
+    inputs.method = WriteMethod::Repaired;
+    Some(answer)
+}
+
+/// Whether JSON can express every argument that can be read from `examples`. This holds also if none can be read.
+fn has_only_json_arguments(examples: &str) -> bool {
+    let mut readable_calls = entries(examples).unwrap_or_default().into_iter().flatten();
+    readable_calls.all(|call| call.iter().all(|(_, source)| is_json_value(source)))
+}
+
+fn is_json_value(source: &str) -> bool {
+    Literal::parse(source).is_some_and(|literal| literal.to_json().is_some() && !has_tuple_or_set(&literal))
+}
+
+fn has_tuple_or_set(value: &Literal) -> bool {
+    let mut is_found = false;
+    value.walk(&mut |part| is_found |= matches!(part, Literal::Tuple(_) | Literal::Set(_)));
+    is_found
+}

@@ -1,0 +1,170 @@
+//! Lets the model write the inputs of one function.
+//!
+//! The model is asked once in each *round* (`--rounds`). A later round shows the inputs so far, and asks for new ones.
+//! If no round gives inputs, the model is shown its answer and asked to repair it.
+
+use std::time::Instant;
+
+use llm::CallError;
+use python::without_reasoning;
+use queue::stage::{StageDecision, StageError};
+use records::{Function, GeneratedInputs, Rejection, reason::Reason};
+
+use super::{
+    ANSWER_REPAIR_SEED_OFFSET, ModelWriter, SEEDS_PER_ROUND,
+    answer::{InputsAnswer, UnusableAnswer, add_answers},
+    ask::InputsQuestion,
+    repair::FailedInputs,
+};
+use crate::{
+    fitness::{NoInputs, WriteResult},
+    prompt::{PromptVariables, easy_function},
+    settings::Structured,
+    structured::InputsSchema,
+};
+
+/// How often a question is sent while its answers are cut short or unusable.
+const MAX_ATTEMPTS: u64 = 3;
+
+/// What all rounds for one function have in common.
+struct RoundSettings {
+    /// The seed of the first round.
+    seed: u64,
+    may_decline: bool,
+    /// `None` asks for Python code.
+    schema: Option<InputsSchema>,
+    deadline: Instant,
+}
+
+impl ModelWriter {
+    /// Writes inputs for a function, or rejects the function if the model gives none.
+    ///
+    /// With `may_decline`, the model may answer that the function is of no use. The record then has the model's
+    /// reason, and no inputs.
+    ///
+    /// # Errors
+    /// A server fails, or the model gives inputs for no function at all. One unusable answer is no error.
+    pub async fn write(
+        &self,
+        function: Function,
+        seed: u64,
+        may_decline: bool,
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
+        let written = self.write_in_rounds(function, seed, may_decline).await?;
+
+        let try_easy_function = || self.write_in_rounds(easy_function(), 1, false);
+        if let Some(objection) = self.fitness.objection(&written, try_easy_function).await? {
+            self.client.budget().halt(&objection);
+            return Err(StageError::Unavailable(objection));
+        }
+
+        match written {
+            Ok(inputs) => Ok(StageDecision::Pass(inputs)),
+            Err(no_inputs) if no_inputs.is_refused => Err(StageError::Refused(no_inputs.rejection.detail)),
+            Err(no_inputs) => Ok(no_inputs.rejection.into()),
+        }
+    }
+
+    /// Asks once in each round, and merges the inputs of all answers.
+    async fn write_in_rounds(
+        &self,
+        function: Function,
+        seed: u64,
+        may_decline: bool,
+    ) -> Result<WriteResult, StageError> {
+        let wants_json = self.settings.output.structured == Structured::Json;
+        let schema = if wants_json { self.schema_for(&function) } else { None };
+        let rounds = RoundSettings { seed, may_decline, schema, deadline: self.client.deadline() };
+        let mut record = self.empty_record(function, seed);
+        let mut first_unusable = None;
+
+        for round in 0..self.settings.output.rounds {
+            let answers = match self.ask_in_round(&record, round, &rounds).await {
+                Ok(answers) => answers,
+                // The inputs of the earlier rounds are enough.
+                Err(CallError::OnlyThoughts(_)) if !record.examples.is_empty() => break,
+                Err(error) => return no_inputs_after(error, &record.function).map(Err),
+            };
+
+            let declined = answers.iter().find_map(InputsAnswer::declined);
+            let unusable = add_answers(&mut record, answers);
+            first_unusable = first_unusable.or(unusable);
+
+            if may_decline && declined.is_some() && record.examples.is_empty() {
+                return Ok(Ok(GeneratedInputs { declined, ..record }));
+            }
+        }
+
+        record.repairs_left = self.max_repairs();
+        match first_unusable {
+            Some(unusable) => self.repair_until_there_are_inputs(record, &unusable, &rounds).await,
+            None => Ok(Ok(record)),
+        }
+    }
+
+    /// Asks the question of one round. `record` has the inputs of the earlier rounds.
+    async fn ask_in_round(
+        &self,
+        record: &GeneratedInputs,
+        round: u32,
+        rounds: &RoundSettings,
+    ) -> Result<Vec<InputsAnswer<'_>>, CallError> {
+        let so_far = if record.examples.is_empty() { None } else { Some(record.examples.as_str()) };
+        let question = InputsQuestion {
+            function: &record.function,
+            python_template: &self.prompts.python,
+            json_template: &self.prompts.json,
+            variables: PromptVariables {
+                so_far,
+                may_decline: rounds.may_decline,
+                may_mend: record.function.is_mendable,
+                packages: &self.settings.output.packages,
+                ..PromptVariables::default()
+            },
+            schema: rounds.schema.as_ref(),
+            seed: rounds.seed + u64::from(round) * SEEDS_PER_ROUND,
+            max_attempts: MAX_ATTEMPTS,
+            answer_count: self.settings.llm.n.0 as usize,
+            deadline: rounds.deadline,
+        };
+        self.ask(&question).await
+    }
+
+    /// While `record` has no inputs, asks the model to repair its `unusable` answer. Rejects the function when no
+    /// repair is left.
+    async fn repair_until_there_are_inputs(
+        &self,
+        mut record: GeneratedInputs,
+        unusable: &UnusableAnswer,
+        rounds: &RoundSettings,
+    ) -> Result<WriteResult, StageError> {
+        while record.examples.is_empty() {
+            let problem = unusable.problem();
+            if record.repairs_left == 0 {
+                let rejection = Rejection::of(&record.function, unusable.reason, problem);
+                let is_cut_off = unusable.reply.finish_reason == "length";
+                return Ok(Err(NoInputs { rejection, is_cut_off, is_refused: false }));
+            }
+
+            let seed = rounds.seed + ANSWER_REPAIR_SEED_OFFSET + u64::from(record.repairs_left);
+            let answer_text = without_reasoning(&unusable.reply.text);
+            let failed = FailedInputs { text: &answer_text, problem: &problem, cause_label: "answer" };
+            self.ask_for_repair(&mut record, failed, seed, rounds.deadline).await?;
+            record.repairs_left -= 1;
+        }
+        Ok(Ok(record))
+    }
+}
+
+/// Turns a refused request, or an answer that has only thoughts, into a rejection of the function. Any other error is
+/// passed on.
+fn no_inputs_after(error: CallError, function: &Function) -> Result<NoInputs, StageError> {
+    let is_refused = matches!(error, CallError::Refused(_));
+    match error {
+        CallError::Refused(detail) | CallError::OnlyThoughts(detail) => {
+            let rejection = Rejection::of(function, Reason::RequestRefused, detail);
+            Ok(NoInputs { rejection, is_cut_off: false, is_refused })
+        }
+        error => Err(error.into()),
+    }
+}

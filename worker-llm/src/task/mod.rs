@@ -1,0 +1,267 @@
+//! The pipeline stage of worker-llm. It receives a task, and passes it to the code that asks the model.
+//!
+//! The way of a function begins in [`LlmWorker::process`]. `kinds` lists the tasks and their results, and
+//! `review_test` decides whether functions are reviewed.
+
+mod kinds;
+mod review_test;
+
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    sync::{Arc, OnceLock, atomic::AtomicBool},
+};
+
+use llm::Client;
+use queue::{
+    BoxFuture, QueueName,
+    stage::{ServerChoice, Stage, StageDecision, StageError},
+};
+use records::{
+    GeneratedInputs,
+    fleet::{ServerGroup, ServerLoad, ServersByRole},
+    reason::StageName,
+};
+use runtime::{error::Failure, saved_state};
+use serde_json::Value;
+use tokio::sync::{OnceCell, watch};
+
+pub use self::kinds::{LlmResult, LlmTask};
+use crate::{
+    derive::derive,
+    proofs::ProvenModels,
+    questions::{self, exam::Grade},
+    roles::Role,
+    switches,
+    writer::Writer,
+};
+
+/// The file in which a run keeps how its reviewer has done in the test of `--review auto`.
+pub const GRADE_FILE: &str = "review.json";
+
+/// The error message for `--derive` with the builtin writer.
+pub const NEEDS_MODEL: &str = "--derive needs a model, and --writer builtin has none";
+
+/// The test of `--review auto`, ready to be run.
+type ReviewTest<'a> = BoxFuture<'a, Result<Grade, StageError>>;
+
+/// Runs the given test, unless another worker has a result for the same [`Writer::test_identity`].
+pub(crate) type SharedTest = Box<dyn Fn(Value, ReviewTest<'_>) -> ReviewTest<'_> + Send + Sync>;
+
+/// The pipeline stage that does every [`LlmTask`].
+pub struct LlmWorker {
+    pub(crate) writer: Arc<Writer>,
+    /// The result of the test of `--review auto`. The first function waits for it.
+    grade: OnceCell<Grade>,
+    has_begun_test: AtomicBool,
+    /// Why the worker has refused to derive a function, once it has.
+    deriving_refusal: OnceLock<String>,
+    /// The folder of the run's state. Workers of a fleet have none.
+    state_folder: Option<PathBuf>,
+    /// Only a worker with a state folder has this.
+    proven_models: Option<ProvenModels>,
+    /// The servers of all workers in the fleet. Only a standing worker has this.
+    fleet_servers: Option<watch::Receiver<Option<ServersByRole>>>,
+    /// Only a worker of the old fleet has this.
+    shared_test: Option<SharedTest>,
+}
+
+impl Stage for LlmWorker {
+    type Input = LlmTask;
+    type Output = LlmResult;
+    const NAME: StageName = StageName::WriteInputs;
+    const OUTCOMES: &[&str] = &["pass", "repair", "review"];
+
+    async fn process(&self, task: LlmTask, seed: u64) -> Result<StageDecision<LlmResult>, StageError> {
+        let is_reviewed = if task.may_be_reviewed() { self.reviews_are_on().await } else { Ok(false) };
+
+        let test_waits_for_batch = matches!(is_reviewed, Err(StageError::Deferred));
+        if test_waits_for_batch && self.asks_ahead() {
+            // This only puts the task's request into the same batch, worded as if the model had passed its test.
+            let _ = self.carry_out(task, seed, true).await;
+            return Err(StageError::Deferred);
+        }
+
+        self.tell_client_about_other_workers(&task);
+        let result = self.carry_out(task, seed, is_reviewed?).await;
+
+        if let Some(proven_models) = &self.proven_models {
+            proven_models.update(&self.writer);
+        }
+        result
+    }
+
+    /// Takes the test of `--review auto` before the task begins. On a slow server, the test takes longer than an
+    /// attempt at a task may.
+    async fn prepare(&self, task: &LlmTask) -> Result<(), StageError> {
+        if task.may_be_reviewed() && !self.writer.clients().any(Client::sends_batches) {
+            self.reviews_are_on().await?;
+        }
+        Ok(())
+    }
+
+    fn servers_for(&self, task: &LlmTask) -> Option<ServerChoice> {
+        let role = task.role();
+        let client = self.writer.model(role)?.client();
+
+        let fleet_servers = self.fleet_servers.as_ref()?.borrow();
+        let of_fleet = fleet_servers.as_ref().map(|by_role| by_role.get(role.name()).cloned().unwrap_or_default());
+        Some(ServerChoice { own: client.server_group(), is_too_slow: client.is_too_slow_for(task.step()), of_fleet })
+    }
+
+    fn belongs_in(&self, task: &LlmTask) -> Option<QueueName> {
+        let role = task.role();
+        if self.writer.settings.serves(role) { None } else { Some(role.queue()) }
+    }
+
+    fn capacity(&self) -> usize {
+        self.writer.capacity()
+    }
+
+    fn failing_servers(&self) -> Vec<String> {
+        self.writer.clients().flat_map(Client::failing_servers).collect()
+    }
+
+    fn server_loads(&self) -> Vec<ServerLoad> {
+        let mut loads = Vec::from_iter(self.writer.clients().flat_map(Client::server_loads));
+
+        // Several roles may share a server, which is listed only once.
+        loads.sort_by(|one, other| one.url.cmp(&other.url));
+        loads.dedup_by(|one, other| one.url == other.url);
+        loads
+    }
+
+    fn roles(&self) -> Vec<String> {
+        self.server_groups().into_iter().map(|group| group.role).collect()
+    }
+
+    fn is_down(&self) -> bool {
+        self.reason_to_leave_run().is_some() || self.writer.clients().any(Client::is_down)
+    }
+
+    fn outage(&self) -> Option<String> {
+        self.reason_to_leave_run().or_else(|| self.writer.outage()).or_else(|| self.deriving_refusal.get().cloned())
+    }
+}
+
+impl LlmWorker {
+    /// Carries out one task. `is_reviewed` says whether the task's function gets a review.
+    async fn carry_out(
+        &self,
+        task: LlmTask,
+        seed: u64,
+        is_reviewed: bool,
+    ) -> Result<StageDecision<LlmResult>, StageError> {
+        let role = task.role();
+        match task {
+            LlmTask::Derive(request) => {
+                let model = self.model_for_deriving(role).map_err(|objection| self.refuse_to_derive(objection))?;
+                let derivation = derive(model, *request, seed, is_reviewed).await?;
+                Ok(StageDecision::Pass(LlmResult::Derivation(Box::new(derivation))))
+            }
+            LlmTask::Switches(request) => {
+                let model = self.model_for_deriving(role).map_err(|objection| self.refuse_to_derive(objection))?;
+                let reply = switches::answer(model, *request, seed, is_reviewed).await?;
+                Ok(StageDecision::Pass(LlmResult::Switches(Box::new(reply))))
+            }
+            LlmTask::Write { task, .. } => {
+                let decision = self.writer.write(*task, seed, is_reviewed).await?;
+                let with_review_flag = decision.map(|inputs| GeneratedInputs { wants_review: is_reviewed, ..inputs });
+                Ok(with_review_flag.map(|inputs| LlmResult::Inputs(Box::new(inputs))))
+            }
+            LlmTask::Review(request) => {
+                let reply = match self.writer.model(role) {
+                    Some(model) if is_reviewed => {
+                        questions::answer(model, self.writer.metrics(), *request, seed).await?
+                    }
+                    _ => questions::unanswered(*request),
+                };
+                Ok(StageDecision::Pass(LlmResult::Reply(Box::new(reply))))
+            }
+        }
+    }
+
+    /// Remembers the first objection to deriving, and returns an error that lets the task wait for another worker.
+    fn refuse_to_derive(&self, objection: String) -> StageError {
+        let first_objection = self.deriving_refusal.get_or_init(|| objection);
+        StageError::Unavailable(first_objection.clone())
+    }
+
+    /// Tells the task's client whether a worker with other servers could take over a request.
+    fn tell_client_about_other_workers(&self, task: &LlmTask) {
+        if let Some(model) = self.writer.model(task.role())
+            && let Some(servers) = self.servers_for(task)
+        {
+            let tried_servers = BTreeSet::new();
+            model.client().note_other_workers(servers.has_others(&tried_servers));
+        }
+    }
+
+    /// Returns why a standing worker leaves the run to the other workers for good, if it does. Such a worker has no
+    /// spending limits, so its budget halts only because of a fault.
+    fn reason_to_leave_run(&self) -> Option<String> {
+        let is_standing_worker = self.fleet_servers.is_some();
+        if is_standing_worker { self.writer.budget().why() } else { None }
+    }
+
+    /// Returns the servers of each role for which this worker has a model.
+    pub(crate) fn server_groups(&self) -> Vec<ServerGroup> {
+        let group_of = |role: Role| {
+            let client = self.writer.model(role)?.client();
+            Some(ServerGroup {
+                role: role.name().into(),
+                id: client.server_group(),
+                is_working: client.has_working_server(),
+            })
+        };
+        Role::ALL.into_iter().filter_map(group_of).collect()
+    }
+}
+
+impl LlmWorker {
+    /// Creates the worker of a run in one process. It goes on with what an earlier process has left in the folder
+    /// `state`.
+    ///
+    /// # Errors
+    /// The files cannot be read.
+    pub fn resume(writer: Arc<Writer>, state: &Path) -> Result<Self, Failure> {
+        for model in &writer.models {
+            model.client().recent().keep_in(state, model.role_name())?;
+        }
+        let grade = saved_state::read_json(&state.join(GRADE_FILE))?;
+        let proven_models = ProvenModels::resume(state, &writer)?;
+
+        Ok(Self {
+            state_folder: Some(state.to_owned()),
+            proven_models: Some(proven_models),
+            ..Self::new(writer, grade)
+        })
+    }
+
+    /// Creates the stage of a standing worker. `grade` comes from the run's plan, which has it once it is fixed.
+    pub(crate) fn planned(
+        writer: Arc<Writer>,
+        grade: Option<Grade>,
+        fleet_servers: watch::Receiver<Option<ServersByRole>>,
+    ) -> Self {
+        Self { fleet_servers: Some(fleet_servers), ..Self::new(writer, grade) }
+    }
+
+    /// Creates a worker that shares the result of its test with the other workers of its run.
+    pub(crate) fn sharing(writer: Arc<Writer>, test: SharedTest) -> Self {
+        Self { shared_test: Some(test), ..Self::new(writer, None) }
+    }
+
+    fn new(writer: Arc<Writer>, grade: Option<Grade>) -> Self {
+        Self {
+            writer,
+            grade: OnceCell::new_with(grade),
+            has_begun_test: false.into(),
+            deriving_refusal: OnceLock::new(),
+            state_folder: None,
+            proven_models: None,
+            fleet_servers: None,
+            shared_test: None,
+        }
+    }
+}
