@@ -1,4 +1,4 @@
-//! A function that a model derives from a seed (`--derive`).
+//! The messages of `--derive`, with which a model writes a new function from existing code, its *seed*.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::{Function, Generation};
 /// Code from which the model is to derive a function.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Seed {
-    /// The item. It has the id and the lineage of the new function, and the code of the seed.
+    /// Has the id and the lineage that the new function will get, but still the code of the seed.
     pub function: Function,
     /// The value of `--imports`.
     #[serde(default)]
@@ -21,9 +21,9 @@ pub struct Seed {
 /// An answer without a usable function.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedAnswer {
-    /// What was wrong with it. The model reads this text.
+    /// What was wrong with the answer. The model reads this text.
     pub problem: String,
-    /// The prompt and completion tokens that it has cost.
+    /// What the answer has cost: `[prompt tokens, completion tokens]`.
     pub tokens: [u64; 2],
 }
 

@@ -1,3 +1,5 @@
+//! The requests with which `eval`, `solve` and `serve` let a worker run a program, and the worker's answers.
+
 mod wire;
 
 use std::{collections::BTreeMap, ops::Range};
@@ -13,7 +15,7 @@ use crate::{Draws, ExecutedFunction, Function, Outcome, SandboxInfo};
 pub struct EvaluationRequest {
     /// The program. Its id is that of the test item. Only [`Work::Measure`] needs its context.
     pub function: Function,
-    /// What is done with it.
+    /// What is done with the program.
     pub work: Work,
     /// CPU time that each call may take, in milliseconds, if that is less than the limit of the worker.
     pub cpu_limit_ms: Option<u64>,
@@ -25,16 +27,17 @@ pub struct EvaluationRequest {
 pub enum Work {
     /// Calls the function in a single process.
     Once(Calls),
-    /// Calls it twice on all examples, the second time under different conditions.
+    /// Calls the function twice on all examples, the second time under different conditions.
     Twice { examples: String, style: CallStyle },
-    /// Executes it as a run does, with its lines and mutants, but without a search for further inputs.
+    /// Executes the function as a run does, with its lines and mutants, but without a search for further inputs.
     Measure { examples: String },
     /// Runs the program as a script. No function is called.
     Script { stdin: String, options: ScriptOptions },
-    /// Runs a generator after the program, once for each seed. If it `is_checked`, some seeds run again.
+    /// Runs a generator of inputs after the program, once for each random seed. With `is_checked`, some seeds run
+    /// twice.
     Draw { generator: String, seeds: Range<u64>, is_checked: bool },
-    /// Calls `step(index)` for each index below `count`, with `limit_factor` times the usual time for each. The hash seed may
-    /// be that of a second execution.
+    /// Calls `step(index)` for each index below `count`, with `limit_factor` times the usual time for each. With
+    /// `has_other_seed`, Python's hash seed is the one that the second execution of [`Work::Twice`] has.
     Steps { count: usize, limit_factor: u8, has_other_seed: bool },
 }
 
@@ -47,10 +50,13 @@ pub struct Calls {
     pub indices: Option<Vec<usize>>,
     /// How the function is called.
     pub style: CallStyle,
-    /// Whether all calls together have only 15 s of wall time beyond the limit of one.
+    /// Whether the calls share a limit of wall time, which is the limit of one call plus 15 s.
     pub is_timed: bool,
-    /// Whether the results are scored by value. The sandbox then passes the entry `*` as positional arguments, marks a
-    /// wrong signature, and sets `literal` for all values without a `__repr__` or `__eq__` of the program.
+    /// Whether the results are scored by value. The sandbox then does three things differently:
+    ///
+    /// - It passes the entry `*` as positional arguments.
+    /// - It marks a call that does not fit the function's signature.
+    /// - It sets `literal` for every value whose `__repr__` and `__eq__` are not defined by the program.
     pub is_scored: bool,
 }
 
@@ -82,7 +88,7 @@ pub enum CallStyle {
 pub struct EvaluationAnswer {
     /// What the program did.
     pub ran: RunResult,
-    /// The environment it ran in.
+    /// The environment that the program ran in.
     pub place: ExecutionEnvironment,
 }
 
@@ -107,11 +113,11 @@ pub enum RunResult {
 /// What a script did.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ScriptRun {
-    /// What it printed.
+    /// What the script printed.
     pub stdout: String,
-    /// What it wrote to stderr.
+    /// What the script wrote to stderr.
     pub stderr: String,
-    /// The exit status, negative for a signal. Null if it hit the time limit.
+    /// The exit status, negative for a signal. Null if the script hit the time limit.
     pub return_code: Option<i32>,
     /// Wall-clock time in milliseconds.
     pub wall_ms: u64,
@@ -135,7 +141,7 @@ pub struct SingleRun {
     pub printed: Option<String>,
     /// Why the process did not finish.
     pub problem: Option<String>,
-    /// Whether that problem is a limit on time, memory or output.
+    /// Whether `problem` is a limit on time, memory or output.
     #[serde(default, skip_serializing_if = "crate::is_false")]
     pub hit_limit: bool,
     /// Whether the sandboxes failed, so that nothing is known about the program. No worker sends this.
@@ -173,7 +179,7 @@ pub struct ExampleCall {
     pub literal: bool,
 }
 
-/// The environment in which an evaluation runs its programs. It is the same for all of them.
+/// The environment in which an evaluation runs its programs. It is the same for all programs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExecutionEnvironment {
     /// The sandbox.

@@ -3,12 +3,13 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::{
-    Execution, Function, Generation, Mark, Mutant, SandboxInfo,
+    Execution, Function, Generation, Mutant, SandboxInfo,
     review::record::{Review, Rewrite},
 };
 
 /// A function and the outcome of each of its example inputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+// This makes the derived code plain functions, which the implementations at the end of this file wrap.
 #[serde(remote = "Self")]
 pub struct ExecutedFunction {
     /// The function that was executed.
@@ -19,27 +20,29 @@ pub struct ExecutedFunction {
     pub executions: Vec<Execution>,
     /// Whether a second execution under different conditions had the same outcomes. Null if there was none.
     pub stable: Option<bool>,
-    /// Copies of the program with one small change each. Empty if they could not be measured, and null with `--mutants 0`.
+    /// Copies of the program with one small change each. Empty if they could not be measured, and null with
+    /// `--mutants 0`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutants: Option<Vec<Mutant>>,
     /// The environment of the execution.
     pub sandbox: SandboxInfo,
-    /// Equal for functions that have the same results on a fixed set of inputs. Empty if it was not measured.
+    /// A fingerprint that is equal for functions with the same results on a fixed set of inputs. Empty if it was not
+    /// measured.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub behaviour: String,
-    /// Null if no model has reviewed the function.
+    /// What the review has found. Null if no model has reviewed the function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<Box<Review>>,
     /// Whether a reviewer was asked, but has given no usable verdict.
     #[serde(default, skip_serializing_if = "crate::is_false")]
     pub lacks_verdict: bool,
-    /// Where the answer of its finished sample has failed on that sample's examples.
+    /// Set if the finished sample's own answer fails the sample's examples. The text says where.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mismatch: Option<String>,
-    /// Only for a function with switches. Its variants have the calls, so it has no executions.
+    /// The variants of a function with switches (`--variants`). Each has its own calls, so `executions` is empty then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Box<crate::variants::Variants>>,
-    /// Only if a reviewer has mended a collected function: the record with the bug.
+    /// If a reviewer has mended a bug in a collected function, this is the record of the function with the bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub original: Option<Box<Self>>,
 }
@@ -63,12 +66,13 @@ impl ExecutedFunction {
         }
     }
 
-    /// The function that the run has numbered. For a mended function, that is its original.
+    /// The function as it was collected, by which the run knows the item. For a mended function, that is its original.
     pub fn collected(&self) -> &Function {
         self.original.as_ref().map_or(&self.function, |original| &original.function)
     }
 
-    /// Gives a mended function up for this reason. The original takes its place, with all tokens that were spent.
+    /// Gives up a mended function, and returns the record of its original. That record notes `why`, and counts all
+    /// tokens that were spent. A record that is not mended stays as it is.
     pub fn unmended(mut self, why: String) -> Self {
         let Some(mut original) = self.original.take() else { return self };
         original.generation.prompt_tokens = self.generation.prompt_tokens;
@@ -79,53 +83,52 @@ impl ExecutedFunction {
 
     /// The indices of the executions that are not dropped.
     pub fn used_indices(&self) -> Vec<usize> {
-        (0..self.executions.len()).filter(|at| self.executions[*at].is_in_use()).collect()
+        (0..self.executions.len()).filter(|index| self.executions[*index].is_in_use()).collect()
     }
 
-    /// The same record without the dropped calls. This is what samples are made from.
+    /// Returns the same record without the dropped calls. This is what samples are made from.
     pub fn in_use(mut self) -> Self {
         if let Some(rewrite) = self.review.as_mut().and_then(|review| review.rewrite.as_mut()) {
-            let mut originals = self.executions.iter();
-            rewrite.executions.retain(|_| originals.next().is_some_and(Execution::is_in_use));
+            // The rewrite has one entry for each execution of the original, so both lists lose the same positions.
+            let mut is_in_use = self.executions.iter().map(Execution::is_in_use);
+            rewrite.executions.retain(|_| is_in_use.next().unwrap_or(false));
         }
         self.executions.retain(Execution::is_in_use);
         self
     }
 
-    /// The same record with the rewrite in place of the function, if there is one.
+    /// Returns the same record with the reviewer's rewrite in place of the function. `None` if there is no rewrite.
     pub fn rewritten(&self) -> Option<Self> {
-        let Rewrite { context, code, executions, mutants } = self.review.as_ref()?.rewrite.clone()?;
-        let marked = |(own, original): (Option<Execution>, &Execution)| Execution {
-            mark: original.mark,
-            ..own.unwrap_or_else(|| original.clone())
-        };
-        let executions = executions.into_iter().zip(&self.executions).map(marked).collect();
+        let Rewrite { context, code, executions: rewrite_executions, mutants } =
+            self.review.as_ref()?.rewrite.clone()?;
+
+        let mut executions = Vec::with_capacity(rewrite_executions.len());
+        for (rewritten, original) in rewrite_executions.into_iter().zip(&self.executions) {
+            // The rewrite has not run on calls that were dropped before. Marks are always those of the original.
+            let execution = rewritten.unwrap_or_else(|| original.clone());
+            executions.push(Execution { mark: original.mark, ..execution });
+        }
+
         let function = Function { context, code, ..self.function.clone() };
         Some(Self { function, executions, mutants, ..self.clone() })
-    }
-
-    fn with_marks_for_format_4(mut self) -> Self {
-        let old = self.review.as_mut().map(|review| std::mem::take(&mut review.format_4)).unwrap_or_default();
-        let first = self.executions.len().saturating_sub(old.counterexamples);
-        for (index, execution) in self.executions.iter_mut().enumerate() {
-            if index >= first {
-                execution.mark = Some(Mark::Counterexample);
-            } else if old.differences.contains(&index) {
-                execution.mark = Some(Mark::FailedTest);
-            }
-        }
-        self
     }
 }
 
 impl Serialize for ExecutedFunction {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // This calls the derived function, not this method.
         Self::serialize(self, serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for ExecutedFunction {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Self::deserialize(deserializer).map(Self::with_marks_for_format_4)
+        // This calls the derived function, not this method.
+        let mut executed = Self::deserialize(deserializer)?;
+
+        if let Some(review) = &mut executed.review {
+            std::mem::take(&mut review.format_4).apply_to(&mut executed.executions);
+        }
+        Ok(executed)
     }
 }

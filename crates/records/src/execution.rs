@@ -1,3 +1,5 @@
+//! What running a function has shown: the result of each call, and the mutants that the calls were tried on.
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -22,14 +24,15 @@ pub struct Execution {
     /// The lines of [`Function::context`](crate::Function::context) that ran during the call, counted from 1.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub context_lines: Vec<u32>,
-    /// Indices of the mutants that this input kills. Without `origin`, a mutant that five earlier inputs kill may be
-    /// missing.
+    /// Indices of the [mutants](Mutant) that this input kills, which means that their result differs. In old records,
+    /// which have no `origin`, the list may lack a mutant that five earlier inputs kill.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub killed: Vec<u32>,
     /// Where the input comes from. Formats 1 and 2 do not say it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// What the call did besides returning. Only the stability check records it.
+    /// What the call did besides returning. This is recorded only by the second execution, which checks that the
+    /// results are stable.
     #[serde(default, skip_serializing_if = "Effects::is_empty")]
     pub effects: Effects,
     /// What the review has made of the call. Null for an ordinary one.
@@ -38,7 +41,7 @@ pub struct Execution {
 }
 
 impl Execution {
-    /// Its length in bytes as JSON.
+    /// The length of the execution in bytes as JSON.
     pub fn json_bytes(&self) -> usize {
         serde_json::to_vec(self).map_or(usize::MAX, |json| json.len())
     }
@@ -49,28 +52,33 @@ impl Execution {
     }
 }
 
-/// What a review has made of a call.
+/// What a review has decided about a call.
+///
+/// The *blind reader* is a model that sees only the prompt. Its answer is the *blind attempt*. A *test* is a call that
+/// the prompt does not show, and on which answers are scored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mark {
-    /// No sample contains it. Its measurements may be older than those of the other calls.
+    /// No sample contains the call. Its measurements may be older than those of the other calls.
     Dropped,
-    /// The blind reader has seen it, so the prompt goes on showing it.
+    /// The blind reader has seen the call, so the prompt goes on showing it.
     Shown,
-    /// The prompt must show it. It answers a question of the reader, or contradicts its attempt.
+    /// The prompt must show the call, because it answers a question of the reader or contradicts the blind attempt.
     Needed,
-    /// It is a test, because it is like a needed call.
+    /// The call is a test, because it resembles a call that is marked as `Needed`.
     Test,
-    /// It goes beyond the examples, so no prompt shows it. It is a test if it runs only code that the prompt shows.
+    /// The call's input goes beyond those of the examples, so no prompt shows it. It is a test if it runs only code
+    /// that the shown calls run too.
     Wide,
-    /// It is no test. An answer that fits the prompt has failed it, and the prompt shows nothing like it.
+    /// The call must not be a test. An answer that fits the prompt has failed it, and the prompt shows nothing like it.
     Unfair,
-    /// The reader has asked for it. Only a record in review has this mark.
+    /// The reader has asked for the call's result. Only a record in review has this mark.
     Question,
-    /// It is a test that the blind attempt has failed, although that fits the prompt. Since format 5, only a record in
-    /// review has this mark or the next one.
+    /// The call is a test that the blind attempt has failed, although the attempt fits the prompt. Since format 5, only
+    /// a record in review has this mark.
     FailedTest,
-    /// It was added only because the blind attempt differs on it.
+    /// The call was added only because the blind attempt differs on it. Since format 5, only a record in review has
+    /// this mark.
     Counterexample,
 }
 
@@ -78,10 +86,10 @@ pub enum Mark {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Effects {
-    /// Whether it writes to stdout.
+    /// Whether the call writes to stdout.
     #[serde(skip_serializing_if = "is_false")]
     pub prints: bool,
-    /// The parameters whose arguments it changes.
+    /// The parameters whose arguments the call changes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<String>,
 }
@@ -92,14 +100,15 @@ impl Effects {
     }
 }
 
-/// What a mutant changes. Inputs that do not kill it leave open whether the function is this one or the mutant.
+/// A copy of the program with one small change. If the mutant has the same results on all examples, these do not show
+/// which of the two programs is meant.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mutant {
     /// The line of [`Function::program`](crate::Function::program) that is different, counted from 1.
     pub line: u32,
-    /// The line in the mutant.
+    /// The text of that line in the mutant.
     pub code: String,
-    /// What it changes. Older releases did not record this.
+    /// The kind of change. Older releases did not record this.
     #[serde(default)]
     pub kind: MutantKind,
     /// Where the change starts in [`Function::program`](crate::Function::program), in bytes.
@@ -114,13 +123,13 @@ pub struct Mutant {
 pub enum MutantKind {
     /// A condition always holds, or never.
     Condition,
-    /// A comparison is another one, or a test for `None` is one for truth.
+    /// A comparison is replaced by another, or a test for `None` becomes a test for truth.
     Comparison,
-    /// An operator is another one, or an operand or a bound of a slice is missing or different.
+    /// An operator is replaced by another, or an operand or a bound of a slice is missing or different.
     Operator,
-    /// A number, a truth value or a flag is another one.
+    /// A number, a truth value or a flag has another value.
     Constant,
-    /// This text is another one. Bytes count as Latin-1.
+    /// This text is replaced by another. A bytes literal is stored as Latin-1.
     Text(String),
     /// A part of a regular expression, a format or a set of characters is different.
     Pattern,
@@ -130,7 +139,7 @@ pub enum MutantKind {
     Call,
     /// A statement is deleted or replaced, or a loop ends early.
     Statement,
-    /// The record does not say it.
+    /// The record is from a release that did not store the kind.
     #[default]
     Unknown,
 }
@@ -139,11 +148,11 @@ pub enum MutantKind {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// It returned a value with this `repr`.
+    /// The call returned a value with this `repr`.
     Return(String),
-    /// It raised this exception.
+    /// The call raised this exception.
     Error(RaisedError),
-    /// It hit this limit.
+    /// The call hit this limit.
     Limit(Limit),
 }
 
@@ -164,8 +173,8 @@ pub struct RaisedError {
 }
 
 impl RaisedError {
-    /// Returns `ValueError: message`, or only the class if there is no message. A class that the program itself defines
-    /// comes without the module that the sandbox runs it in.
+    /// Returns `ValueError: message`, or only the class if there is no message. The sandbox runs the code as the
+    /// module `program`. That name is left out of the classes that the code itself defines.
     pub fn text(&self) -> String {
         let class = self.class.strip_prefix("program.").unwrap_or(&self.class);
         if self.message.is_empty() { class.to_owned() } else { format!("{class}: {}", self.message) }

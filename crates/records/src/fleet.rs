@@ -1,4 +1,7 @@
 //! What coordinators and standing workers tell each other.
+//!
+//! A *standing* worker keeps running and serves any run. The coordinator of a run repeats an [`Announcement`] with the
+//! run's [`Plan`], and each worker answers with a [`Report`]. One worker's work on one announcement is an *assignment*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +13,8 @@ use crate::{
     message::{Address, Message, RetryHistory, RunId},
 };
 
-/// All that a worker must know to give the results that a run wants. It has no key and no address.
+/// Everything that a worker must know to give the results that a run wants. A plan holds no API key and no server
+/// address, because each worker brings its own.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan<Writing = Value, Execution = Value> {
     /// The version of the program, which stands for its built-in templates and rules.
@@ -25,28 +29,38 @@ pub struct Plan<Writing = Value, Execution = Value> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Announcement {
-    /// What the names of its queues begin with. Each part has its own.
+    /// The prefix of the names of the run's queues. If a run is split into parts, each part has its own.
     pub name: String,
     /// The name of the whole run.
     pub run: String,
-    /// Identifies the output that pays. A deleted output may have had the same name.
+    /// Identifies the output whose budget pays for the requests. The name is not enough for that, because a deleted
+    /// output may have had the same one.
     pub account: String,
-    /// `None` for `serve`, `eval` and `solve`, whose programs run with the workers' own limits.
+    /// The run's plan. `None` for `serve`, `eval` and `solve`, whose programs run with the workers' own limits.
     pub plan: Option<Plan>,
     /// Tells this plan and its numbering of the items from earlier ones. Each message has it in place of the run's id.
     pub plan_id: String,
     /// Whether the plan is fixed, and its work may begin. Until then, workers only make offers.
     pub is_fixed: bool,
-    /// The worker that is asked to take the review test.
+    /// The worker that is asked to let its model take the test of `--review auto`.
     pub examiner: Option<String>,
     /// Whether the coordinator has stopped.
     pub has_ended: bool,
-    /// If set, an assignment begins no request once it has used this many tokens. One that is not listed must wait.
+    /// The number of tokens that each assignment may use, by its id. An assignment begins no request beyond that, and
+    /// must wait if it is not listed. `None` sets no limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allowances: Option<BTreeMap<String, u64>>,
     /// The server groups that may still answer a request. `None` until all workers have had the time to report.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub servers: Option<ServersByRole>,
+}
+
+impl Announcement {
+    /// Whether both announcements ask for the same work. They may differ in the fields that change while a run goes on.
+    pub fn is_same_job(&self, other: &Self) -> bool {
+        let fixed_part = |announcement: &Self| Self { allowances: None, servers: None, ..announcement.clone() };
+        fixed_part(self) == fixed_part(other)
+    }
 }
 
 /// A function has failed once this many server groups could not answer it.
@@ -71,46 +85,39 @@ pub struct ServerGroup {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerLoad {
-    /// Its address, without secrets.
+    /// The server's address, without secrets.
     pub url: String,
-    /// The requests that it is answering.
+    /// The number of requests that the server is answering.
     pub in_flight: usize,
-    /// The most requests that it gets at once.
+    /// The most requests that the worker sends to the server at once.
     pub limit: usize,
-    /// The requests that it has answered in the last minute or two.
+    /// The number of requests that the server has answered in the last minute or two.
     pub answered: u64,
-    /// The requests that it has refused with HTTP 429 in that time.
+    /// The number of requests that the server has refused with HTTP 429 in the last minute or two.
     pub rate_limited: u64,
     /// Whether requests wait for `--requests-per-minute` or `--tokens-per-minute`.
     pub is_throttled: bool,
-    /// Its last error in that time.
+    /// The server's last error, if it had one in the last minute or two.
     pub error: Option<String>,
-    /// What it has said when it last limited the rate in that time.
+    /// What the server has said when it last limited the rate, if it did so in the last minute or two.
     pub rate_limit: Option<String>,
-}
-
-impl Announcement {
-    /// Whether both ask for the same work.
-    pub fn is_same_job(&self, other: &Self) -> bool {
-        let job = |run: &Self| Self { allowances: None, servers: None, ..run.clone() };
-        job(self) == job(other)
-    }
 }
 
 /// Whether a worker can follow a plan.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WorkerState {
-    /// It does not know yet.
+    /// The worker does not know yet.
     #[default]
     Starting,
-    /// It can. The value has what the plan may have left open, such as the model's name.
+    /// The worker can follow the plan. The value has what the plan may have left open, such as the model's name.
     Offers(Value),
-    /// It cannot, for this reason.
+    /// The worker cannot follow the plan, for this reason.
     Refuses(String),
-    /// Further requests to its servers would be useless, for this reason. The run ends if no other worker can serve it.
+    /// Further requests to the worker's servers would be useless, for this reason. The run ends if no other worker can
+    /// serve it.
     Halted(String),
-    /// It has stopped.
+    /// The worker has stopped.
     Gone,
 }
 
@@ -120,28 +127,28 @@ pub enum WorkerState {
 pub struct Report {
     /// Identifies the process.
     pub worker: String,
-    /// Identifies its work on this announcement.
+    /// Identifies the worker's work on this announcement.
     pub assignment: String,
     /// See [`Announcement::account`].
     pub account: String,
     /// See [`Announcement::plan_id`].
     pub plan_id: String,
-    /// Whether it can follow the plan.
+    /// Whether the worker can follow the plan.
     pub state: WorkerState,
-    /// How many records it can use at once.
+    /// How many records the worker can use at once.
     pub capacity: usize,
-    /// Whether it has unacknowledged messages of the run.
+    /// Whether the worker has unacknowledged messages of the run.
     pub is_busy: bool,
     /// The LLM servers that fail, each with the reason.
     pub failing_servers: Vec<String>,
-    /// Its servers for each role that it serves.
+    /// The worker's servers for each role that it serves.
     pub server_groups: Vec<ServerGroup>,
-    /// All that the assignment has used so far. Null without a model.
+    /// The calls and tokens that the assignment has used so far. Null without a model.
     pub usage: Value,
 }
 
 impl Report {
-    /// `record_type` says which program reports.
+    /// Wraps the report in a message. `record_type` says which program reports.
     pub fn message(&self, record_type: RecordType) -> Message {
         let run_id = RunId(self.plan_id.clone());
         let address = Address { run_id, seed: 0, shard: 0, index: 0, reply_to: None, workers: Vec::new() };

@@ -1,3 +1,5 @@
+//! The first two records of the pipeline: a row of the input, and a function that was collected from it.
+
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
@@ -27,13 +29,13 @@ pub struct RawCode {
     /// The columns named by `--keep-columns`, and those with licence, repository and path.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub meta: Meta,
-    /// With `--derive`, if the row is a sample.
+    /// With `--derive`: if the row is a sample of an earlier run, what the new function inherits from it.
     #[serde(skip)]
     pub ancestor: Option<Ancestor>,
     /// With `--derive`: whether `content` is a subject in words, and no code.
     #[serde(skip)]
     pub is_subject: bool,
-    /// If the row is a record of `collect`, its function without id and `meta`.
+    /// If the row was written by `case2code collect`, this is its function, without `id` and `meta`.
     #[serde(skip)]
     pub collected: Option<Box<Function>>,
 }
@@ -61,13 +63,14 @@ pub struct Function {
     /// Calls of the function that people wrote, the most telling ones first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<KnownCall>,
-    /// Only in a run with `--derive`.
+    /// Where the function is derived from. Only a run with `--derive` sets this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lineage: Option<Box<Lineage>>,
-    /// Only if the function was a method, or has lost annotations.
+    /// How the function differs from its file. This is set only if it was a method, or has lost annotations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extraction: Option<Box<Extraction>>,
-    /// Whether a reviewer may mend this collected function. Only messages have it, and no outcome.
+    /// Whether a reviewer may mend this collected function. The flag is set only while the function travels
+    /// between the workers. Stored outcomes never have it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_mendable: bool,
 }
@@ -76,7 +79,7 @@ pub struct Function {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Extraction {
-    /// The method that it is made from, as `Class.name`.
+    /// The method that the function is made from, as `Class.name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
     /// The parameters that stand for attributes of the object.
@@ -90,7 +93,8 @@ pub struct Extraction {
 /// A call in a docstring, a test or other code of the repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownCall {
-    /// Where it is. With [`Origin::Rules`] it is only a hint: it lacks arguments, or calls a related function.
+    /// Where the call was found. [`Origin::Rules`] marks a mere hint, which lacks arguments or calls a related
+    /// function.
     pub origin: Origin,
     /// `[name, source]` of each argument, in the order of the parameters.
     pub arguments: Call,
@@ -100,7 +104,7 @@ pub struct KnownCall {
 }
 
 impl KnownCall {
-    /// Some arguments that only hint at real ones.
+    /// Creates a call that is no complete input, and only hints at what real arguments look like.
     pub fn hint(arguments: Call) -> Self {
         Self { origin: Origin::Rules, arguments, expected: None }
     }
@@ -118,7 +122,7 @@ pub enum Origin {
     CallSite,
     /// A model wrote it.
     Model,
-    /// A blind reader has asked for it.
+    /// The blind reader, a model that sees only the prompt, has asked for its result.
     Question,
     /// The function's generator has made it.
     Generator,
@@ -129,7 +133,7 @@ pub enum Origin {
 }
 
 impl Origin {
-    /// Whether the project checks the result of such a call.
+    /// Whether the function's own repository checks the result of such a call.
     pub fn is_test(self) -> bool {
         matches!(self, Self::Doctest | Self::Test)
     }
@@ -143,11 +147,12 @@ impl Function {
             function: Function,
             original: Option<Box<AnyRecord>>,
         }
+
         let AnyRecord { function, original } = serde_json::from_slice(record)?;
         Ok(original.map_or(function, |original| original.function))
     }
 
-    /// Whether a reviewer that finds a bug may still mend it.
+    /// Whether a reviewer that finds a bug may still mend the function. A derived function may be mended once.
     pub fn may_be_mended(&self) -> bool {
         self.is_mendable || self.lineage.as_ref().is_some_and(|lineage| !lineage.is_mended)
     }

@@ -1,3 +1,5 @@
+//! The example inputs of a function, and how they were written.
+
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::IntoDeserializer};
@@ -13,13 +15,15 @@ pub struct GeneratedInputs {
     pub examples: String,
     /// How the inputs were written.
     pub generation: Generation,
-    /// How many times the writer may still repair these inputs. Filters ignore it, because they cannot send them back.
+    /// How many times the writer may still repair these inputs. The commands that run a single stage, such as
+    /// `execute`, ignore this, because they cannot send inputs back.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub repairs_left: u32,
-    /// Whether the executed function goes back to the model for a review. Filters ignore this too.
+    /// Whether the executed function goes back to the model for a review. The single-stage commands ignore this
+    /// too.
     #[serde(default, skip_serializing_if = "is_false")]
     pub wants_review: bool,
-    /// Why the model has written no inputs. They are those of the builtin writer then.
+    /// Why the model has declined to write inputs. If this is set, `examples` comes from the builtin writer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub declined: Option<Fault>,
 }
@@ -66,10 +70,12 @@ pub struct Generation {
     pub completion: String,
     /// How the inputs were taken from the completion.
     pub method: Method,
-    /// The model that has reviewed the function. Records before format 6 lack it, and `model` did that.
+    /// The model that has reviewed the function. Records before format 6 lack this field, because `model`
+    /// did the review then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reviewer: Option<String>,
-    /// The model that has made the blind attempt. Records before format 6 lack it too.
+    /// The model that has tried to answer the prompt without seeing the function. Records before format 6 lack this
+    /// field too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reader: Option<String>,
 }
@@ -99,6 +105,8 @@ pub struct Method {
     pub mutated: bool,
 }
 
+const MUTATED_SUFFIX: &str = "+mutated";
+
 impl Default for Method {
     fn default() -> Self {
         WriteMethod::Plain.into()
@@ -113,8 +121,9 @@ impl From<WriteMethod> for Method {
 
 impl fmt::Display for Method {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A formatter is also a serializer, which writes the name that serde gives the variant.
         self.write.serialize(&mut *f)?;
-        if self.mutated { f.write_str("+mutated") } else { Ok(()) }
+        if self.mutated { f.write_str(MUTATED_SUFFIX) } else { Ok(()) }
     }
 }
 
@@ -127,10 +136,8 @@ impl Serialize for Method {
 impl<'de> Deserialize<'de> for Method {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let (write, mutated) = match text.strip_suffix("+mutated") {
-            Some(write) => (write, true),
-            None => (text.as_str(), false),
-        };
-        WriteMethod::deserialize(write.into_deserializer()).map(|write| Self { write, mutated })
+        let mutated = text.ends_with(MUTATED_SUFFIX);
+        let name = text.strip_suffix(MUTATED_SUFFIX).unwrap_or(&text);
+        WriteMethod::deserialize(name.into_deserializer()).map(|write| Self { write, mutated })
     }
 }

@@ -5,9 +5,19 @@
 //! (`tests/records/` checks them). Unknown fields are ignored on input. Apart from the name of the
 //! sandbox and its Python version, nothing in the records of the pipeline depends on time, machine, number of attempts
 //! or load.
+//!
+//! Terms that the records use:
+//!
+//! - An *item* is one numbered unit of a run: a function, or a row or file that has none.
+//! - A *mutant* is a copy of a program with one small change. An input *kills* it if the results differ.
+//! - The *reviewer* is a model that judges a function and its calls. To *mend* a function is to fix its bug.
+//! - The *blind reader* is a model that sees only a finished prompt. Its answer is the *blind attempt*.
+//! - A *generator* is Python code that makes random inputs for a function. Its inputs are called *fresh*.
 
 pub mod answering_models;
+mod benchmarks;
 mod comparison;
+mod compat;
 pub mod derive;
 mod evaluation;
 mod executed;
@@ -29,6 +39,7 @@ mod skipped_rows;
 mod unread;
 pub mod variants;
 
+pub use benchmarks::benchmark_names;
 pub use comparison::{Comparison, Difference, Draws, MIN_COMPARED, Unknown};
 pub use evaluation::{
     CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunResult,
@@ -48,7 +59,7 @@ pub use sample::{Difficulty, Example, Measures, Sample, Traits, text_or_messages
 pub use skipped_rows::SkippedRows;
 pub use unread::UnreadFiles;
 
+/// Lets serde leave out a flag that is not set.
 fn is_false(flag: &bool) -> bool {
     !*flag
 }
-pub use rejection::benchmark_names;

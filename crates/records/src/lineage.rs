@@ -1,4 +1,4 @@
-//! Where a derived function comes from.
+//! Where a derived function comes from. With `--derive`, a model writes a new function from existing code, its *seed*.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,13 +12,13 @@ pub struct Lineage {
     pub level: u32,
     /// See [`crate::Traits::family`].
     pub family: String,
-    /// Its number among the functions of its seed, from 1.
+    /// The number of this function among those that are derived from its seed, from 1.
     pub variant: u32,
     /// The source of the seed, without comments and docstrings.
     pub seed: String,
     /// What the model meant the function to do. Only the reviewer sees it.
     pub intent: String,
-    /// Whether the reviewer has mended an accident in it. It may do so once.
+    /// Whether the reviewer has mended an unintended bug in the function. That is allowed once.
     #[serde(skip_serializing_if = "crate::is_false")]
     pub is_mended: bool,
 }

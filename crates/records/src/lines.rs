@@ -2,7 +2,7 @@
 
 use crate::{MessageBody, Record, Rejection, reason::Reason};
 
-/// How many records a filter passed on and rejected.
+/// How many records a single-stage command, such as `execute`, has passed on and rejected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Records written to the output.
@@ -26,7 +26,6 @@ pub fn read_record<T: Record>(source: &str, number: u64, line: &[u8]) -> Result<
     T::from_json(line).map_err(|error| {
         let detail = format!("{source}:{number}: not a {} record: {error}", T::TYPE);
         let raw = String::from_utf8_lossy(line.trim_ascii()).into_owned();
-        let reason = Reason::Unreadable;
-        Box::new(Rejection::new(format!("{source}:{number}"), reason, detail, &raw))
+        Box::new(Rejection::new(format!("{source}:{number}"), Reason::Unreadable, detail, &raw))
     })
 }

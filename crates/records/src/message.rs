@@ -13,11 +13,13 @@ use crate::{
 };
 
 /// Version of the message format. It rises only if an older process would misread a message, because processes of two
-/// versions work together during an upgrade. Newer messages are moved to the queue `.dead`. The next number stands for a
-/// compressed body.
+/// versions work together during an upgrade. A process moves messages of a newer format to the queue `.dead`.
+///
+/// The number `SCHEMA + 1` is taken: it marks a message whose body is compressed.
 pub const SCHEMA: u32 = 1;
 
-// Each type has its own methods. So their code is compiled once, in this crate, and not in each crate that calls them.
+// Implements `MessageBody`. The trait has no generic default methods for this, because those would be compiled again in
+// each crate that calls them.
 macro_rules! message_bodies {
     ($type:ident as $record_type:ident) => {
         impl MessageBody for $type {
@@ -60,27 +62,30 @@ pub struct Address {
     pub run_id: RunId,
     /// Seed for all randomness of the run. Each message carries it, so that all workers use the same seed.
     pub seed: u64,
-    /// Number of the shard, from 0.
+    /// Number of the item's shard, from 0. A shard is a group of consecutive items that is stored together.
     pub shard: u64,
     /// Number of the item in the whole run, from 0. Control messages have 0.
     pub index: u64,
     /// The queue for the reply, if the message is a request. Outcomes of items go to the sink instead.
     pub reply_to: Option<String>,
-    /// The settings of the workers that have worked on the item, each as JSON. Workers of 0.2.0 do not pass them on.
+    /// The settings of the workers that have worked on the item, each as JSON. Workers of release 0.2.0 do not
+    /// pass this list on.
     pub workers: Vec<String>,
 }
 
-/// What has gone wrong with a record at its current step. It is in the envelope, so no sample depends on it.
+/// What has gone wrong with a record at its current step. This travels beside the record and not in it, so that no
+/// sample depends on it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RetryHistory {
-    /// The ids of the [server groups](crate::fleet::ServerGroup) that could not answer it.
+    /// The ids of the [server groups](crate::fleet::ServerGroup) that could not answer a request about the record.
     pub failed_on: BTreeSet<String>,
-    /// How often servers have timed out or failed on it. Refusals do not count, because they take no time.
+    /// How often servers have timed out or failed on the record. Refusals do not count, because they take no time.
     pub server_failures: u32,
-    /// How often a worker has passed it on without trying it.
+    /// How often a worker has passed the record on without trying it.
     pub passes: u32,
-    /// How many workers have died on it while it was isolated. The broker counts those since it was last published.
+    /// How many workers have died while this record was the only one that they worked on. The field has the crashes up
+    /// to the last time that the record was published. The broker counts the later ones.
     pub crashes: u32,
 }
 
@@ -114,6 +119,7 @@ impl Message {
     /// Reads the function that the record is about, whatever its type. This is for rejecting a record that no
     /// stage could process.
     pub fn function(&self) -> Option<Function> {
+        // The body is either a function itself, or a record that contains one.
         let function = self.decode().or_else(|_| Function::collected_in(&self.body)).ok()?;
         Some(Function { is_mendable: false, ..function })
     }
@@ -141,7 +147,7 @@ pub struct ShardClosed {
     pub first: u64,
     /// Number of its items.
     pub count: u64,
-    /// Those of them that the collector has rejected, and that pass through no queue.
+    /// Number of its items that the collector has rejected. These wait in a local file, and pass through no queue.
     #[serde(default)]
     pub spooled: u64,
 }
@@ -163,7 +169,7 @@ pub struct InventoryRequest {
     pub run_id: RunId,
     /// The remaining items are numbered from this shard, or from a later one.
     pub first_shard: u64,
-    /// The page begins at the item with this number.
+    /// An inventory comes in pages. The requested page begins at the item with this number.
     pub from_index: u64,
 }
 

@@ -1,6 +1,9 @@
+//! How an item ends, and what a single stage decides about it.
+
 use crate::{ExecutedFunction, Rejection};
 
-/// The outcome of an item: the record with which it reaches the sink. The outcome of a call is an [`Outcome`](crate::Outcome).
+/// The outcome of an item: the record with which it reaches the sink, the part of the coordinator that stores results.
+/// The outcome of a single call is an [`Outcome`](crate::Outcome).
 #[derive(Clone, Debug, PartialEq)]
 pub enum ItemOutcome {
     /// The function was executed. The filters of `assemble` may still reject it.
@@ -12,7 +15,10 @@ pub enum ItemOutcome {
 impl ItemOutcome {
     /// Reads either type of record from JSON.
     pub fn read(record: &str) -> serde_json::Result<Self> {
-        serde_json::from_str(record).map(Self::Executed).or_else(|_| serde_json::from_str(record).map(Self::Rejected))
+        match serde_json::from_str(record) {
+            Ok(executed) => Ok(Self::Executed(executed)),
+            Err(_) => serde_json::from_str(record).map(Self::Rejected),
+        }
     }
 }
 
@@ -28,7 +34,10 @@ pub enum StageDecision<T> {
 impl<T> StageDecision<T> {
     /// Converts the record for the next stage.
     pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> StageDecision<U> {
-        self.into_result().map_or_else(StageDecision::Reject, |record| StageDecision::Pass(convert(record)))
+        match self {
+            Self::Pass(record) => StageDecision::Pass(convert(record)),
+            Self::Reject(rejection) => StageDecision::Reject(rejection),
+        }
     }
 
     /// The record or the rejection.

@@ -37,6 +37,8 @@ impl std::fmt::Display for StageName {
     }
 }
 
+// Defines the enum `Reason`. Each entry has a doc comment, the stage, the variant, and its name in records. The doc
+// comment also becomes the text of `Reason::describe`.
 macro_rules! reasons {
     ($($(#[doc = $doc:literal])+ $stage:ident $variant:ident $name:literal,)+) => {
         /// Why an item was rejected.
@@ -219,10 +221,12 @@ impl Reason {
     /// The first clause of the explanation.
     pub fn in_brief(self) -> &'static str {
         let text = self.describe().trim_end_matches('.');
-        let ends = [". ", ": ", ", so ", ", apart ", ", such as ", ", usually "].into_iter();
-        let clause_ends = ends.flat_map(|end| text.match_indices(end)).map(|(at, _)| at);
-        // "With `--derive`:" is no clause.
-        let end = clause_ends.filter(|at| !(text[..*at].ends_with('`') && text[*at..].starts_with(':'))).min();
+        let separators = [". ", ": ", ", so ", ", apart ", ", such as ", ", usually "];
+        let clause_ends = separators.into_iter().flat_map(|separator| text.match_indices(separator));
+
+        // The colon in "With `--derive`:" only ends the name of a flag, and no clause.
+        let follows_flag = |position: usize| text[..position].ends_with('`') && text[position..].starts_with(':');
+        let end = clause_ends.map(|(position, _)| position).filter(|position| !follows_flag(*position)).min();
         &text[..end.unwrap_or(text.len())]
     }
 }

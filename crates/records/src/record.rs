@@ -1,10 +1,10 @@
-//! The trait that records share, and the names of record types in messages.
+//! The traits that records share, and the names of record types in messages.
 
 use std::fmt;
 
 use serde::{
     Deserialize, Serialize,
-    de::{DeserializeOwned, IntoDeserializer},
+    de::{DeserializeOwned, value::StrDeserializer},
 };
 
 use crate::{EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, RepairRequest};
@@ -57,11 +57,12 @@ pub enum RecordType {
     GeneratedInputs,
     /// A [`RepairRequest`] for inputs that all failed or show too little.
     RepairRequest,
-    /// A [`ReviewRequest`](crate::review::ReviewRequest) for the model. Workers of 0.3.0 would lose its marks, so it
-    /// has another name than theirs.
+    /// A [`ReviewRequest`](crate::review::ReviewRequest) for the model. Workers of release 0.3.0 know this
+    /// type as `review_request`, and would lose the marks of its calls. The newer name keeps them from reading it.
     #[serde(rename = "question", alias = "review_request")]
     ReviewRequest,
-    /// The model's [`ReviewReply`](crate::review::ReviewReply), which a sandbox has to check.
+    /// The model's [`ReviewReply`](crate::review::ReviewReply), which a sandbox has to check. Release 0.3.0 called
+    /// this type `review_reply`.
     #[serde(rename = "answer", alias = "review_reply")]
     ReviewReply,
     /// An [`ExecutedFunction`] for the sink.
@@ -82,7 +83,8 @@ pub enum RecordType {
     InventoryRequest,
     /// The sink's [`Inventory`](crate::message::Inventory).
     Inventory,
-    /// What a standing worker-llm tells a coordinator. It has the usage, so worker-exec must not send it.
+    /// What a standing worker-llm tells a coordinator. Its usage counts as spending, so worker-exec has a type of
+    /// its own.
     LlmReport,
     /// What a standing worker-exec tells a coordinator.
     ExecReport,
@@ -91,7 +93,8 @@ pub enum RecordType {
 impl RecordType {
     /// The type with this name, if there is one.
     pub fn from_name(name: &str) -> Option<Self> {
-        Self::deserialize(IntoDeserializer::<serde::de::value::Error>::into_deserializer(name)).ok()
+        let deserializer = StrDeserializer::<serde::de::value::Error>::new(name);
+        Self::deserialize(deserializer).ok()
     }
 
     /// Whether it is a control message, which is about the run and not about an item.
@@ -102,6 +105,7 @@ impl RecordType {
 
 impl fmt::Display for RecordType {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A formatter is also a serializer, which writes the name that serde gives the variant.
         self.serialize(f)
     }
 }

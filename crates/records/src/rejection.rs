@@ -1,6 +1,6 @@
-use std::{cmp::Reverse, collections::BTreeMap};
+//! The record of an item that did not become a sample.
 
-use std::path::PathBuf;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
@@ -24,7 +24,7 @@ pub struct Rejection {
     pub record: Value,
 }
 
-/// A [`Rejection`] whose record stays text. It is much quicker to copy.
+/// A [`Rejection`] whose record stays unparsed JSON text, which is much quicker to copy.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "they are those of a rejection")]
 pub struct RawRejection {
@@ -55,26 +55,21 @@ impl RawRejection {
 
     /// See [`Rejection::is_of_collector`].
     pub fn is_of_collector(&self) -> bool {
-        let is_derived = || self.parsed().is_ok_and(|rejection| !rejection.is_of_collector());
-        self.stage == StageName::Collect && !(self.record.get().contains(r#""lineage":"#) && is_derived())
+        if self.stage != StageName::Collect {
+            return false;
+        }
+
+        // Searching the text first saves parsing nearly all records.
+        let may_be_derived = self.record.get().contains(r#""lineage":"#);
+        let is_derived = may_be_derived && self.parsed().is_ok_and(|rejection| !rejection.is_of_collector());
+        !is_derived
     }
 }
 
-/// Names the benchmarks of `--decontaminate`. A path keeps only as many of its folders as tell it from the others.
-pub fn benchmark_names(arguments: &[PathBuf]) -> Vec<String> {
-    let name_of = |argument: &PathBuf| {
-        let mut ends = argument.ancestors().skip(1).filter_map(|folder| argument.strip_prefix(folder).ok());
-        let is_url = argument.to_string_lossy().contains("://");
-        let end = ends.find(|end| !is_url && arguments.iter().all(|other| other == argument || !other.ends_with(end)));
-        end.unwrap_or(argument).display().to_string()
-    };
-    arguments.iter().map(name_of).collect()
-}
-
 impl Rejection {
-    /// Stands in `detail` before the flag with which the item would not have been rejected for this reason.
+    /// In `detail`, this text precedes the flag with which the item would not have been rejected for this reason.
     pub const FLAG_HINT: &str = "; allowed with ";
-    /// Stands in `detail` before the name of the benchmark that has the function.
+    /// In `detail`, this text precedes the name of the benchmark that has the function.
     pub const BENCHMARK: &str = " in the benchmark ";
 
     /// The flag with which the item would not have been rejected for this reason, if `detail` names one.
@@ -82,7 +77,8 @@ impl Rejection {
         self.detail.rsplit_once(Self::FLAG_HINT).map(|(_, flag)| flag)
     }
 
-    /// Whether collecting again gives it again, at no cost. A derived function may fail the same checks, but was paid for.
+    /// Whether the collector has made this rejection, so that collecting again would repeat it at no cost. A derived
+    /// function may fail the same checks, but does not count, because a model was paid to write it.
     pub fn is_of_collector(&self) -> bool {
         self.stage == StageName::Collect && self.record.get("lineage").is_none()
     }
@@ -92,21 +88,30 @@ impl Rejection {
         Self::function_name_in(&self.record, &self.detail)
     }
 
-    /// The name of the function in these fields of a rejection. `collect` has it only in the detail.
+    /// Like [`Self::function_name`], for the two fields of a rejection.
     pub fn function_name_in<'a>(record: &'a Value, detail: &'a str) -> Option<&'a str> {
-        let in_detail = || Some(detail.split_once(": `")?.1.split_once("`: ")?.0);
-        record["name"].as_str().or(record["function_name"].as_str()).or_else(in_detail)
+        if let Some(name) = record["name"].as_str().or(record["function_name"].as_str()) {
+            return Some(name);
+        }
+
+        // The record of `collect` is a raw row. The name is only in the detail, which reads: location: `name`: problem
+        let (_location, after_location) = detail.split_once(": `")?;
+        let (name, _problem) = after_location.split_once("`: ")?;
+        Some(name)
     }
 
-    /// The code in the record.
+    /// The code in the record, which is a function, a raw row, or just the text of a line.
     pub(crate) fn code(&self) -> Option<&str> {
         [&self.record["code"], &self.record["content"], &self.record].into_iter().find_map(Value::as_str)
     }
 
     /// The code of the item, or its whole record if that contains no code.
     pub fn source(&self) -> String {
-        let record = &self.record;
-        self.code().map_or_else(|| if record.is_null() { String::new() } else { record.to_string() }, str::to_owned)
+        match self.code() {
+            Some(code) => code.to_owned(),
+            None if self.record.is_null() => String::new(),
+            None => self.record.to_string(),
+        }
     }
 
     /// Rejects the function that `record` is about.
@@ -123,9 +128,11 @@ impl Rejection {
     }
 }
 
-/// Counts the flags that rejections name.
+/// Counts the flags that would have allowed rejected items, so that a report can recommend them.
 #[derive(Debug, Default)]
-pub struct FlagCounts(BTreeMap<String, u64>);
+pub struct FlagCounts {
+    by_flag: BTreeMap<String, u64>,
+}
 
 impl FlagCounts {
     /// At most this many flags are recommended.
@@ -134,13 +141,13 @@ impl FlagCounts {
     /// Counts the flag of this rejection, if it names one.
     pub fn add(&mut self, rejection: &Rejection) {
         if let Some(flag) = rejection.flag() {
-            *self.0.entry(flag.to_owned()).or_default() += 1;
+            *self.by_flag.entry(flag.to_owned()).or_default() += 1;
         }
     }
 
     /// The flags that would help most, each with the number of rejections that name it.
     pub fn largest(self) -> Vec<(String, u64)> {
-        let mut flags: Vec<_> = self.0.into_iter().collect();
+        let mut flags: Vec<_> = self.by_flag.into_iter().collect();
         flags.sort_by_key(|(_, count)| Reverse(*count));
         flags.truncate(Self::MAX_FLAGS);
         flags

@@ -1,3 +1,5 @@
+//! The last record of the pipeline: a row of the dataset.
+
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};
 
@@ -8,8 +10,8 @@ use super::{Meta, Origin, review::judgement::Attempt};
 /// Rows in the format of the published dataset have only `id`, `prompt` and `output`. Their other fields are empty.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Sample {
-    /// The function's id. If one function gives several rows: `{function id}/{task}/{number}`. A variant has
-    /// `{function id}/variant-{setting}` in place of the first part.
+    /// The function's id, or `{function id}/{task}/{number}` if one function gives several rows. For a variant,
+    /// `{function id}/variant-{setting}` takes the place of the function's id.
     pub id: String,
     /// `induction`: find the function from examples. `deduction`: find the output from function and input. `abduction`:
     /// find an input from function and output.
@@ -27,7 +29,7 @@ pub struct Sample {
     /// A complete program: the function with its context.
     #[serde(default)]
     pub code: String,
-    /// The code that the prompt gives, such as a table. An answer can use it without repeating it.
+    /// The code that the prompt gives, such as a lookup table. An answer can use it without repeating it.
     #[serde(default)]
     pub given: String,
     /// All examples that passed the filters, both shown and held out.
@@ -51,10 +53,12 @@ pub struct Sample {
     /// How often a model solves it. Only `solve` writes these fields.
     #[serde(flatten)]
     pub difficulty: Option<Difficulty>,
-    /// The columns of `--keep-raw` and `--for-eval`, or those that a user has added. Only `--format reference` writes them.
+    /// The columns of `--keep-raw` and `--for-eval`, or those that a user has added. Only `--format reference` writes
+    /// them.
     #[serde(skip)]
     pub published: Map<String, Value>,
-    /// The columns that its row lacks or leaves empty. Their fields have defaults, which no condition may take for values.
+    /// The columns that the row lacked or left empty when it was read. Their fields hold defaults, which a condition on
+    /// samples must not mistake for real values.
     #[serde(skip)]
     pub missing: Vec<&'static str>,
 }
@@ -64,7 +68,7 @@ pub struct Sample {
 pub struct Difficulty {
     /// Number of scored answers to exactly this prompt.
     pub attempts: u32,
-    /// The share of them that passes the tests. Null without attempts.
+    /// The share of those answers that pass the tests. Null without attempts.
     #[serde(default)]
     pub pass_rate: Option<f64>,
     /// The name of the model.
@@ -72,7 +76,7 @@ pub struct Difficulty {
 }
 
 impl Sample {
-    /// Whether it is a row of `make-episodes`.
+    /// Whether the sample is a row of `make-episodes`.
     pub fn is_episode(&self) -> bool {
         self.published.get("max_calls").is_some_and(|calls| !calls.is_null())
     }
@@ -84,25 +88,40 @@ impl Sample {
 
     /// The id of the function that has a sample with this id.
     pub fn function_id_of(id: &str) -> &str {
-        let function = id.rsplit_once('/').and_then(|(rest, k)| {
-            k.parse::<u32>().ok()?;
-            ["/induction", "/deduction", "/abduction"].iter().find_map(|task| rest.strip_suffix(task))
-        });
-        let id = function.unwrap_or(id);
-        let variant = id.rsplit_once("/variant-").filter(|(_, setting)| setting.parse::<u32>().is_ok());
-        variant.map_or(id, |(function, _)| function)
+        without_variant(without_task(id))
     }
 }
 
+/// Removes `/{task}/{number}` from the end of a sample's id, if it is there.
+fn without_task(id: &str) -> &str {
+    let Some((rest, number)) = id.rsplit_once('/') else { return id };
+    if number.parse::<u32>().is_err() {
+        return id;
+    }
+    ["/induction", "/deduction", "/abduction"].iter().find_map(|task| rest.strip_suffix(task)).unwrap_or(id)
+}
+
+/// Removes `/variant-{setting}` from the end of a sample's id, if it is there.
+fn without_variant(id: &str) -> &str {
+    match id.rsplit_once("/variant-") {
+        Some((function_id, setting)) if setting.parse::<u32>().is_ok() => function_id,
+        _ => id,
+    }
+}
+
+/// The task of a row that names none.
 fn induction() -> String {
     "induction".to_owned()
 }
 
+/// Writes the column `completion`. The field is flattened so that it can be read from two columns, and serde expects a
+/// map from a flattened field.
 fn write_completion<S: Serializer>(completion: &str, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_map([("completion", completion)])
 }
 
-/// Published rows and those of the first release call the completion `output`. With `--legacy-columns`, a row has both.
+/// Reads the completion from the column `completion`, or else from `output`. Published rows and those of the first
+/// release have only `output`. With `--legacy-columns`, a row has both.
 fn completion_or_output<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     #[derive(Deserialize)]
     struct Text(#[serde(deserialize_with = "text_or_messages")] String);
@@ -111,6 +130,7 @@ fn completion_or_output<'de, D: Deserializer<'de>>(deserializer: D) -> Result<St
         completion: Option<Text>,
         output: Option<Text>,
     }
+
     let Columns { completion, output } = Columns::deserialize(deserializer)?;
     completion.or(output).map(|Text(text)| text).ok_or_else(|| D::Error::missing_field("completion"))
 }
@@ -127,6 +147,7 @@ pub fn text_or_messages<'de, D: Deserializer<'de>>(deserializer: D) -> Result<St
         Text(String),
         Messages(Vec<Message>),
     }
+
     Ok(match TextOrMessages::deserialize(deserializer)? {
         TextOrMessages::Text(text) => text,
         TextOrMessages::Messages(messages) => messages.into_iter().map(|message| message.content).collect(),
@@ -151,9 +172,10 @@ pub struct Measures {
     pub top_output_share: f64,
     /// Share of the examples that raise an exception.
     pub error_share: f64,
-    /// Number of mutants of the function. 0 if there are none, or if they were not measured.
+    /// Number of mutants, which are copies of the function with one small change. 0 if there are none, or if they were
+    /// not measured.
     pub mutants: u32,
-    /// Number of mutants that the examples kill together.
+    /// Number of mutants that the examples kill together. An example kills a mutant that has another result on it.
     pub killed: u32,
     /// Number of mutants that the shown examples kill together.
     pub killed_by_shown: u32,
@@ -175,18 +197,20 @@ pub struct Traits {
     pub rewritten: bool,
     /// How a model has fared that saw only the prompt.
     pub blind_attempt: Attempt,
-    /// Python source that runs after `code` and defines `generate(rng)`. That takes a `random.Random`, and returns the
-    /// keyword arguments of one call.
+    /// Python source that runs after `code` and defines `generate(rng)`. That function takes a `random.Random`, and
+    /// returns the keyword arguments of one call.
     pub generator: Option<String>,
-    /// For a derived function, the id of its seed.
+    /// For a derived function, the id of its seed, which is the code that it was derived from.
     pub parent: Option<String>,
     /// 0 for a collected function. A derived one is one level above its seed.
     pub level: u32,
-    /// Equal for all functions that are derived from the same collected one, at any level.
+    /// A key that is equal for all functions that are derived from the same collected one, at any level.
     pub family: Option<String>,
-    /// Whether the prompt cannot hold the evidence for all rules, so that only an episode is a fair task.
+    /// Whether a prompt has no room for the examples that all rules need. The function is then a fair task only in an
+    /// episode, where the model chooses its own calls.
     pub episodes_only: bool,
-    /// For a variant, the source that all variants of its function share: the sentences, and the code with its switches.
+    /// For a variant, the source that all variants of its function share: the sentences, and the code with its
+    /// switches.
     pub switched_code: Option<String>,
     /// For a variant, whether each switch is on.
     pub switches: Option<Map<String, Value>>,

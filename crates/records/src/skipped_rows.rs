@@ -1,14 +1,16 @@
+//! Counts the rows of a corpus that are skipped before they become items.
+
 use std::{fmt, ops::AddAssign};
 
 use serde::{Deserialize, Serialize};
 
-/// Counts the rows of a corpus that are no items.
+/// The number of skipped rows, by cause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SkippedRows {
-    /// Their code is not Python.
+    /// Rows whose code is not Python.
     pub other_language: u64,
-    /// The corpus marks them as copies of other projects' files.
+    /// Rows that the corpus marks as copies of other projects' files.
     pub vendored: u64,
 }
 

@@ -1,12 +1,17 @@
+//! Keeps track of the input files that could not be read in full, so that a run's summary can name them.
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Rejection, reason::Reason};
 
-/// The input files that could not be read in full. For each, the number of its rejections and the last one's detail.
+/// The input files that could not be read in full.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnreadFiles(BTreeMap<String, (u64, String)>);
+pub struct UnreadFiles(BTreeMap<String, RejectionsOfFile>);
+
+/// The number of a file's rejections, and the detail of the last one. It is stored as a JSON array.
+type RejectionsOfFile = (u64, String);
 
 impl UnreadFiles {
     /// Only this many files are kept.
@@ -20,21 +25,26 @@ impl UnreadFiles {
             Reason::TooLarge => rejection.code().is_none_or(str::is_empty),
             _ => false,
         };
-        if let Some((location, _)) = rejection.detail.split_once(": ").filter(|_| is_unread) {
-            let file = location.rsplit_once(':').filter(|(_, row)| row.parse::<f64>().is_ok());
-            self.note(file.map_or(location, |(file, _)| file), 1, &rejection.detail);
+
+        if is_unread && let Some(file) = file_in(&rejection.detail) {
+            self.note(file, 1, &rejection.detail);
         }
     }
 
     /// Adds the files of later rejections.
     pub fn merge(&mut self, later: &Self) {
-        later.0.iter().for_each(|(file, (count, detail))| self.note(file, *count, detail));
+        let Self(later_files) = later;
+        for (file, (count, detail)) in later_files {
+            self.note(file, *count, detail);
+        }
     }
 
     fn note(&mut self, file: &str, count: u64, detail: &str) {
-        if self.0.len() < Self::MAX_FILES || self.0.contains_key(file) {
-            let entry = self.0.entry(file.to_owned()).or_default();
-            *entry = (entry.0 + count, detail.to_owned());
+        let Self(files) = self;
+        if files.len() < Self::MAX_FILES || files.contains_key(file) {
+            let (total, last_detail) = files.entry(file.to_owned()).or_default();
+            *total += count;
+            *last_detail = detail.to_owned();
         }
     }
 
@@ -45,12 +55,24 @@ impl UnreadFiles {
 
     /// The lines for a summary.
     pub fn lines(&self) -> impl Iterator<Item = String> {
-        let line = |(count, detail): &(u64, String)| match count {
+        let Self(files) = self;
+        let line_of = |(count, detail): &RejectionsOfFile| match count {
             1 => format!("not read: {detail}"),
             _ => format!("not read: {detail} (and {} more of this file's rows)", count - 1),
         };
-        let more = (self.0.len() == Self::MAX_FILES).then(|| "the rejections name any further files".to_owned());
-        self.0.values().map(line).chain(more)
+
+        let may_lack_files = files.len() == Self::MAX_FILES;
+        let last_line = may_lack_files.then(|| "the rejections name any further files".to_owned());
+        files.values().map(line_of).chain(last_line)
+    }
+}
+
+/// Returns the file in a rejection's detail, which begins with `file: ` or `file:row: `.
+fn file_in(detail: &str) -> Option<&str> {
+    let (location, _problem) = detail.split_once(": ")?;
+    match location.rsplit_once(':') {
+        Some((file, row)) if row.parse::<f64>().is_ok() => Some(file),
+        _ => Some(location),
     }
 }
 

@@ -1,22 +1,25 @@
-//! A function with switches (`--variants`), and the variants that setting them gives.
+//! The records of `--variants`.
+//!
+//! A model derives a function with *switches* from existing code, its *seed*. Each switch turns a part of the function
+//! on or off, and has a sentence that describes it. Each setting of the switches gives one *variant* of the function.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Call, Function, Generation, review::judgement::Attempt};
 
-/// The values of all switches: one bit for each, the rules first.
+/// The values of all switches: one bit for each. The switches that turn a rule on come first.
 pub type Setting = u32;
 
 /// A seed that is to become a function with switches, on its way to the model.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SwitchRequest {
-    /// The item. It has the id and the lineage of the new function, and the code of the seed.
+    /// Has the id and the lineage that the new function will get, but still the code of the seed.
     pub function: Function,
     /// The value of `--imports`.
     pub imports: Vec<String>,
     /// The value of `--variants`.
     pub count: u32,
-    /// The first answer, with the tokens of all answers so far.
+    /// The answer in which the model has written the function, with the tokens of all answers so far.
     pub generation: Generation,
     /// What the model is asked.
     pub question: SwitchQuestion,
@@ -27,15 +30,15 @@ pub struct SwitchRequest {
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the variants explain their fields")]
 pub enum SwitchQuestion {
-    /// Write it.
+    /// Write the function.
     Write,
-    /// Write it again, because this answer has this problem.
+    /// Write the function again, because the earlier `answer` has this `problem`.
     Repair { answer: String, problem: String },
     /// Does each sentence say all that its switch does? `evidence` has a call for each switch.
     Review { draft: Draft, evidence: String },
     /// Answer the prompt of this variant, without seeing the function.
     Attempt { draft: Draft, variant: Box<Variant>, prompt: String },
-    /// Add to the sentences what the blind reader could not tell. `evidence` has its notes and its mistakes.
+    /// Add to the sentences what the blind reader could not tell. `evidence` has the reader's notes and mistakes.
     Clarify { draft: Draft, evidence: String },
 }
 
@@ -48,9 +51,9 @@ pub struct Draft {
     pub generator: String,
     /// Whether the reviewer has mended the function. It may do so once.
     pub is_mended: bool,
-    /// Whether a review has accepted it.
+    /// Whether a review has accepted the function.
     pub is_reviewed: bool,
-    /// How the blind attempt went.
+    /// How a model has fared that saw only the prompt of a variant.
     pub attempt: Attempt,
 }
 
@@ -60,7 +63,7 @@ pub struct SwitchReply {
     /// The request.
     #[serde(flatten)]
     pub request: SwitchRequest,
-    /// The text, without thoughts. Null if the model has given no complete answer.
+    /// The text of the answer, without the model's thoughts. Null if the model has given no complete answer.
     pub answer: Option<String>,
     /// The verdict in the answer to a review, if it is clear.
     pub opinion: Option<crate::review::judgement::Opinion>,
@@ -75,7 +78,7 @@ pub struct Variants {
     pub switched_code: String,
     /// See [`crate::Traits::generator`].
     pub generator: String,
-    /// No two have the same results.
+    /// The variants. No two of them have the same results.
     pub all: Vec<Variant>,
 }
 
@@ -84,16 +87,17 @@ pub struct Variants {
 pub struct Variant {
     /// The values of the switches.
     pub setting: Setting,
-    /// Its own program, without switches.
+    /// The variant's own program, without switches.
     pub code: String,
     /// Calls with the `repr` of their results. The first ones show each rule alone.
     pub calls: Vec<(Call, String)>,
-    /// So many of the first calls are for the prompt. They rule out every other setting.
+    /// How many of the first calls the prompt shows. These calls rule out every other setting.
     pub shown: usize,
-    /// The number of its mutants.
+    /// The number of the variant's mutants, which are copies with one small change.
     pub mutants: u32,
-    /// Those of them that the shown calls kill. Only a wide call may kill a further one.
+    /// The number of mutants that the shown calls tell from the variant. Any other mutant differs at most on a
+    /// [wide](crate::Mark::Wide) call.
     pub killed: u32,
-    /// A hash of its results on the calls of the survey.
+    /// A hash of the variant's results on the calls that all settings of its function are tried on.
     pub behaviour: String,
 }

@@ -1,4 +1,5 @@
-//! The JSON of an evaluation's request. It is the same in all releases, so `serve` and its workers need not match.
+//! The JSON form of an [`EvaluationRequest`]. This form is the same in all releases, so `serve` and its workers need
+//! not be of the same release.
 
 use std::ops::Range;
 
@@ -10,13 +11,14 @@ use crate::{Function, is_false};
 /// How the JSON spells [`Calls::is_scored`]: `examples` starts with this line.
 const SCORED: &str = "# case2code: scored by value\n";
 
+/// A request with the fields that it has in JSON. Each kind of [`Work`] uses only some of them.
 #[derive(Serialize, Deserialize)]
 pub(super) struct WireRequest {
     function: Function,
     /// The examples, the text on stdin, or the generator.
     examples: String,
     manner: CallStyle,
-    runs: Runs,
+    runs: WireWork,
     cpu_limit_ms: Option<u64>,
     #[serde(default, skip_serializing_if = "is_false")]
     is_timed: bool,
@@ -24,9 +26,11 @@ pub(super) struct WireRequest {
     script: Option<ScriptOptions>,
 }
 
+/// The kind of [`Work`], with those of its values that have no field in [`WireRequest`].
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Runs {
+enum WireWork {
+    /// Holds [`Calls::indices`].
     Once(Option<Vec<usize>>),
     Twice,
     Script,
@@ -44,28 +48,31 @@ enum Runs {
 }
 
 impl From<WireRequest> for EvaluationRequest {
-    fn from(
-        WireRequest { function, examples, manner: style, runs, cpu_limit_ms, is_timed, script }: WireRequest,
-    ) -> Self {
+    fn from(wire: WireRequest) -> Self {
+        let WireRequest { function, examples, manner: style, runs, cpu_limit_ms, is_timed, script } = wire;
+
         let work = match runs {
-            Runs::Once(indices) => {
+            WireWork::Once(indices) => {
                 let is_scored = examples.starts_with(SCORED);
                 let examples = examples.strip_prefix(SCORED).unwrap_or(&examples).to_owned();
                 Work::Once(Calls { examples, indices, style, is_timed, is_scored })
             }
-            Runs::Twice => Work::Twice { examples, style },
-            Runs::Script => Work::Script { stdin: examples, options: script.unwrap_or_default() },
-            Runs::Measured => Work::Measure { examples },
-            Runs::Draw { seeds, is_checked } => Work::Draw { generator: examples, seeds, is_checked },
-            Runs::Steps { count, limit_factor, has_other_seed } => Work::Steps { count, limit_factor, has_other_seed },
+            WireWork::Twice => Work::Twice { examples, style },
+            WireWork::Script => Work::Script { stdin: examples, options: script.unwrap_or_default() },
+            WireWork::Measured => Work::Measure { examples },
+            WireWork::Draw { seeds, is_checked } => Work::Draw { generator: examples, seeds, is_checked },
+            WireWork::Steps { count, limit_factor, has_other_seed } => {
+                Work::Steps { count, limit_factor, has_other_seed }
+            }
         };
         Self { function, work, cpu_limit_ms }
     }
 }
 
 impl From<EvaluationRequest> for WireRequest {
-    fn from(EvaluationRequest { function, work, cpu_limit_ms }: EvaluationRequest) -> Self {
-        let plain = |examples, runs| Self {
+    fn from(request: EvaluationRequest) -> Self {
+        let EvaluationRequest { function, work, cpu_limit_ms } = request;
+        let with_defaults = |examples, runs| Self {
             function,
             examples,
             manner: CallStyle::Apart,
@@ -74,17 +81,20 @@ impl From<EvaluationRequest> for WireRequest {
             is_timed: false,
             script: None,
         };
+
         match work {
             Work::Once(Calls { examples, indices, style, is_timed, is_scored }) => {
                 let examples = if is_scored { format!("{SCORED}{examples}") } else { examples };
-                Self { manner: style, is_timed, ..plain(examples, Runs::Once(indices)) }
+                Self { manner: style, is_timed, ..with_defaults(examples, WireWork::Once(indices)) }
             }
-            Work::Twice { examples, style } => Self { manner: style, ..plain(examples, Runs::Twice) },
-            Work::Script { stdin, options } => Self { script: Some(options), ..plain(stdin, Runs::Script) },
-            Work::Measure { examples } => plain(examples, Runs::Measured),
-            Work::Draw { generator, seeds, is_checked } => plain(generator, Runs::Draw { seeds, is_checked }),
+            Work::Twice { examples, style } => Self { manner: style, ..with_defaults(examples, WireWork::Twice) },
+            Work::Script { stdin, options } => Self { script: Some(options), ..with_defaults(stdin, WireWork::Script) },
+            Work::Measure { examples } => with_defaults(examples, WireWork::Measured),
+            Work::Draw { generator, seeds, is_checked } => {
+                with_defaults(generator, WireWork::Draw { seeds, is_checked })
+            }
             Work::Steps { count, limit_factor, has_other_seed } => {
-                plain(String::new(), Runs::Steps { count, limit_factor, has_other_seed })
+                with_defaults(String::new(), WireWork::Steps { count, limit_factor, has_other_seed })
             }
         }
     }

@@ -1,4 +1,5 @@
-//! What a reviewer and a blind reader have found.
+//! What two models have found: the *reviewer*, which sees the function, and the *blind reader*, which sees only the
+//! prompt.
 
 use serde::{Deserialize, Serialize};
 
@@ -37,13 +38,13 @@ pub struct Opinion {
     pub fault: Option<Fault>,
     /// Indices of the executions to keep.
     pub kept: Vec<usize>,
-    /// Those of them whose input is invalid, but handled on purpose.
+    /// Indices of the executions whose input is invalid, but which the function handles on purpose.
     pub invalid: Vec<usize>,
     /// Python code that builds a list `examples` of further inputs.
     pub examples: Option<String>,
-    /// A cleaner program. With a fault, it is the mended one.
+    /// A cleaner program. If there is a `fault`, this is the program in which the model has mended it.
     pub rewrite: Option<String>,
-    /// Python code that defines `generate(rng)`.
+    /// Python code that defines `generate(rng)`, which makes random inputs for the function.
     #[serde(default)]
     pub generator: Option<String>,
     /// See [`Review::masks_name`](super::record::Review::masks_name).

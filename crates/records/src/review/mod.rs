@@ -1,4 +1,8 @@
 //! The review of an executed function: what goes to the model, what comes back, and what the record keeps of it.
+//!
+//! Two models take part. The *reviewer* judges the function and its calls, and writes a *generator* of random inputs.
+//! The *blind reader* sees only the prompt, tries to write the function, and asks for calls that the prompt leaves
+//! open.
 
 pub(crate) mod judgement;
 pub(crate) mod record;
@@ -7,17 +11,18 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     judgement::{Attempt, Fault, Opinion},
-    record::{Format4Marks, Review, Rewrite},
+    record::{Review, Rewrite},
 };
+pub use crate::compat::Format4Marks;
 use crate::{Call, ExecutedFunction, Function};
 
 /// A function for which inputs are to be written, in a run that may review it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Submitted {
-    /// The function. Older workers read only these fields.
+    /// The function. Its fields stand at the top level of the JSON, where older workers expect them.
     #[serde(flatten)]
     pub function: Function,
-    /// False if a release without reviews has begun the run.
+    /// Whether the function may be reviewed. This is false if a release without reviews has begun the run.
     #[serde(default)]
     pub reviewable: bool,
 }
@@ -30,7 +35,7 @@ pub struct ReviewRequest {
     pub executed: ExecutedFunction,
     /// What to ask.
     pub question: Question,
-    /// Where the review goes on. Messages of 0.4.0 and older do not say it.
+    /// Where the review goes on once the answer has come. Messages of release 0.4.0 and older lack this field.
     #[serde(default)]
     pub phase: Option<Asked>,
 }
@@ -39,31 +44,33 @@ pub struct ReviewRequest {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, strum::AsRefStr, strum::VariantNames)]
 #[serde(rename_all = "snake_case")]
 pub enum Asked {
-    /// For the review itself.
+    /// Waits for the review itself.
     Review,
-    /// For a better generator. The table is filled once that has come.
+    /// Waits for a better generator. The reviewer's additions are applied to the calls once it has come.
     Generator(Additions),
-    /// Which finds of the search to keep.
+    /// Waits for the reviewer to choose among the calls that the search for further inputs has found.
     Finds,
-    /// For a blind attempt at the prompt with this plan.
+    /// Waits for a blind attempt at the prompt with this plan.
     Attempt(Box<PromptPlan>),
-    /// Which of the reader's questions and counterexamples to keep.
+    /// Waits for the reviewer to choose among the calls that the reader has asked for, and those that refute its
+    /// attempt.
     Evidence,
 }
 
-/// What a reviewer has said about the table of calls, and is not in it yet.
+/// What a reviewer has said about the function's calls, and what has not been applied to them yet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Additions {
     /// Further calls.
     pub calls: Vec<Call>,
     /// See [`Opinion::invalid`].
     pub invalid: Vec<usize>,
-    /// A generator that works, but is too narrow. It is used if its repair or its stretching fails.
+    /// A generator that works, but whose inputs vary too little. It is the fallback if neither the model nor the rules
+    /// can widen it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub narrow_generator: Option<String>,
 }
 
-/// What a prompt asks for, and which rows of the table it shows and tests.
+/// What a prompt asks for, and which calls it shows and tests.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PromptPlan {
     /// See [`crate::Sample::function_name`].
@@ -74,7 +81,7 @@ pub struct PromptPlan {
     pub given: String,
     /// For each example, the index of its execution.
     pub rows: Vec<usize>,
-    /// The places in `rows` that the prompt shows.
+    /// The examples that the prompt shows, as indices into `rows`.
     pub shown: Vec<usize>,
 }
 
@@ -88,9 +95,9 @@ pub enum Question {
     Generator {
         /// The function and some of its calls.
         listing: Listing,
-        /// The generator.
+        /// The source of the generator.
         source: String,
-        /// What is wrong with it.
+        /// What is wrong with the generator.
         problem: String,
     },
     /// Answer this prompt, and name the calls whose results it leaves open.
@@ -121,7 +128,7 @@ pub struct ReviewReply {
     pub executed: ExecutedFunction,
     /// The answer.
     pub answer: ReviewAnswer,
-    /// That of the request.
+    /// A copy of [`ReviewRequest::phase`].
     #[serde(default)]
     pub phase: Option<Asked>,
 }
@@ -130,13 +137,13 @@ pub struct ReviewReply {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ReviewAnswer {
-    /// Null if the answer is unusable.
+    /// The reviewer's opinion. Null if the answer is unusable.
     Review(Option<Opinion>),
-    /// The source. Null if the answer has none.
+    /// The source of the mended generator. Null if the answer has none.
     Generator(Option<String>),
-    /// Only the fault, a mended program and the kept calls. Null if the answer is unusable.
+    /// An opinion of which only the fault, a mended program and the kept calls count. Null if the answer is unusable.
     Questions(Option<Opinion>),
-    /// The text. Null if there is none, or if it was cut off.
+    /// The text of the reader's answer. Null if there is none, or if it was cut off.
     Attempt(Option<String>),
     /// Indices of the executions to keep. Null if the answer is unusable.
     Calls(Option<Vec<usize>>),

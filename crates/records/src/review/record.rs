@@ -1,11 +1,14 @@
 //! What a record keeps of its review.
+//!
+//! The *reviewer* is a model that judges the function, and may *rewrite* it more cleanly or *mend* its bug. The *blind
+//! reader* is a model that sees only the prompt. Its answer is the *blind attempt*.
 
 use serde::{Deserialize, Serialize};
 
 use super::judgement::{Attempt, Fault};
-use crate::{Call, Example, Execution, Mutant};
+use crate::{Call, Example, Execution, Mutant, compat::Format4Marks};
 
-/// What a model has found, and what the interpreter has made of that.
+/// What the reviewer has said about a function, and what running the code has shown about that.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Review {
@@ -15,7 +18,7 @@ pub struct Review {
     /// Whether the function's name gives the answer away, or misleads.
     #[serde(skip_serializing_if = "crate::is_false")]
     pub masks_name: bool,
-    /// Number of the first calls that are marked as dropped.
+    /// How many of the calls that the function had before its review are marked as dropped.
     pub dropped_calls: u32,
     /// Number of calls that the model has added.
     pub added_calls: u32,
@@ -31,13 +34,14 @@ pub struct Review {
     /// The program in which the model has mended the fault, until it is tried.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposed_mending: Option<String>,
-    /// The calls that are to show the bug. Once that program has run, those whose results it has changed.
+    /// The calls that are meant to show the bug. Once `proposed_mending` has run, only those whose results it has
+    /// changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub witnesses: Vec<Call>,
-    /// Why that program has not become a sample.
+    /// Why the mended program has not become a sample.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused_mending: Option<String>,
-    /// See [`crate::Traits::generator`]. It has passed all checks.
+    /// The generator of inputs, once it has passed all checks. See [`crate::Traits::generator`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generator: Option<String>,
     /// Why the last refused generator was refused.
@@ -55,25 +59,16 @@ pub struct Review {
     /// The indices of the calls that the reviewer is being asked about.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub listed: Vec<usize>,
-    /// The rows of the table that only test answers, the smallest first. Null until they have run, and after the review.
+    /// Calls that only serve to compare answers with the function, the smallest first. Null until they have run, and
+    /// after the review.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fresh: Option<Vec<Example>>,
     /// The value of `--shown` under which calls were marked as shown.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub shown: String,
-    /// Empty once the record is read.
+    /// What format 4 stored in place of marks. Reading a record converts this to marks, and leaves it empty.
     #[serde(flatten, skip_serializing)]
     pub format_4: Format4Marks,
-}
-
-/// What format 4 stored in place of marks.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(default)]
-pub struct Format4Marks {
-    /// Indices of the executions on which the attempt has another result.
-    pub(crate) differences: Vec<usize>,
-    /// So many executions at the end are counterexamples.
-    pub(crate) counterexamples: usize,
 }
 
 /// Another program for the same function, executed on the same inputs.
@@ -83,7 +78,7 @@ pub struct Rewrite {
     pub context: String,
     /// See [`Function::code`](crate::Function::code).
     pub code: String,
-    /// One for each execution of the original. Null if that was dropped before.
+    /// One entry for each execution of the original. It is null if that call was dropped before the rewrite ran.
     pub executions: Vec<Option<Execution>>,
     /// See [`ExecutedFunction::mutants`](crate::ExecutedFunction::mutants).
     pub mutants: Option<Vec<Mutant>>,
