@@ -26,13 +26,14 @@ has_new_workers() { [ "$(docker exec "$(running worker-llm)" worker-llm --versio
 
 step "$release with submit and a sink"
 install_release old-fleet
-# The broker begins with the permissions of an older version. deploy/init and a restart upgrade them.
-sed -i 's/(inputs|settings)/inputs/' rabbitmq/definitions.json
 compose up -d --build
 soon has_shard demo
 remember_shard demo
 
 step "the upgrade keeps that fleet"
+# An even older broker has other permissions. deploy/init and a restart upgrade them.
+sed -i 's/(inputs|settings)/inputs/' rabbitmq/definitions.json
+quietly docker exec -u rabbitmq "$(running rabbitmq)" rabbitmqctl set_permissions worker-exec '^$' '\.worker-exec$' '\.inputs$'
 pull
 set_in_env COMPOSE_PROFILES=monitoring
 quietly ./init --upgrade
