@@ -26,8 +26,8 @@ def is_listening(node: str) -> bool:
 
 
 @contextmanager
-def three_nodes() -> Iterator[tuple[list[str], str]]:
-    """Yields the names of the containers, and the value for --amqp-url."""
+def three_nodes(query: str) -> Iterator[tuple[list[str], str]]:
+    """Yields the names of the containers, and the value for --amqp-url. `query` ends each URL."""
     [image] = re.findall(r"RABBITMQ_IMAGE:-([^}]+)", (DEPLOY / "compose.yaml").read_text())
     subprocess.run([DEPLOY / "tests/images", image], check=True)
     network = f"case2code-bench-{os.getpid()}"
@@ -51,4 +51,4 @@ def three_nodes() -> Iterator[tuple[list[str], str]]:
         replay.wait_for(lambda: all(map(is_listening, ports)), "the nodes listen", seconds=300, pause=1)
         for node in others:
             docker("exec", "--user=rabbitmq", node, "rabbitmqctl", "join_cluster", f"rabbit@{first}")
-        yield list(ports), ",".join(f"amqp://guest:guest@127.0.0.1:{port}/%2f" for port in ports.values())
+        yield list(ports), ",".join(f"amqp://guest:guest@127.0.0.1:{port}/%2f{query}" for port in ports.values())

@@ -11,7 +11,7 @@ import pathlib
 import re
 import sys
 
-from queries import (PROCESSES as I, RUN, WITH_STANDING, budget_used, idle_time, in_range, mean, now, of_old_fleet, of_workers, per_second, quantile,
+from queries import (PROCESSES as I, RUN, WITH_STANDING, budget_used, idle_time, in_range, items_of_old_fleet, mean, now, of_old_fleet, of_workers, per_second, quantile,
                      queues, rate, share_done, states, total, unseen_parts, usage, whole, work)
 
 HERE = pathlib.Path(__file__).parent / "dashboards"
@@ -204,7 +204,7 @@ BROKER = [
      [("rabbitmq_disk_space_available_bytes", "free"), ("rabbitmq_disk_space_available_limit_bytes", "limit")]),
     ("Connections", "short", "timeseries", "If they keep growing, a process loses its connections.", [("rabbitmq_connections", "connections")]),
 ]
-ITEMS_DONE, ITEMS = of_old_fleet("case2code_sink_outcomes_total"), of_old_fleet("case2code_submit_expected_items")
+ITEMS_DONE, ITEMS = of_old_fleet("case2code_sink_outcomes_total"), items_of_old_fleet()
 ITEMS_A_SECOND = whole(f"deriv(case2code_sink_outcomes_total{{{RUN}}}[5m])")
 OLD_FLEET = [
     ("Items done", "percentunit", "stat", "The share of the items whose outcome is on disk. Their number is an estimate until submit has read the whole input.",

@@ -27,6 +27,7 @@ spec:
       consumer_timeout = 1800000
       channel_max = 1024
       heartbeat = 60
+      net_ticktime = 10
       prometheus.return_per_object_metrics = false
       # A queue that was declared before all nodes had joined gets its missing replicas.
       quorum_queue.continuous_membership_reconciliation.enabled = true
