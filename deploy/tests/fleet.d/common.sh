@@ -45,10 +45,10 @@ is_at_least() { (($(value "$1") >= $2)); }
 reaches() { soon is_at_least "$@"; }
 dashboards() { python3 -B "$root/deploy/tests/dashboards.py" "http://127.0.0.1:$PROMETHEUS_PORT" "$@"; }
 
-# check_dashboards RUN FOLDER [FLAG...]: waits until the rates have fallen to 0, and compares the panels with run.json.
+# check_dashboards RUN [FLAG...]: waits until the rates have fallen to 0, and compares the panels with run.json.
 check_dashboards() {
-  reaches 'max(timestamp(up))' $(($(stat -c %Y "../output/$2/run.json") + 45))
-  dashboards --run "$1" --finished "../output/$2/run.json" "${@:3}"
+  reaches 'max(timestamp(up))' $(($(stat -c %Y "../output/$1/run.json") + 45))
+  dashboards --run "$1" --finished "../output/$1/run.json" "${@:2}"
 }
 
 # Writes ../input: two copies of examples/, in each of which the functions have other names. `items` is their number.
@@ -74,13 +74,14 @@ PY
     OPENAI_BASE_URL=http://host.docker.internal:18191/v1
 }
 
-# Many checks need a run that goes on. So the model is slow for all but the first functions, until `hurry` is called.
+# start_model [SECONDS]: many checks need a run that goes on. So until `hurry` is called, the model takes so long for all
+# but the first functions.
 start_model() {
   local bridge
   bridge=$(docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}')
   if [ -n "$server" ]; then kill "$server"; wait "$server" || true; fi
   rm -f "$work/hurry"
-  ../builtin-llm --listen "${bridge:-0.0.0.0}:18191" --latency 0.05 --first 30 --max-wait 8 --rest "$work/hurry" >"$work/llm.log" &
+  ../builtin-llm --listen "${bridge:-0.0.0.0}:18191" --latency 0.05 --first 30 --max-wait "${1:-8}" --rest "$work/hurry" >"$work/llm.log" &
   server=$!
 }
 hurry() { touch "$work/hurry"; }

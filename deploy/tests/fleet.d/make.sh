@@ -32,6 +32,6 @@ step "without a model"
 profiles=monitoring,serve make_fleet || true
 shows ' samples: .*/output/demo-builtin/data$'
 soon gives_rewards
-check_dashboards demo-builtin demo-builtin
+check_dashboards demo-builtin
 quietly make -s -C .. fleet-stop
 [ -z "$(containers_of_project)" ] || fail "make fleet-stop has left $(containers_of_project)"

@@ -13,6 +13,7 @@ start_model
 echo 'services: {grafana: {image: "debian:trixie-slim", command: [sleep, infinity], init: true}}' >without-grafana.yaml
 set_in_env "$(grep ^COMPOSE_FILE= .env):without-grafana.yaml"
 as_documented compose Start 2
+if INPUT_DIR=../typo compose run --rm --no-deps coordinator --help 2>/dev/null || [ -e ../typo ]; then fail "a missing INPUT_DIR is accepted"; fi
 for service in coordinator worker-llm worker-exec sandbox prometheus grafana; do
   [ -n "$(running $service)" ] || fail "$service has not started"
 done
@@ -64,7 +65,6 @@ step "a second run"
 mkdir -m 755 ../more
 install -m 644 ../examples/roman.py ../more
 as_documented compose "A second run" 1
-second_run=$(grep -oP "name on the fleet is \K[\w-]+" "$work/said")
 is_under_way demo || fail "the second run was not beside the first"
 
 step "stop and continue"
@@ -76,16 +76,16 @@ step "dashboards and alerts"
 set_in_env COMPOSE_PROFILES=grafana,serve
 compose up -d
 soon gives_rewards
-check_dashboards "$second_run" more
+check_dashboards more
 soon dashboards --run demo --finished ../output/demo/run.json --complete
-check_dashboards demo demo ${PICTURE:+--picture "$PICTURE"}
+check_dashboards demo ${PICTURE:+--picture "$PICTURE"}
 as_documented compose Start 3
 grep -q 'complete' "$work/said"
 # A new container of Prometheus has the data of the old one, and a restarted coordinator still tells of its run.
 compose up -d --no-deps --force-recreate prometheus
 compose restart coordinator
 reaches 'max(timestamp(case2code_run_state{run="demo", state="finished"} == 1))' $((EPOCHSECONDS + 10))
-check_dashboards demo demo
+check_dashboards demo
 for sandbox in $(running sandbox); do
   [ "$(docker inspect "$sandbox" --format '{{.RestartCount}}')" = 0 ] || fail "a sandbox has ended"
 done

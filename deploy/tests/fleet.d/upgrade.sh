@@ -18,7 +18,6 @@ install_release() { # FOLDER
   quietly ./init
   set_in_env COMPOSE_PROFILES=
   write_corpus
-  start_model
 }
 # Like `git pull`, it keeps what the user has edited.
 pull() { tar -C "$work/current" -c --exclude={settings.toml,builtin-llm,definitions.json,urls.env} . | tar -x -C ..; }
@@ -26,6 +25,9 @@ has_new_workers() { [ "$(docker exec "$(running worker-llm)" worker-llm --versio
 
 step "$release with submit and a sink"
 install_release old-fleet
+# This fleet begins all functions at once. Those that the model holds back must leave room for the first ones.
+sed -i 's/^concurrency.*/concurrency = 256/' settings.toml
+start_model inf
 compose up -d --build
 soon has_shard demo
 remember_shard demo
@@ -50,26 +52,31 @@ docker rm -f "$other" >/dev/null
 finishes demo
 compose run --rm sink status
 grep -q "$items of $items" "$work/said"
-check_dashboards demo demo
+check_dashboards demo
 [ "$(value 'count(last_over_time(ALERTS{alertname="SettingsDiffer", setting!="temperature"}[1h]))')" = 0 ] || fail "other settings differ"
 
 step "its next run derives functions, and switches to the standing fleet"
 printf 'derive = 1\nmax_functions = 60\n' >>settings.toml
 set_in_env RUN=derived COMPOSE_PROFILES=
-start_model
+start_model inf
 compose up -d
 soon has_shard derived
 set_in_env COMPOSE_FILE=compose.yaml:compose.standing.yaml
-compose up -d --build
-[[ -z $(running submit)$(running sink) && -n $(running coordinator) ]] || fail "the installation has not switched"
 is_under_way derived || fail "the run was not in mid-run"
+# The old worker-llm ends only when it has its answers.
+compose up -d &
+has_no_sink() { [ -z "$(running sink)" ]; }
+soon has_no_sink
 hurry
+wait $!
+[[ -z $(containers_of_project | grep -E 'submit|sink') && -n $(running coordinator) ]] || fail "the installation has not switched"
 soon test -e ../output/derived/run.json
 python3 "$root/deploy/tests/derived.py" ../output/derived
 remove_project
 
 step "$release with make fleet"
 install_release standing
+start_model
 # The script follows the run, and the fleet goes on without it.
 begin_fleet() {
   RUN=demo ./fleet >"$work/followed" 2>&1 &

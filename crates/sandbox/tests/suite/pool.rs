@@ -111,10 +111,13 @@ async fn a_sandbox_with_wrong_results_is_replaced() {
 async fn programs_wait_only_for_a_moment_if_no_sandbox_opens() {
     let (pool, faults) = pool(2).await;
     faults.fails_to_open.store(true, SeqCst);
-    // One program gets the open sandbox.
+    // Both programs get the open sandbox, one after the other.
     let results = tokio::join!(run(&pool, Sharing::Machine), run(&pool, Sharing::Machine));
-    let failed: Vec<_> = [results.0, results.1].into_iter().filter_map(Result::err).collect();
-    assert!(matches!(&failed[..], [StageError::Unavailable(error)] if error.contains("refused by the test")));
+    assert!(results.0.is_ok() && results.1.is_ok());
+
+    let _occupied = pool.dialog(None).await.expect("the open sandbox");
+    let failed = run(&pool, Sharing::Machine).await;
+    assert!(matches!(failed, Err(StageError::Unavailable(error)) if error.contains("refused by the test")));
     faults.fails_to_open.store(false, SeqCst);
     run(&pool, Sharing::Machine).await.expect("a sandbox, now that it can be opened");
     pool.close().await;
