@@ -110,6 +110,13 @@ impl Identity {
         &self.settings
     }
 
+    /// Adds the settings of the run's sink. A value that the sink lacks, and gets by default, replaces none of the run.
+    pub(crate) fn with_sink(&self, sink: &Self) -> anyhow::Result<Self> {
+        let mut settings = sink.settings.clone();
+        settings.retain(|name, _| sink.stored.contains_key(name) || !self.stored.contains_key(name));
+        self.with(settings)
+    }
+
     /// Whether it belongs to the output of `solve`.
     pub fn is_solved(&self) -> bool {
         self.command.as_deref() == Some("solve")

@@ -124,7 +124,7 @@ fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
         if let Some(stored) = serde_json::from_slice::<Value>(&line?).unwrap_or_default().pointer("/open/identity") {
             let identity = Identity::from_json(stored, out.display())?;
             return Ok(Some(match state_identity(out, SINK_IDENTITY)? {
-                Some(sink) => identity.with(sink.settings())?,
+                Some(sink) => identity.with_sink(&sink)?,
                 None => identity,
             }));
         }
@@ -205,4 +205,24 @@ pub fn numbered_files(folder: &Path, extensions: &[&str]) -> anyhow::Result<Vec<
     }
     files.sort_unstable();
     Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_stopped_run_of_a_sink_still_derives() -> anyhow::Result<()> {
+        let out = tempfile::tempdir()?;
+        fs::create_dir(out.path().join(STATE))?;
+        let opening = json!({ "open": { "identity": { "schema": 10, "derive": 2, "variants": 3 } } });
+        fs::write(state_file(out.path(), RUN_EVENTS), opening.to_string())?;
+        fs::write(state_file(out.path(), SINK_IDENTITY), json!({ "schema": 10, "chat": true }).to_string())?;
+
+        let identity = run_identity(out.path())?.context("the run was opened")?;
+        assert_eq!((identity.derive, identity.variants, identity.chat), (2, 3, true));
+        Ok(())
+    }
 }
