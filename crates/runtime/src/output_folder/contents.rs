@@ -158,7 +158,7 @@ fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
 
         let mut identity = Identity::from_json(stored, out.display())?;
         if let Some(sink_identity) = state_identity(out, SINK_IDENTITY)? {
-            identity = identity.with(sink_identity.settings())?;
+            identity = identity.with_sink(&sink_identity)?;
         }
         return Ok(Some(identity));
     }
@@ -255,4 +255,24 @@ fn number_and_extension(path: &Path) -> Option<(u64, &str)> {
     let name = path.file_name()?.to_str()?;
     let (number, extension) = name.strip_prefix("part-")?.split_once('.')?;
     Some((number.parse().ok()?, extension))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_stopped_run_of_a_sink_still_derives() -> anyhow::Result<()> {
+        let out = tempfile::tempdir()?;
+        fs::create_dir(out.path().join(STATE))?;
+        let opening = json!({ "open": { "identity": { "schema": 10, "derive": 2, "variants": 3 } } });
+        fs::write(state_file(out.path(), RUN_EVENTS), opening.to_string())?;
+        fs::write(state_file(out.path(), SINK_IDENTITY), json!({ "schema": 10, "chat": true }).to_string())?;
+
+        let identity = run_identity(out.path())?.context("the run was opened")?;
+        assert_eq!((identity.derive, identity.variants, identity.chat), (2, 3, true));
+        Ok(())
+    }
 }
