@@ -10,15 +10,15 @@ pub struct Answer {
     pub text: String,
     /// The thoughts that the server returned apart from the text.
     pub reasoning: String,
-    /// Whether the model did not end it itself.
+    /// Whether the answer has ended before the model was done.
     pub is_cut_off: bool,
-    /// Whether the provider cut it off for another reason than the token limit, such as a content filter.
+    /// Whether the provider cut the answer off for another reason than the token limit, such as a content filter.
     #[serde(default)]
     pub is_filtered: bool,
     /// Whether the server has refused the request, as it does if the context is full. Such an answer counts as filtered too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_refused: bool,
-    /// The tools that it calls, in the form of OpenAI's chat API.
+    /// The tools that the model calls, in the form of OpenAI's chat API.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tool_calls: Vec<serde_json::Value>,
 }
@@ -29,21 +29,31 @@ impl Answer {
         self.is_cut_off || Parts::of(&self.text).is_unfinished
     }
 
-    /// Thoughts between `<think>` and `</think>` and then the text, whatever marks the model has used.
+    /// Returns the thoughts between `<think>` and `</think>`, and then the text, whatever marks the model has used. If
+    /// there are only thoughts, the tag stays open.
     pub fn with_reasoning(&self) -> String {
-        let (inside, apart) = (Parts::of(&self.text), Parts::of(&self.reasoning));
-        let (apart, text) = (apart.thoughts + &apart.text, inside.text.trim());
-        let mut thoughts = vec![apart.trim(), inside.thoughts.trim()];
-        thoughts.retain(|it| !it.is_empty());
-        thoughts.dedup();
-        match thoughts.join("\n") {
-            thoughts if thoughts.is_empty() => text.to_owned(),
-            thoughts if text.is_empty() => format!("<think>\n{thoughts}"),
-            thoughts => format!("<think>\n{thoughts}\n</think>\n\n{text}"),
+        let text_parts = Parts::of(&self.text);
+        let text = text_parts.text.trim();
+
+        // All of `reasoning` counts as thoughts. `Parts` only removes the marks that it may have.
+        let reasoning_parts = Parts::of(&self.reasoning);
+        let separate_thoughts = reasoning_parts.thoughts + &reasoning_parts.text;
+
+        let mut blocks = vec![separate_thoughts.trim(), text_parts.thoughts.trim()];
+        blocks.retain(|block| !block.is_empty());
+        blocks.dedup();
+        let thoughts = blocks.join("\n");
+
+        if thoughts.is_empty() {
+            text.to_owned()
+        } else if text.is_empty() {
+            format!("<think>\n{thoughts}")
+        } else {
+            format!("<think>\n{thoughts}\n</think>\n\n{text}")
         }
     }
 
-    /// The answer as an earlier turn of a conversation.
+    /// Returns the text without thoughts, as it appears in the later requests of a conversation.
     pub fn without_reasoning(&self) -> String {
         without_reasoning(&self.text).trim().to_owned()
     }

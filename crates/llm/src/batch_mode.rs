@@ -28,8 +28,12 @@ pub struct BatchArgs {
 }
 
 impl BatchArgs {
-    /// `None` if neither flag is given.
+    /// Returns `None` if neither flag is given.
     pub fn mode(&self) -> Option<BatchMode> {
-        self.batch_dir.clone().map(BatchMode::Files).or(self.batch.then_some(BatchMode::Api))
+        match &self.batch_dir {
+            Some(folder) => Some(BatchMode::Files(folder.clone())),
+            None if self.batch => Some(BatchMode::Api),
+            None => None,
+        }
     }
 }

@@ -21,14 +21,17 @@ const MIN_ANSWERS: usize = 16;
 /// A limit that adapts to the server each time that [`Self::adjust`] is called.
 #[derive(Debug)]
 pub struct ConcurrencyLimit {
+    /// How many requests the server may get at once now.
     pub current: usize,
     /// Whether the server has rejected a request since the last adjustment, because it got too many.
     pub is_too_high: bool,
     /// Whether the server's queue was ever in use. The limit is then nearly right and grows slowly.
     has_seen_queue: bool,
-    /// Number of answers since the last measurement, and the time that they took together.
+    /// Number of answers since the last measurement.
     answers: usize,
+    /// The time that those answers took together.
     total_latency: Duration,
+    /// The lowest mean time that a measurement has found.
     best_latency: Duration,
 }
 
@@ -49,47 +52,72 @@ impl ConcurrencyLimit {
         self.total_latency += latency;
     }
 
-    /// Adapts the limit to the length of the server's queue, if the server reports it.
+    /// Adapts the limit. `queue_length` is `None` if the server does not report its queue.
     pub fn adjust(&mut self, in_flight: usize, queue_length: Option<usize>) {
-        // 90 % count as full use: a few requests have always just ended.
-        let is_full = in_flight * 10 >= self.current * 9;
-        let next = match queue_length {
-            _ if std::mem::take(&mut self.is_too_high) => self.current * 3 / 4,
-            Some(length) => self.next_by_queue(length, is_full),
-            None => self.next_by_latency(is_full),
+        // 90 % count as full use, because a few requests have always just ended.
+        let is_fully_used = in_flight * 10 >= self.current * 9;
+
+        let next = if self.is_too_high {
+            self.current * 3 / 4
+        } else if let Some(length) = queue_length {
+            self.next_by_queue(length, is_fully_used)
+        } else {
+            self.next_by_latency(is_fully_used)
         };
+
+        self.is_too_high = false;
         self.current = next.clamp(MIN_LIMIT, MAX_CONCURRENCY);
     }
 
-    fn next_by_queue(&mut self, length: usize, is_full: bool) -> usize {
+    /// Steers the length of the server's queue towards [`TARGET_QUEUE_LENGTH`].
+    fn next_by_queue(&mut self, length: usize, is_fully_used: bool) -> usize {
         self.has_seen_queue |= length > 0;
-        match length {
-            0 if is_full && self.has_seen_queue => self.current + TARGET_QUEUE_LENGTH / 2,
-            0 if is_full => self.current + self.current / 4 + 1,
-            // The queue is much too long, perhaps because of other clients. Remove the surplus at once.
-            _ if length > 2 * TARGET_QUEUE_LENGTH => {
-                self.current - (length - TARGET_QUEUE_LENGTH).min(self.current / 2)
-            }
-            _ if length > TARGET_QUEUE_LENGTH => self.current - 1,
-            _ if length < TARGET_QUEUE_LENGTH / 2 && is_full => self.current + 1,
-            _ => self.current,
+
+        // If the queue is much too long, perhaps because of other clients, the surplus is removed at once.
+        if length > 2 * TARGET_QUEUE_LENGTH {
+            let surplus = length - TARGET_QUEUE_LENGTH;
+            return self.current - surplus.min(self.current / 2);
         }
+        if length > TARGET_QUEUE_LENGTH {
+            return self.current - 1;
+        }
+        if length >= TARGET_QUEUE_LENGTH / 2 || !is_fully_used {
+            return self.current;
+        }
+
+        // The queue is too short, and there are enough requests to fill it.
+        let increase = if length > 0 {
+            1
+        } else if self.has_seen_queue {
+            TARGET_QUEUE_LENGTH / 2
+        } else {
+            self.current / 4 + 1
+        };
+        self.current + increase
     }
 
     /// Raises the limit until answers take twice as long as the fastest ones did. A server that works on many requests
     /// at once gets a little slower; one that takes much longer has a queue.
-    fn next_by_latency(&mut self, is_full: bool) -> usize {
+    fn next_by_latency(&mut self, is_fully_used: bool) -> usize {
         if self.answers < self.current.max(MIN_ANSWERS) {
             return self.current;
         }
         let latency = self.total_latency.div_f64(self.answers as f64);
-        (self.answers, self.total_latency) = (0, Duration::ZERO);
-        // With few requests there is no queue, so the time depends on the server and the questions alone. Measure it again.
-        let is_lowest = self.current <= INITIAL_LIMIT;
-        self.best_latency = if is_lowest { latency } else { self.best_latency.min(latency) };
+        self.answers = 0;
+        self.total_latency = Duration::ZERO;
+
+        // With few requests there is no queue, so the latency depends only on the server and the prompts. Such a
+        // measurement replaces the best one even if it is slower.
+        let has_few_requests = self.current <= INITIAL_LIMIT;
+        self.best_latency = if has_few_requests { latency } else { self.best_latency.min(latency) };
+
         let growth = 2.0 * self.best_latency.as_secs_f64() / latency.as_secs_f64();
-        let next = self.current as f64 * growth.clamp(0.5, if is_full { 1.5 } else { 1.0 });
-        (next as usize).max(self.current.min(INITIAL_LIMIT))
+        let max_growth = if is_fully_used { 1.5 } else { 1.0 };
+        let next = self.current as f64 * growth.clamp(0.5, max_growth);
+
+        // Slow answers alone never lower the limit below its initial value.
+        let lowest = self.current.min(INITIAL_LIMIT);
+        (next as usize).max(lowest)
     }
 }
 

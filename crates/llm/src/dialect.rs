@@ -4,50 +4,80 @@
 
 use std::collections::BTreeSet;
 
-use crate::{breakpoints, protocol::Request, schema};
+use crate::{
+    breakpoints::{self, BreakpointStyle},
+    protocol::Request,
+    schema,
+};
 
-/// Fields that a run can do without. If a server takes only one of two, it gets the earlier one.
+/// The fields that a run can do without. If a server takes only one of two, it gets the one that is earlier in this
+/// list.
 pub(crate) const OPTIONAL_FIELDS: [&str; 6] = ["temperature", "top_p", "seed", "stop", "n", breakpoints::FIELD];
 
 /// How the requests to one server differ from the usual ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Dialect {
+pub(crate) struct RequestDialect {
+    /// The optional fields that are left out.
     pub omitted: BTreeSet<&'static str>,
+    /// Whether `max_tokens` is sent as `max_completion_tokens`.
     pub renames_limit: bool,
 }
 
-impl Dialect {
-    /// The request as the server gets it. `removed` are the fields that are `null` in `--extra-body`.
-    pub fn apply(&self, request: &Request, removed: &[String]) -> Request {
+impl RequestDialect {
+    /// Returns the request as the server gets it. `removed_fields` are the fields that are `null` in `--extra-body`.
+    pub fn apply(&self, request: &Request, removed_fields: &[String]) -> Request {
+        let is_wanted = |name: &str| !removed_fields.iter().any(|field| field == name) && !self.omitted.contains(name);
         let mut body = request.body.clone();
+
         if self.renames_limit
             && let Some(limit) = body.shift_remove("max_tokens")
         {
             body.entry("max_completion_tokens").or_insert(limit);
         }
-        let is_wanted = |name: &str| !removed.iter().any(|field| field == name) && !self.omitted.contains(name);
-        if let Some(style) = breakpoints::Style::of(request).filter(|_| is_wanted(breakpoints::FIELD)) {
+
+        if let Some(style) = BreakpointStyle::of(request)
+            && is_wanted(breakpoints::FIELD)
+        {
             style.mark(&mut body, request.fixed_bytes.unwrap_or_default());
         }
         body.retain(|name, value| !value.is_null() && is_wanted(name));
+
         if let Some(format) = body.get_mut("response_format").and_then(|format| format.get_mut("json_schema")) {
-            format["strict"] = schema::make_portable(&mut format["schema"]).into();
+            let can_be_strict = schema::make_portable(&mut format["schema"]);
+            format["strict"] = can_be_strict.into();
         }
         Request { body, ..*request }
     }
 
-    /// Does without a field that the server does not support. Returns false if a run cannot.
-    pub fn avoid(&mut self, field: &str) -> bool {
-        let field = if field.contains("prompt_cache") { breakpoints::FIELD } else { field };
-        let optional = OPTIONAL_FIELDS.into_iter().find(|name| *name == field);
-        self.omitted.extend(optional);
-        self.renames_limit |= field == "max_tokens";
-        optional.is_some() || field == "max_tokens"
+    /// Whether a run can do without a field that the server does not support.
+    pub fn can_avoid(field: &str) -> bool {
+        field == "max_tokens" || optional_field_for(field).is_some()
     }
 
-    /// The differences, in words.
-    pub fn changes(&self) -> Vec<String> {
-        let renamed = self.renames_limit.then(|| "max_tokens is sent as max_completion_tokens".to_owned());
-        self.omitted.iter().map(|name| format!("{name} is left out")).chain(renamed).collect()
+    /// Stops sending a field that the server does not support, if a run can do without it.
+    pub fn avoid(&mut self, field: &str) {
+        if field == "max_tokens" {
+            self.renames_limit = true;
+        } else if let Some(optional) = optional_field_for(field) {
+            self.omitted.insert(optional);
+        }
     }
+
+    /// Describes each difference from the usual requests.
+    pub fn changes(&self) -> Vec<String> {
+        let mut changes: Vec<String> = self.omitted.iter().map(|name| format!("{name} is left out")).collect();
+        if self.renames_limit {
+            changes.push("max_tokens is sent as max_completion_tokens".to_owned());
+        }
+        changes
+    }
+}
+
+/// Returns the optional field that has to be omitted so that a server no longer gets `field`.
+fn optional_field_for(field: &str) -> Option<&'static str> {
+    // Breakpoints use several fields, which are omitted together.
+    if field.contains("prompt_cache") {
+        return Some(breakpoints::FIELD);
+    }
+    OPTIONAL_FIELDS.into_iter().find(|name| *name == field)
 }

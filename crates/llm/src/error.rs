@@ -1,6 +1,8 @@
-//! Why a request has failed, and who is to blame.
+//! Why a request has got no answer.
+//!
+//! A [`RequestError`] describes one failed try on one server. After all retries, the caller gets a [`CallError`].
 
-use std::{io::ErrorKind, time::Duration};
+use std::{error::Error, fmt, io, time::Duration};
 
 use runtime::{
     attempt::StageError,
@@ -29,7 +31,7 @@ const QUOTA_MESSAGES: [&str; 2] =
 /// How OpenAI, llama.cpp and vLLM say in the code, the type or the parameter of an error that the context is too small.
 const CONTEXT_CODES: [&str; 4] = ["context_length_exceeded", "exceed_context_size_error", "input_tokens", "input_text"];
 
-/// Other versions of vLLM, SGLang and Anthropic say so only in words.
+/// SGLang, Anthropic and some versions of vLLM report a small context only in their message, with these words.
 const CONTEXT_WORDS: [&str; 3] = ["context length", "max_model_len", "prompt is too long"];
 
 const TOO_LONG: &str = "says that the prompt and --max-tokens exceed the model's maximum context length";
@@ -41,7 +43,7 @@ pub enum CallError {
     Refused(String),
     /// The servers work, but time out or fail on this request.
     Failed {
-        /// It has no times or addresses either.
+        /// Says how the request has failed, without times or addresses.
         reason: String,
         /// Whether the last try has timed out. A simpler request would then be no quicker.
         is_timeout: bool,
@@ -62,7 +64,7 @@ impl From<CallError> for StageError {
     }
 }
 
-/// Why one attempt got no answer.
+/// Why one try got no answer.
 #[derive(Debug, Default)]
 pub(crate) struct RequestError {
     /// The HTTP status, or 0 if the server sent none or if its answer is invalid.
@@ -71,7 +73,7 @@ pub(crate) struct RequestError {
     pub description: String,
     /// The server's message, for logs and errors.
     pub server_message: String,
-    /// The code of the error, or nothing.
+    /// The code in the server's error, or an empty text.
     pub code: String,
     /// The field of the request that the server does not support, if it says so.
     pub unsupported_field: Option<String>,
@@ -87,7 +89,8 @@ pub(crate) struct RequestError {
     pub is_unreachable: bool,
     /// Whether the host refused or reset the connection, as it does while its server is not listening.
     pub is_port_closed: bool,
-    /// The variable that a message tells the user to check. `None` stands for the usual one.
+    /// The environment variable with the key, which a message may tell the user to check. `None` stands for
+    /// [`KEY_VARIABLE`].
     pub key_variable: Option<&'static str>,
     /// Whether the request was sent without a key.
     pub lacks_key: bool,
@@ -98,6 +101,41 @@ pub(crate) struct RequestError {
 }
 
 impl RequestError {
+    /// Returns an error without an HTTP status.
+    pub fn new(description: impl Into<String>) -> Self {
+        Self { description: description.into(), ..Self::default() }
+    }
+
+    /// The error for a response with this status and this body.
+    pub fn of_response(status: u16, body: &str, retry_after: Option<Duration>) -> Self {
+        let error = error_in(body);
+
+        // A quota that returns within minutes is only a rate limit.
+        let returns_soon = retry_after.is_some_and(|pause| pause < MAX_RETRY_AFTER);
+        let is_about_quota = status == 402 || reports_used_up_quota(&error);
+        let is_out_of_quota = is_about_quota && !returns_soon;
+        let is_too_long = matches!(status, 400 | 413 | 422) && reports_small_context(&error);
+
+        let what_happened = match status {
+            _ if is_too_long => TOO_LONG,
+            _ if is_out_of_quota => "says that the quota is used up",
+            429 => "limits the rate of requests",
+            400..500 => "refused the request",
+            _ => "failed",
+        };
+        let description = format!("the LLM server {what_happened} (HTTP {status})");
+
+        let code = error["code"].as_str().unwrap_or_default().to_owned();
+        let unsupported_field =
+            if code.starts_with("unsupported_") { error["param"].as_str().map(str::to_owned) } else { None };
+        Self { status, retry_after, is_out_of_quota, is_too_long, code, unsupported_field, ..Self::new(description) }
+    }
+
+    /// The error for a request that does not fit into the model's context.
+    pub fn too_long(status: u16) -> Self {
+        Self { status, is_too_long: true, ..Self::new(format!("the LLM server {TOO_LONG} (HTTP {status})")) }
+    }
+
     /// Whether the status is 503.
     pub fn is_unavailable(&self) -> bool {
         self.status == 503
@@ -106,35 +144,6 @@ impl RequestError {
     /// Whether the status is 501.
     pub fn is_unimplemented(&self) -> bool {
         self.status == 501
-    }
-
-    pub fn new(description: impl Into<String>) -> Self {
-        Self { description: description.into(), ..Self::default() }
-    }
-
-    /// The error for a response with this status and this body.
-    pub fn of_response(status: u16, body: &str, retry_after: Option<Duration>) -> Self {
-        let error = error_in(body);
-        // A quota that returns within minutes is a rate limit.
-        let is_out_of_quota = (status == 402 || reports_used_up_quota(&error))
-            && retry_after.is_none_or(|pause| pause >= MAX_RETRY_AFTER);
-        let is_too_long = matches!(status, 400 | 413 | 422) && reports_small_context(&error);
-        let what = match status {
-            _ if is_too_long => TOO_LONG,
-            _ if is_out_of_quota => "says that the quota is used up",
-            429 => "limits the rate of requests",
-            400..500 => "refused the request",
-            _ => "failed",
-        };
-        let code = error["code"].as_str().unwrap_or_default().to_owned();
-        let unsupported_field = error["param"].as_str().filter(|_| code.starts_with("unsupported_")).map(str::to_owned);
-        let description = format!("the LLM server {what} (HTTP {status})");
-        Self { status, retry_after, is_out_of_quota, is_too_long, code, unsupported_field, ..Self::new(description) }
-    }
-
-    /// The error for a request that does not fit into the model's context.
-    pub fn too_long(status: u16) -> Self {
-        Self { status, is_too_long: true, ..Self::new(format!("the LLM server {TOO_LONG} (HTTP {status})")) }
     }
 
     /// Whether the status is 4xx.
@@ -162,11 +171,15 @@ impl RequestError {
         self.proxy.is_some() && self.is_unreachable && self.is_port_closed
     }
 
-    /// Whether a proxy may have caused it. An LLM server sends its own errors as JSON.
+    /// Whether a proxy may have caused the error.
     fn may_be_from_proxy(&self) -> bool {
-        matches!(self.status, 0 | 407 | 502..=504) || !self.server_message.starts_with(['{', '['])
+        let is_typical_of_proxy = matches!(self.status, 0 | 407 | 502..=504);
+        // An LLM server sends its own errors as JSON.
+        let is_json = self.server_message.starts_with(['{', '[']);
+        is_typical_of_proxy || !is_json
     }
 
+    /// Whether the server may lack the model that the request names.
     pub fn may_be_about_model(&self) -> bool {
         self.is_about_body() || self.status == 404
     }
@@ -179,9 +192,11 @@ impl RequestError {
         self
     }
 
-    /// Whether the server refuses the request. Otherwise it failed, did not answer in time, or sent no valid answer.
+    /// Whether the server refuses the request on purpose, so that repeating it is unlikely to help.
     pub fn is_refusal(&self) -> bool {
-        self.has_client_status() && !matches!(self.status, 408 | 409 | 425 | 429) && !self.is_out_of_quota
+        // These statuses mean a timeout, a conflict, "too early" and a rate limit.
+        let invites_retry = matches!(self.status, 408 | 409 | 425 | 429);
+        self.has_client_status() && !invites_retry && !self.is_out_of_quota
     }
 
     /// The error for a request that is given up, because the server answers only other requests.
@@ -194,32 +209,45 @@ impl RequestError {
                 "the LLM server answers other requests, but always refuses this one (HTTP 429)".into(),
             );
         }
+
         let reason = format!("the LLM server answers other requests, but not this one: {}", self.description);
         CallError::Failed { reason, is_timeout: self.is_timeout }
     }
 }
 
-/// What happened, what the server said, and which settings to check.
-impl std::fmt::Display for RequestError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.description)?;
+/// Writes what happened, what the server said, and which settings to check.
+impl fmt::Display for RequestError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.description)?;
         if !self.server_message.is_empty() {
-            write!(f, " ({})", self.server_message)?;
+            write!(formatter, " ({})", self.server_message)?;
         }
-        if let Some(proxy) = self.proxy.as_ref().filter(|_| self.may_be_from_proxy()) {
-            let part = if self.is_proxy_down() { "refused by" } else { "through" };
-            write!(f, ", {part} the proxy {proxy} (to go around it, add the host to no_proxy)")?;
+
+        if let Some(proxy) = &self.proxy
+            && self.may_be_from_proxy()
+        {
+            let relation = if self.is_proxy_down() { "refused by" } else { "through" };
+            write!(formatter, ", {relation} the proxy {proxy} (to go around it, add the host to no_proxy)")?;
         }
+
+        self.write_advice(formatter)
+    }
+}
+
+impl RequestError {
+    fn write_advice(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = self.key_variable.unwrap_or(KEY_VARIABLE);
         match self.status {
-            _ if self.is_untrusted => write!(f, ": {CERTIFICATE_ADVICE}"),
-            407 => write!(f, ": put the proxy's user and password into http_proxy or https_proxy"),
-            _ if self.is_out_of_quota => write!(f, ": add credit or change {key}, then run the same command again"),
+            _ if self.is_untrusted => write!(formatter, ": {CERTIFICATE_ADVICE}"),
+            407 => write!(formatter, ": put the proxy's user and password into http_proxy or https_proxy"),
+            _ if self.is_out_of_quota => {
+                write!(formatter, ": add credit or change {key}, then run the same command again")
+            }
             _ if self.is_too_long => Ok(()),
-            401..=403 if self.lacks_key => write!(f, ": check {key}, which is not set"),
-            401..=403 => write!(f, ": check {key}"),
+            401..=403 if self.lacks_key => write!(formatter, ": check {key}, which is not set"),
+            401..=403 => write!(formatter, ": check {key}"),
             _ if self.is_refusal() => write!(
-                f,
+                formatter,
                 ": check --llm-url, --model, --api, {key}, --max-tokens, --temperature, --top-p and --extra-body",
             ),
             _ => Ok(()),
@@ -230,19 +258,19 @@ impl std::fmt::Display for RequestError {
 /// Says what went wrong, without the URL, so that records do not depend on it.
 impl From<reqwest::Error> for RequestError {
     fn from(error: reqwest::Error) -> Self {
-        let description = match error {
-            _ if error.is_timeout() => "timed out",
-            _ if error.is_connect() => "connection failed",
-            _ => "connection broken off",
+        let description = if error.is_timeout() {
+            "timed out"
+        } else if error.is_connect() {
+            "connection failed"
+        } else {
+            "connection broken off"
         };
+
         let error = error.without_url();
-        let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |cause| cause.source());
-        let mut kinds = causes.clone().filter_map(|cause| Some(cause.downcast_ref::<std::io::Error>()?.kind()));
-        let is_port_closed =
-            kinds.any(|kind| matches!(kind, ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset));
-        // The first two causes only say that a request has failed. A closed port needs no more words.
-        let details = causes.skip(2).filter(|_| !is_port_closed);
-        let server_message = Vec::from_iter(details.map(ToString::to_string)).join(": ");
+        let is_port_closed = with_causes(&error).any(shows_closed_port);
+        // A closed port needs no more words.
+        let server_message = if is_port_closed { String::new() } else { details_of(&error) };
+
         Self {
             server_message,
             is_timeout: error.is_timeout(),
@@ -254,24 +282,49 @@ impl From<reqwest::Error> for RequestError {
     }
 }
 
-/// The object in the body of a response that describes its error.
+/// Returns the error itself, its cause, the cause of that, and so on.
+fn with_causes(error: &reqwest::Error) -> impl Iterator<Item = &(dyn Error + 'static)> {
+    std::iter::successors(Some(error as &dyn Error), |&cause| cause.source())
+}
+
+fn shows_closed_port(cause: &(dyn Error + 'static)) -> bool {
+    let Some(io_error) = cause.downcast_ref::<io::Error>() else { return false };
+    matches!(io_error.kind(), io::ErrorKind::ConnectionRefused | io::ErrorKind::ConnectionReset)
+}
+
+fn details_of(error: &reqwest::Error) -> String {
+    // The error and its first cause only say that a request has failed.
+    let details: Vec<String> = with_causes(error).skip(2).map(ToString::to_string).collect();
+    details.join(": ")
+}
+
+/// Returns the object that describes the error in the body of a response. It may be the body itself or its field
+/// `error`, and a list may be wrapped around the body.
 fn error_in(body: &str) -> Value {
-    let body: Value = serde_json::from_str(body).unwrap_or_default();
-    let body = body.get(0).unwrap_or(&body);
-    body.get("error").filter(|error| error.is_object()).unwrap_or(body).clone()
+    let json: Value = serde_json::from_str(body).unwrap_or_default();
+    let unwrapped = json.get(0).unwrap_or(&json);
+    if unwrapped["error"].is_object() { unwrapped["error"].clone() } else { unwrapped.clone() }
 }
 
 fn reports_small_context(error: &Value) -> bool {
+    let has_code = |code: &str| error["code"] == code || error["type"] == code || error["param"] == code;
     let message = error["message"].as_str().unwrap_or_default();
-    CONTEXT_CODES.iter().any(|code| ["code", "type", "param"].iter().any(|field| error[field] == *code))
-        || CONTEXT_WORDS.iter().any(|words| message.contains(words))
+    CONTEXT_CODES.into_iter().any(has_code) || CONTEXT_WORDS.iter().any(|words| message.contains(words))
 }
 
-/// Goes by the error's codes, because Gemini describes a limit per minute in the same words as OpenAI an empty account.
+/// Relies on codes where a provider has them, because Gemini describes a limit per minute in the same words in which
+/// OpenAI describes an empty account.
 fn reports_used_up_quota(error: &Value) -> bool {
-    let details = error["details"].as_array().into_iter().flatten();
-    let mut violations = details.filter_map(|detail| detail["violations"].as_array()).flatten();
-    QUOTA_CODES.iter().any(|code| error["code"] == *code || error["type"] == *code)
-        || QUOTA_MESSAGES.iter().any(|start| error["message"].as_str().is_some_and(|it| it.starts_with(start)))
-        || violations.any(|violation| violation["quotaId"].as_str().is_some_and(|id| id.contains("PerDay")))
+    let has_quota_code = QUOTA_CODES.into_iter().any(|code| error["code"] == code || error["type"] == code);
+    let message = error["message"].as_str().unwrap_or_default();
+    let has_quota_message = QUOTA_MESSAGES.iter().any(|start| message.starts_with(start));
+
+    has_quota_code || has_quota_message || violates_daily_quota(error)
+}
+
+/// Gemini lists the violated quotas in the details of its error.
+fn violates_daily_quota(error: &Value) -> bool {
+    let Some(details) = error["details"].as_array() else { return false };
+    let mut violations = details.iter().filter_map(|detail| detail["violations"].as_array()).flatten();
+    violations.any(|violation| violation["quotaId"].as_str().is_some_and(|id| id.contains("PerDay")))
 }

@@ -1,16 +1,21 @@
 //! Asks a model behind OpenAI-compatible servers. It knows nothing of functions or samples.
 //!
-//! - [`Client`] decides whether the request or the server is at fault when a request fails, and retries.
-//! - `pool` chooses the server for a request. [`Servers`] has the slots that all clients share, and `concurrency` decides
-//!   how many there are.
-//! - `rate_limiter` keeps the limits that the user has set, and `traffic` follows what a server refuses.
-//! - `health` tests servers that fail, hang or answer with nonsense.
-//! - `http` and `protocol` send one request to one server. `dialect` and `schema` adapt it to that server, and `error`
-//!   says why it has failed.
-//! - `cache` keeps replies on disk, and `recent` in memory.
-//! - [`batch`] collects requests, and has them answered in batches.
-//! - [`budget`] counts tokens and cost, and stops the work at a limit; `meter` feeds it. [`price`] says what tokens cost.
-//! - [`store`] keeps the answers of `eval` and `solve` in their output folders.
+//! A request takes this way:
+//!
+//! 1. [`Client`] takes it. It reuses a reply from `cache` (on disk) or `recent` (in memory) if it can. In a run with
+//!    batches, [`batch`] keeps the request for the next batch.
+//! 2. `pool` chooses a server. [`Servers`] has the slots that all clients share, and `concurrency` decides how many
+//!    there are. `rate_limiter` keeps the limits that the user has set.
+//! 3. `dialect` adapts the request to that server, with the help of `schema` and `breakpoints`.
+//! 4. `http` sends it, and `protocol` reads the reply.
+//! 5. `meter` adds the tokens to the [`budget`], which stops the work at a limit. [`price`] says what they cost.
+//!
+//! If the request fails, `error` describes the failure. The client then decides whether the request or the server is at
+//! fault, and retries. For that, `traffic` follows what a server refuses, and `health` tests servers that fail, hang or
+//! answer with nonsense.
+//!
+//! [`store`] keeps the answers of `eval` and `solve` in their output folders. [`salvage`] rescues paid answers from the
+//! work folder of a run, and `compat` reads what older releases have stored.
 
 mod answer;
 pub mod batch;
@@ -19,8 +24,11 @@ mod breakpoints;
 pub mod budget;
 mod cache;
 mod client;
+mod compat;
 mod concurrency;
+mod count_guard;
 mod dialect;
+mod entry_files;
 mod error;
 mod health;
 mod http;
@@ -37,12 +45,10 @@ mod schema;
 mod servers;
 pub mod settings;
 pub mod store;
-mod sync;
 mod traffic;
 
 pub use answer::Answer;
-pub use client::{Check, Client};
-pub use client::{OTHER_MODEL, other_model};
+pub use client::{Check, Client, OTHER_MODEL, other_model};
 pub use error::CallError;
 pub use health::EasyTask;
 pub use metrics::Metrics;

@@ -6,7 +6,7 @@ use crate::{
 };
 
 #[derive(Debug)]
-pub(crate) struct Meter {
+pub(crate) struct UsageMeter {
     pub model: String,
     /// The role that this model serves, such as `reviewer`. `None` for the main model.
     pub role: Option<&'static str>,
@@ -14,19 +14,20 @@ pub(crate) struct Meter {
     pub metrics: Metrics,
 }
 
-impl Meter {
-    /// Counts the usage of a request to the server at `url`.
+impl UsageMeter {
+    /// Counts the usage of a request to the server at `url`. The tokens of a role are booked on that role's account,
+    /// because they have their own price.
     pub fn record(&self, url: &str, usage: &Usage) {
-        match self.role {
-            Some(role) => self.spend(url, &usage.clone().booked(role, self.role, false)),
-            None => self.spend(url, usage),
-        }
+        let Some(role) = self.role else { return self.spend(url, usage) };
+
+        let is_half_price = false;
+        self.spend(url, &usage.clone().booked(role, Some(role), is_half_price));
     }
 
-    /// The same for usage that is on its account already.
-    pub fn spend(&self, place: &str, usage: &Usage) {
+    /// Counts usage that is booked on the right account already. The metrics show it under `endpoint_label`.
+    pub fn spend(&self, endpoint_label: &str, usage: &Usage) {
         self.budget.spend(usage);
-        self.metrics.record(&self.model, place, usage);
+        self.metrics.record(&self.model, endpoint_label, usage);
         if let Some(cost) = usage.cost(self.budget.prices()) {
             self.metrics.cost.with_label_values(&[&self.model]).inc_by(cost);
         }

@@ -38,6 +38,7 @@ impl Metrics {
         let counter = |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
         let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["endpoint"]);
         let per_server = ["model", "endpoint"];
+
         Ok(Self {
             calls: counter(
                 "case2code_llm_calls_total",
@@ -144,7 +145,7 @@ impl Metrics {
         })
     }
 
-    /// From now on, the load and the health of the servers are shown in `shared` instead.
+    /// Makes these metrics use the gauges of `shared` for the load and the health of the servers.
     pub fn share_servers_with(&mut self, shared: &Self) {
         self.in_flight = shared.in_flight.clone();
         self.limit = shared.limit.clone();
@@ -154,7 +155,8 @@ impl Metrics {
     /// Whether a server has a request, or has asked for a pause.
     pub fn is_waiting(&self) -> bool {
         let families = [&self.in_flight, &self.resting].into_iter().flat_map(prometheus::core::Collector::collect);
-        families.flat_map(|mut family| family.take_metric()).any(|metric| metric.get_gauge().get_value() > 0.0)
+        let mut series = families.flat_map(|mut family| family.take_metric());
+        series.any(|metric| metric.get_gauge().get_value() > 0.0)
     }
 
     /// All metrics, for a registry.
@@ -179,8 +181,8 @@ impl Metrics {
         ]
     }
 
-    /// Sets the price, and creates the series of a server with the value 0. Otherwise `rate()` would miss their first
-    /// event.
+    /// Sets the price, and creates the series of a server with the value 0. Prometheus's `rate()` would miss the
+    /// first event of a series that does not start at 0.
     pub(crate) fn initialize(&self, model: &str, endpoint: &str, price: Option<Price>) {
         self.record(model, endpoint, &Usage::default());
         self.refusals.with_label_values(&[endpoint, "429"]);
@@ -188,6 +190,7 @@ impl Metrics {
         self.first_byte_s.with_label_values(&[endpoint]);
         self.cache.with_label_values(&["hit"]);
         self.cache.with_label_values(&["miss"]);
+
         if let Some(price) = price {
             self.price.with_label_values(&["prompt"]).set(price.prompt);
             self.price.with_label_values(&["completion"]).set(price.completion);
@@ -196,22 +199,28 @@ impl Metrics {
 
     /// Adds the usage of a request to the counters.
     pub(crate) fn record(&self, model: &str, endpoint: &str, usage: &Usage) {
-        for (counter, count) in [
+        let increments = [
             (&self.calls, usage.calls),
             (&self.retries, usage.retries),
             (&self.prompt_tokens, usage.prompt_tokens),
             (&self.cached_tokens, usage.cached_tokens),
             (&self.completion_tokens, usage.completion_tokens),
-        ] {
+        ];
+        for (counter, count) in increments {
             counter.with_label_values(&[model, endpoint]).inc_by(count);
         }
-        for (step, it) in &usage.steps {
-            for (kind, count) in
-                [("prompt", it.prompt_tokens), ("cached", it.cached_tokens), ("completion", it.completion_tokens)]
-            {
+
+        for (step, step_usage) in &usage.steps {
+            let tokens_by_kind = [
+                ("prompt", step_usage.prompt_tokens),
+                ("cached", step_usage.cached_tokens),
+                ("completion", step_usage.completion_tokens),
+            ];
+            for (kind, count) in tokens_by_kind {
                 self.step_tokens.with_label_values(&[step, kind]).inc_by(count);
             }
         }
+
         self.waiting_s.with_label_values(&[model]).inc_by(usage.waiting_ms as f64 / 1000.0);
     }
 }

@@ -8,26 +8,26 @@ use serde::{Deserialize, Serialize};
 /// OpenAI and Anthropic charge this multiple of the prompt price for tokens that they write to their cache.
 const CACHE_WRITE_FACTOR: f64 = 1.25;
 
-/// Numbers of tokens, by their price.
+/// Numbers of tokens, one for each kind that has its own price.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tokens {
     /// All tokens in the prompts.
     pub prompt_tokens: u64,
-    /// The part of them that the server has read from its cache.
+    /// The prompt tokens that the server has read from its cache.
     pub cached_tokens: u64,
-    /// The part of them that the server has written to its cache.
+    /// The prompt tokens that the server has written to its cache.
     pub cache_write_tokens: u64,
     /// Tokens in the answers.
     pub completion_tokens: u64,
 }
 
 impl Tokens {
-    /// So many tokens, without a cache.
+    /// Returns these numbers of tokens, none of which touch a cache.
     pub fn new(prompt_tokens: u64, completion_tokens: u64) -> Self {
         Self { prompt_tokens, completion_tokens, ..Self::default() }
     }
 
-    /// Applies `operation` to each pair of numbers.
+    /// Combines each field with the same field of `other`.
     pub fn combine(self, other: Self, operation: fn(u64, u64) -> u64) -> Self {
         Self {
             prompt_tokens: operation(self.prompt_tokens, other.prompt_tokens),
@@ -47,7 +47,7 @@ pub struct Price {
     pub completion: f64,
     /// For prompt tokens that are read from the server's cache.
     pub cached: f64,
-    /// For prompt tokens that are written to it.
+    /// For prompt tokens that are written to the server's cache.
     pub cache_write: f64,
 }
 
@@ -64,7 +64,7 @@ impl Price {
         parts.iter().map(|(count, price)| *count as f64 * price).sum::<f64>() / 1e6
     }
 
-    /// The prices in a provider's batch API.
+    /// The prices in a provider's batch API, which are half as high.
     pub fn halved(self) -> Self {
         Self {
             prompt: self.prompt / 2.0,
@@ -75,7 +75,7 @@ impl Price {
     }
 }
 
-/// Writes it as the value of `--price`, without the defaults.
+/// Writes the prices as a value of `--price`. Prices at the end are left out if they have their default.
 impl fmt::Display for Price {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { prompt, completion, cached, cache_write } = *self;
@@ -97,34 +97,39 @@ impl FromStr for Price {
     /// # Errors
     /// [`Failure::Usage`] if the text does not have two to four prices, or if a price is negative.
     fn from_str(text: &str) -> Result<Self, Failure> {
-        let parse = |price: &str| price.trim().parse().ok().filter(|price| (0.0..f64::INFINITY).contains(price));
-        let prices: Option<Vec<f64>> = text.split(',').map(parse).collect();
-        match prices.as_deref() {
-            Some(&[prompt, completion, ref further @ ..]) if further.len() <= 2 => Ok(Self {
-                prompt,
-                completion,
-                cached: further.first().copied().unwrap_or(prompt),
-                cache_write: further.get(1).copied().unwrap_or(CACHE_WRITE_FACTOR * prompt),
-            }),
-            _ => Err(Failure::Usage(format!(
-                "--price {text}: must be IN,OUT, the price of a million prompt tokens and of a million completion \
-                 tokens, e.g. 0.15,0.6. The prices of cached tokens and of cache writes may follow"
-            ))),
-        }
+        let prices: Option<Vec<f64>> = text.split(',').map(parse_one_price).collect();
+
+        let (prompt, completion, cached, cache_write) = match prices.as_deref() {
+            Some(&[prompt, completion]) => (prompt, completion, prompt, CACHE_WRITE_FACTOR * prompt),
+            Some(&[prompt, completion, cached]) => (prompt, completion, cached, CACHE_WRITE_FACTOR * prompt),
+            Some(&[prompt, completion, cached, cache_write]) => (prompt, completion, cached, cache_write),
+            _ => {
+                return Err(Failure::Usage(format!(
+                    "--price {text}: must be IN,OUT, the price of a million prompt tokens and of a million completion \
+                     tokens, e.g. 0.15,0.6. The prices of cached tokens and of cache writes may follow"
+                )));
+            }
+        };
+        Ok(Self { prompt, completion, cached, cache_write })
     }
+}
+
+fn parse_one_price(text: &str) -> Option<f64> {
+    let price: f64 = text.trim().parse().ok()?;
+    if price.is_finite() && price >= 0.0 { Some(price) } else { None }
 }
 
 /// The prices of all models of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Prices {
-    /// That of `--price`.
+    /// The prices of the main model, from `--price`.
     pub main: Option<Price>,
-    /// Those of the roles that have their own model.
+    /// The prices of each role that has its own model, such as the reviewer.
     pub of_roles: BTreeMap<&'static str, Option<Price>>,
 }
 
 impl Prices {
-    /// The price for a role, or for the main model.
+    /// The price for a role. A role without its own model has the price of the main model.
     pub fn of(&self, role: Option<&str>) -> Option<Price> {
         role.and_then(|role| self.of_roles.get(role)).copied().unwrap_or(self.main)
     }

@@ -1,7 +1,8 @@
 //! Keeps a process below `--requests-per-minute` and `--tokens-per-minute`.
 //!
-//! The tokens of a request are known only after its answer. So a request waits for an estimate, and the next one makes up
-//! for the difference. Requests that test a server do not wait, and are made up for in the same way.
+//! The tokens of a request are known only after its answer. So a request waits for an estimate. The difference between
+//! the estimate and the real use becomes a *debt*, for which the next request waits as well. Requests that test a
+//! server do not wait at all, so their whole use becomes debt.
 
 use std::{
     collections::BTreeMap,
@@ -14,44 +15,52 @@ use std::{
 
 use parking_lot::Mutex;
 
-use crate::{protocol::Request, settings::ServerSettings, sync::lock};
+use crate::{protocol::Request, settings::ServerSettings};
 
 /// The share of a limit that is used. The rest covers bursts and wrong estimates.
 const USED_SHARE: f64 = 0.96;
 /// A bucket is refilled at most this often.
 const REFILLS_PER_MINUTE: f64 = 600.0;
 
-/// The URLs of some servers, and their limits on requests and tokens.
-type Key = (Vec<String>, Option<u64>, Option<u64>);
+/// Clients share a limiter if they agree in all of these settings.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LimiterKey {
+    urls: Vec<String>,
+    requests_per_minute: Option<u64>,
+    tokens_per_minute: Option<u64>,
+}
 
-/// The limits for one `--llm-url`. Without any, no request waits.
+/// The limits for one `--llm-url`. If the user has set none, no request waits.
 #[derive(Debug, Default)]
 pub(crate) struct RateLimiter {
-    requests: Option<Bucket>,
-    tokens: Option<Bucket>,
+    requests: Option<RateBucket>,
+    tokens: Option<RateBucket>,
     /// How many tokens a request has lately used beyond the estimate for its prompt. 0 before the first answer.
     usual_extra_tokens: AtomicU64,
 }
 
+/// One limit, on requests or on tokens. It fills up at a steady rate, and each request takes something out.
 #[derive(Debug)]
-struct Bucket {
+struct RateBucket {
     limiter: leaky_bucket::RateLimiter,
     /// What was used but not waited for. It is negative if estimates were too high.
     debt: AtomicI64,
 }
 
-/// What a request has waited for. Dropping it leaves only what the request has really used.
+/// What a request has waited for. Dropping the reservation subtracts that from the debt, and [`RateLimiter::record`]
+/// adds what the request has really used.
 pub(crate) struct Reservation<'a> {
     limiter: &'a RateLimiter,
     tokens: u64,
 }
 
-impl Bucket {
+impl RateBucket {
     fn per_minute(limit: u64) -> Self {
         let rate = USED_SHARE * limit as f64;
         let refill = (rate / REFILLS_PER_MINUTE).ceil();
         // The library counts in whole milliseconds.
         let interval = Duration::from_millis((60_000.0 * refill / rate).ceil() as u64);
+        // The bucket holds the amount of one second, and at least one refill.
         let burst = (rate / 60.0).max(refill) as usize;
 
         let mut builder = leaky_bucket::RateLimiter::builder();
@@ -59,11 +68,14 @@ impl Bucket {
         Self { limiter, debt: 0.into() }
     }
 
+    /// Waits until the bucket has the estimate and the debt.
     async fn take(&self, estimate: u64) {
         let due = self.debt.swap(0, Ordering::SeqCst) + estimate as i64;
-        match usize::try_from(due) {
-            Ok(due) => self.limiter.acquire(due).await,
-            Err(_) => self.add_debt(due),
+        if due >= 0 {
+            self.limiter.acquire(due as usize).await;
+        } else {
+            // Earlier requests have waited for more than this one needs. The rest is kept for later ones.
+            self.add_debt(due);
         }
     }
 
@@ -75,20 +87,29 @@ impl Bucket {
 impl RateLimiter {
     /// The limiter for these settings. Roles that have the same servers and limits get the same one.
     pub fn of(settings: &ServerSettings) -> Arc<Self> {
-        static IN_USE: Mutex<BTreeMap<Key, Weak<RateLimiter>>> = Mutex::new(BTreeMap::new());
-        let (requests, tokens) = (settings.requests_per_minute, settings.tokens_per_minute);
+        static IN_USE: Mutex<BTreeMap<LimiterKey, Weak<RateLimiter>>> = Mutex::new(BTreeMap::new());
+        let key = LimiterKey {
+            urls: settings.llm_url.clone(),
+            requests_per_minute: settings.requests_per_minute,
+            tokens_per_minute: settings.tokens_per_minute,
+        };
 
-        let mut in_use = lock(&IN_USE);
-        let known = in_use.entry((settings.llm_url.clone(), requests, tokens)).or_default();
-        known.upgrade().unwrap_or_else(|| {
-            let limiter = Arc::new(Self::new(requests, tokens));
-            *known = Arc::downgrade(&limiter);
-            limiter
-        })
+        let mut in_use = IN_USE.lock();
+        if let Some(limiter) = in_use.get(&key).and_then(Weak::upgrade) {
+            return limiter;
+        }
+
+        let limiter = Arc::new(Self::new(key.requests_per_minute, key.tokens_per_minute));
+        in_use.insert(key, Arc::downgrade(&limiter));
+        limiter
     }
 
     fn new(requests: Option<u64>, tokens: Option<u64>) -> Self {
-        Self { requests: requests.map(Bucket::per_minute), tokens: tokens.map(Bucket::per_minute), ..Self::default() }
+        Self {
+            requests: requests.map(RateBucket::per_minute),
+            tokens: tokens.map(RateBucket::per_minute),
+            ..Self::default()
+        }
     }
 
     /// Waits until a request may be sent. Requests go in the order of their calls.
@@ -104,36 +125,49 @@ impl RateLimiter {
         Reservation { limiter: self, tokens }
     }
 
+    /// Estimates all tokens of a request. Before the first answer, it assumes that the whole token limit is used.
     fn estimate(&self, request: &Request) -> u64 {
-        let extra = match self.usual_extra_tokens.load(Ordering::Relaxed) {
+        let extra_tokens = match self.usual_extra_tokens.load(Ordering::Relaxed) {
             0 => request.limit().unwrap_or_default().min(u32::MAX.into()),
             usual => usual,
         };
-        request.estimated_tokens() + extra
+        request.estimated_tokens() + extra_tokens
     }
 
-    /// Counts a request that was sent. `tokens` is 0 if it got no answer.
-    pub fn record(&self, request: &Request, tokens: impl FnOnce() -> u64) {
+    /// Counts a request that was sent. `used_tokens` returns 0 if it got no answer.
+    pub fn record(&self, request: &Request, used_tokens: impl FnOnce() -> u64) {
         if let Some(bucket) = &self.requests {
             bucket.add_debt(1);
         }
 
         let Some(bucket) = &self.tokens else { return };
-        let tokens = tokens();
+        let tokens = used_tokens();
         bucket.add_debt(tokens as i64);
+
+        // A request without a step only tests a server, so it says nothing about the usual ones.
         if tokens > 0 && request.step.is_some() {
-            let extra = tokens.saturating_sub(request.estimated_tokens()).max(1);
-            let usual = self.usual_extra_tokens.load(Ordering::Relaxed);
-            let mean = if usual == 0 { extra } else { (7 * usual + extra) / 8 };
-            self.usual_extra_tokens.store(mean, Ordering::Relaxed);
+            self.update_usual_extra_tokens(request, tokens);
         }
+    }
+
+    /// Updates the moving average, in which the newest request has a weight of one eighth.
+    fn update_usual_extra_tokens(&self, request: &Request, used_tokens: u64) {
+        // It is at least 1, because 0 stands for "no answer yet".
+        let extra = used_tokens.saturating_sub(request.estimated_tokens()).max(1);
+        let usual = self.usual_extra_tokens.load(Ordering::Relaxed);
+        let average = if usual == 0 { extra } else { (7 * usual + extra) / 8 };
+        self.usual_extra_tokens.store(average, Ordering::Relaxed);
     }
 }
 
 impl Drop for Reservation<'_> {
     fn drop(&mut self) {
-        self.limiter.requests.iter().for_each(|bucket| bucket.add_debt(-1));
-        self.limiter.tokens.iter().for_each(|bucket| bucket.add_debt(-(self.tokens as i64)));
+        if let Some(bucket) = &self.limiter.requests {
+            bucket.add_debt(-1);
+        }
+        if let Some(bucket) = &self.limiter.tokens {
+            bucket.add_debt(-(self.tokens as i64));
+        }
     }
 }
 
@@ -153,13 +187,13 @@ mod tests {
             for turn in (0..).take_while(|_| start.elapsed() < Duration::from_secs(600)) {
                 let _reservation = limiter.reserve(&request).await;
                 let tokens = 450 + (caller * 131 + turn * 337) % 600;
-                lock(&sent).push((start.elapsed().as_secs_f64(), tokens));
+                sent.lock().push((start.elapsed().as_secs_f64(), tokens));
                 sleep(Duration::from_millis(400)).await;
                 limiter.record(&request, || tokens);
             }
         };
         join_all((0..8).map(call)).await;
-        lock(&sent).clone()
+        sent.lock().clone()
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,7 +1,7 @@
-//! Keeps the latest replies in memory, and in a run also in a file.
+//! Keeps the latest replies in memory. A run also keeps them in a file, the *log*, for its next process.
 //!
 //! A function that comes back asks the same questions again: the broker has delivered it twice, or an earlier attempt was
-//! interrupted. The answers are not paid for again then, even without `--cache`.
+//! interrupted. This module keeps the run from paying for the answers again, even without `--cache`.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -10,74 +10,64 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use runtime::saved_state;
 
-use crate::protocol::Reply;
+use crate::{compat, protocol::Reply};
 
-/// The names of the files begin so.
+/// The name of each log begins with this.
 pub(crate) const FILE_PREFIX: &str = "replies";
-/// Maximum size of all replies together.
+/// Maximum size of all replies in memory.
 const MAX_BYTES: usize = 64 << 20;
-/// What a reply takes besides its texts: its fields, and its places in the table and in the queue.
+/// The memory that a reply takes besides its texts: its fields, and its places in the map and in the queue.
 const ENTRY_BYTES: usize = 1 << 10;
 
 /// The latest replies, by the hash of their requests.
 #[derive(Debug, Default)]
-pub struct RecentReplies(Mutex<State>);
+pub struct RecentReplies {
+    memory: Mutex<ReplyMemory>,
+}
 
 #[derive(Debug, Default)]
-struct State {
+struct ReplyMemory {
     replies: HashMap<blake3::Hash, Reply>,
-    /// The oldest is first.
+    /// The keys of `replies`, with the oldest first.
     order: VecDeque<blake3::Hash>,
     bytes: usize,
-    /// The file to which each new reply is appended.
-    log: Option<(PathBuf, File)>,
-    /// The size of the replies that the file has, but that are no longer in memory.
+    log: Option<ReplyLog>,
+    /// The size of the replies that the log still has, but that are no longer in memory.
     dropped_bytes: usize,
 }
 
-impl State {
-    /// Replaces the file by one with the replies in memory.
-    fn write_log(&mut self, path: PathBuf) -> anyhow::Result<()> {
-        let lines: String = self.order.iter().map(|hash| line_of(hash, &self.replies[hash])).collect();
-        saved_state::replace(&path, lines.as_bytes())?;
-        let file = File::options().append(true).open(&path)?;
-        self.log = Some((path, file));
-        self.dropped_bytes = 0;
-        Ok(())
-    }
-
-    fn append(&mut self, hash: &blake3::Hash, reply: &Reply) -> anyhow::Result<()> {
-        let Some((path, file)) = &mut self.log else { return Ok(()) };
-        if self.dropped_bytes > MAX_BYTES {
-            let path = path.clone();
-            return self.write_log(path);
-        }
-        Ok(file.write_all(line_of(hash, reply).as_bytes())?)
-    }
+/// The file to which each new reply is appended.
+#[derive(Debug)]
+struct ReplyLog {
+    path: PathBuf,
+    file: File,
 }
 
 impl RecentReplies {
     pub(crate) fn get(&self, hash: &blake3::Hash) -> Option<Reply> {
-        self.lock().replies.get(hash).cloned()
+        self.memory.lock().replies.get(hash).cloned()
     }
 
     pub(crate) fn put(&self, hash: blake3::Hash, reply: &Reply) {
-        let mut state = self.lock();
-        if state.replies.insert(hash, reply.clone()).is_some() {
+        let mut memory = self.memory.lock();
+        let replaced = memory.replies.insert(hash, reply.clone());
+        if replaced.is_some() {
             return;
         }
-        state.order.push_back(hash);
-        state.bytes += bytes_of(reply);
-        while state.bytes > MAX_BYTES {
-            let Some(oldest) = state.order.pop_front() else { return };
-            let bytes = state.replies.remove(&oldest).map_or(0, |reply| bytes_of(&reply));
-            state.bytes -= bytes;
-            state.dropped_bytes += bytes;
+        memory.order.push_back(hash);
+        memory.bytes += bytes_of(reply);
+
+        while memory.bytes > MAX_BYTES {
+            let Some(oldest) = memory.order.pop_front() else { return };
+            let freed_bytes = memory.replies.remove(&oldest).map_or(0, |dropped| bytes_of(&dropped));
+            memory.bytes -= freed_bytes;
+            memory.dropped_bytes += freed_bytes;
         }
-        if let Err(error) = state.append(&hash, reply) {
+
+        if let Err(error) = memory.append_to_log(&hash, reply) {
             tracing::warn!(%error, "cannot save an answer; after a restart, it may be asked for again");
         }
     }
@@ -89,15 +79,37 @@ impl RecentReplies {
     pub fn keep_in(&self, state: &Path, role: Option<&str>) -> anyhow::Result<()> {
         let suffix = role.map(|role| format!("-{role}")).unwrap_or_default();
         let path = state.join(format!("{FILE_PREFIX}{suffix}.jsonl"));
-        for (hash, reply) in [read(&path.with_extension("json"))?, read(&path)?].concat() {
+
+        let mut saved_replies = read_log(&compat::old_replies_path(&path))?;
+        saved_replies.extend(read_log(&path)?);
+        for (hash, reply) in saved_replies {
             self.put(hash, &reply);
         }
-        self.lock().write_log(path)
+
+        self.memory.lock().rewrite_log(path)
+    }
+}
+
+impl ReplyMemory {
+    /// Saves a reply that is in memory already. Once the log has many dropped replies, it is written anew instead.
+    fn append_to_log(&mut self, hash: &blake3::Hash, reply: &Reply) -> anyhow::Result<()> {
+        let Some(log) = &mut self.log else { return Ok(()) };
+        if self.dropped_bytes > MAX_BYTES {
+            let path = log.path.clone();
+            return self.rewrite_log(path);
+        }
+        Ok(log.file.write_all(line_of(hash, reply).as_bytes())?)
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        // No code panics while it holds the lock.
-        self.0.lock()
+    /// Replaces the log by one with just the replies in memory.
+    fn rewrite_log(&mut self, path: PathBuf) -> anyhow::Result<()> {
+        let lines: String = self.order.iter().map(|hash| line_of(hash, &self.replies[hash])).collect();
+        saved_state::replace(&path, lines.as_bytes())?;
+
+        let file = File::options().append(true).open(&path)?;
+        self.log = Some(ReplyLog { path, file });
+        self.dropped_bytes = 0;
+        Ok(())
     }
 }
 
@@ -105,19 +117,28 @@ fn bytes_of(reply: &Reply) -> usize {
     ENTRY_BYTES + reply.reasoning.len() + reply.texts().map(str::len).sum::<usize>()
 }
 
-/// Each line is a list of replies. Up to 0.6.0, a file `.json` has all of them in one line.
+/// A line of the log is a list of pairs of a hash and a reply. This program writes one pair on each line.
 fn line_of(hash: &blake3::Hash, reply: &Reply) -> String {
     format!("{}\n", serde_json::json!([(hash.to_string(), reply)]))
 }
 
-/// Reads a file of replies, which may be missing. A crash may have damaged a line, whose request is then sent again.
-pub(crate) fn read(path: &Path) -> anyhow::Result<Vec<(blake3::Hash, Reply)>> {
+/// Reads a log. A missing file counts as empty.
+pub(crate) fn read_log(path: &Path) -> anyhow::Result<Vec<(blake3::Hash, Reply)>> {
     let text = match fs::read(path) {
+        Ok(text) => text,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        text => text?,
+        Err(error) => return Err(error.into()),
     };
-    let lists = text.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice::<Vec<(String, Reply)>>);
-    lists.flatten().map(|(hash, reply)| Ok((hash.parse()?, reply))).collect()
+
+    let mut replies = Vec::new();
+    for line in text.split(|byte| *byte == b'\n') {
+        // A crash may have damaged a line. Its request is then sent again.
+        let Ok(pairs) = serde_json::from_slice::<Vec<(String, Reply)>>(line) else { continue };
+        for (hash, reply) in pairs {
+            replies.push((hash.parse()?, reply));
+        }
+    }
+    Ok(replies)
 }
 
 #[cfg(test)]

@@ -1,36 +1,48 @@
-//! Saves the paid answers in the state of a run that cannot go on where it is.
+//! Rescues the paid answers from the *state* of a run, which is its work folder, if the run cannot go on in that
+//! folder.
 
-use std::{fs, io, path::Path};
+use std::{
+    fs::{self, File},
+    io,
+    path::Path,
+};
 
-use runtime::saved_state::read_json;
+use runtime::{new_file::NewFile, saved_state::read_json};
 
 use crate::{
-    batch::{FOLDER_PREFIX, StoredAnswer},
-    cache::{self, files_below},
+    batch::{FOLDER_PREFIX, stored_answer::StoredAnswer},
+    entry_files::{self, files_below},
     protocol::Reply,
     recent::{self, FILE_PREFIX},
 };
 
-/// The cache in the state of a run with batches, for its models without batches.
+/// The folder in the state in which a run with batches caches the answers of those models that get no batches.
 pub const DIRECT_ANSWERS: &str = "direct-answers";
 
-/// The names of the files from which a new state gets the batches of a run again, and their answers. Not all of them exist.
-/// A batch's own file comes right after those that it relies on.
+/// Lists the files from which a new state can restore the batches of a run and their answers. The names are relative to
+/// `state`, and not all of the files exist. Each `NAME.json` comes right after the two files that it relies on.
 ///
 /// # Errors
 /// A folder cannot be read.
 pub fn batch_files(state: &Path) -> io::Result<Vec<String>> {
-    let names_in = |folder: &Path| -> io::Result<Vec<String>> {
-        fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
-    };
     let mut files = Vec::new();
     for folder in names_in(state)?.iter().filter(|name| name.starts_with(FOLDER_PREFIX)) {
-        for batch in names_in(&state.join(folder))?.iter().filter_map(|name| name.strip_suffix(".json")) {
-            files
-                .extend(["requests.jsonl", "answers.jsonl", "json"].map(|ending| format!("{folder}/{batch}.{ending}")));
+        for name in names_in(&state.join(folder))? {
+            let Some(batch) = name.strip_suffix(".json") else { continue };
+            for ending in ["requests.jsonl", "answers.jsonl", "json"] {
+                files.push(format!("{folder}/{batch}.{ending}"));
+            }
         }
     }
     Ok(files)
+}
+
+fn names_in(folder: &Path) -> io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        names.push(entry?.file_name().to_string_lossy().into_owned());
+    }
+    Ok(names)
 }
 
 /// Copies the answers and the batches to the new state of the same run.
@@ -39,12 +51,15 @@ pub fn batch_files(state: &Path) -> io::Result<Vec<String>> {
 /// A file cannot be copied.
 pub fn copy_answers(state: &Path, new_state: &Path) -> anyhow::Result<()> {
     for prefix in [FILE_PREFIX, FOLDER_PREFIX, DIRECT_ANSWERS] {
-        for file in files_below(state, prefix)? {
-            let copy = new_state.join(file.strip_prefix(state)?);
-            fs::create_dir_all(copy.parent().unwrap_or(new_state))?;
-            let temporary = cache::shared_file_in(new_state)?;
-            fs::copy(&file, &temporary)?;
-            temporary.persist(copy)?;
+        for path in files_below(state, prefix)? {
+            let new_path = new_state.join(path.strip_prefix(state)?);
+            fs::create_dir_all(new_path.parent().unwrap_or(new_state))?;
+
+            let mut original = File::open(&path)?;
+            let mut copy = NewFile::in_folder(new_state)?;
+            io::copy(&mut original, &mut copy)?;
+            copy.commit_without_sync(&new_path)?;
+            fs::set_permissions(&new_path, original.metadata()?.permissions())?;
         }
     }
     Ok(())
@@ -56,21 +71,34 @@ pub fn copy_answers(state: &Path, new_state: &Path) -> anyhow::Result<()> {
 /// A file cannot be read or written.
 pub fn export_answers(state: &Path, folder: &Path) -> anyhow::Result<usize> {
     let mut count = 0;
-    let mut add = |hash, reply: Reply| {
-        count += 1;
-        cache::write(&cache::entry_path(folder, hash), &reply)
-    };
-    for file in files_below(state, FILE_PREFIX)? {
-        for (hash, reply) in recent::read(&file)? {
-            add(hash, reply)?;
+
+    for log in files_below(state, FILE_PREFIX)? {
+        for (hash, reply) in recent::read_log(&log)? {
+            entry_files::write(&entry_files::path(folder, hash), &reply)?;
+            count += 1;
         }
     }
-    for file in [files_below(state, FOLDER_PREFIX)?, files_below(state, DIRECT_ANSWERS)?].concat() {
-        let Some(hash) = file.file_stem().and_then(|name| name.to_str()?.parse().ok()) else { continue };
-        let of_batch = read_json(&file).map(|answer| answer.map(StoredAnswer::into_reply));
-        if let Ok(Some(reply)) = of_batch.or_else(|_| read_json(&file)) {
-            add(hash, reply)?;
-        }
+
+    let mut files = files_below(state, FOLDER_PREFIX)?;
+    files.extend(files_below(state, DIRECT_ANSWERS)?);
+    for file in files {
+        let Some(hash) = hash_in_name(&file) else { continue };
+        let Some(reply) = read_reply(&file) else { continue };
+        entry_files::write(&entry_files::path(folder, hash), &reply)?;
+        count += 1;
     }
     Ok(count)
+}
+
+/// The file of an answer is named after the hash of its request. Returns `None` for any other file.
+fn hash_in_name(file: &Path) -> Option<blake3::Hash> {
+    file.file_stem()?.to_str()?.parse().ok()
+}
+
+/// Reads the answer from a batch, or else an entry of the cache. Returns `None` if the file is neither.
+fn read_reply(file: &Path) -> Option<Reply> {
+    match read_json::<StoredAnswer>(file) {
+        Ok(answer) => answer.map(StoredAnswer::into_reply),
+        Err(_) => read_json::<Reply>(file).ok().flatten(),
+    }
 }

@@ -1,5 +1,8 @@
 //! What all clients of the same servers share: the slots of each server, and the circuits of its models.
 //!
+//! A request needs one of the server's *slots* while it is in flight. A [`Circuit`] watches the health of one model on
+//! one server.
+//!
 //! A standing worker has one [`Servers`] for all runs. In any other process, each client has its own.
 
 use std::{
@@ -19,178 +22,35 @@ use tokio::{sync::Notify, task::JoinSet};
 
 use crate::{
     concurrency::ConcurrencyLimit,
-    health::{Circuit, Model, Prober},
+    health::{Circuit, Prober, ServedModel},
     http::Endpoint,
     metrics::Metrics,
+    proxy,
     recent::RecentReplies,
     settings::{Api, LlmSettings},
-    sync::lock,
 };
 
+/// How often the number of a server's slots is adjusted.
 pub(crate) const ADJUST_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How often a server that has never reported its queue is asked for it.
-const ASK_AGAIN: Duration = Duration::from_secs(60);
+/// How often a server that has never reported the length of its queue is asked for it again.
+const QUEUE_RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The servers of one `--llm-url`.
 #[derive(Debug)]
 pub struct Servers {
-    pub(crate) all: Vec<Arc<Server>>,
-    /// A stopped run finds its answers here when it goes on.
+    pub(crate) all: Vec<Arc<SharedServer>>,
+    /// The latest replies. They outlive a client, so a stopped run finds its answers here when it goes on.
     pub(crate) recent: RecentReplies,
-    /// Whether another server or worker could take the requests of one that hangs.
+    /// Whether another server or worker could take the requests of a server that hangs.
     has_alternative: bool,
-    /// Equal in all workers that have the same servers and timeouts.
+    /// A hash that is equal in all workers that have the same servers and timeouts.
     pub(crate) id: blake3::Hash,
     metrics: Metrics,
     /// Locked while circuits are added, so that two clients of one model get the same ones.
-    adding: Mutex<()>,
-    /// They adapt the limits and show the health, until this is dropped.
+    adding_circuits: Mutex<()>,
+    /// The tasks that adjust the slots and show the health. They end when this value is dropped.
     _tasks: JoinSet<Infallible>,
-}
-
-#[derive(Debug)]
-pub(crate) struct Server {
-    endpoint: Endpoint,
-    slots: Mutex<Slots>,
-    /// The requests that have a slot, and wait for the rate limiter.
-    pub throttled: AtomicUsize,
-    claims: Mutex<Vec<Weak<Claim>>>,
-    /// One for each model that a client has asked for, with the task that sends its probes.
-    circuits: Mutex<Vec<(Arc<Circuit>, JoinSet<Infallible>)>>,
-    /// Requests in flight, their limit, and whether the server gets no requests.
-    gauges: [IntGauge; 3],
-}
-
-#[derive(Debug)]
-pub(crate) struct Slots {
-    pub limit: ConcurrencyLimit,
-    pub in_flight: usize,
-    /// The end of the pause that the server has asked all clients for.
-    pub paused_until: Instant,
-}
-
-/// The requests of one client that wait for a slot on any server.
-#[derive(Debug, Default)]
-pub(crate) struct Waiting {
-    pub count: AtomicUsize,
-    pub slot_freed: Notify,
-}
-
-/// What one client has of a server's slots, and whether it wants more.
-#[derive(Debug)]
-pub(crate) struct Claim {
-    pub in_flight: AtomicUsize,
-    /// Whether the client could have used a slot when it last looked.
-    pub may_send: AtomicBool,
-    waiting: Arc<Waiting>,
-}
-
-impl Server {
-    pub fn add_client(&self, waiting: &Arc<Waiting>) -> Arc<Claim> {
-        let claim = Arc::new(Claim { in_flight: 0.into(), may_send: true.into(), waiting: Arc::clone(waiting) });
-        let mut claims = lock(&self.claims);
-        claims.retain(|claim| claim.strong_count() > 0);
-        claims.push(Arc::downgrade(&claim));
-        claim
-    }
-
-    /// Returns false if no slot is free.
-    pub fn take_slot(&self, claim: &Claim) -> bool {
-        self.with_slots(|slots| {
-            let is_free = slots.in_flight < slots.limit.current;
-            slots.in_flight += usize::from(is_free);
-            claim.in_flight.fetch_add(is_free.into(), Ordering::SeqCst);
-            is_free
-        })
-    }
-
-    /// The slot goes to the waiting client that has the fewest. So a run with slow requests gets only its share.
-    pub fn free_slot(&self, claim: &Claim) {
-        claim.in_flight.fetch_sub(1, Ordering::SeqCst);
-        self.with_slots(|slots| slots.in_flight -= 1);
-        let wants_slot = |claim: &Arc<Claim>| {
-            claim.waiting.count.load(Ordering::SeqCst) > 0 && claim.may_send.load(Ordering::SeqCst)
-        };
-        let claims = lock(&self.claims);
-        let candidates = claims.iter().filter_map(Weak::upgrade).filter(wants_slot);
-        if let Some(next) = candidates.min_by_key(|claim| claim.in_flight.load(Ordering::SeqCst)) {
-            next.waiting.slot_freed.notify_one();
-        }
-    }
-
-    /// Reads or changes the slots, and shows them in the metrics.
-    pub fn with_slots<T>(&self, change: impl FnOnce(&mut Slots) -> T) -> T {
-        let mut slots = lock(&self.slots);
-        let result = change(&mut slots);
-        let [in_flight, limit, _] = &self.gauges;
-        in_flight.set(slots.in_flight as i64);
-        limit.set(slots.limit.current as i64);
-        result
-    }
-
-    /// What `status` shows of the server.
-    pub fn load(&self) -> ServerLoad {
-        let (taken, limit) = self.with_slots(|slots| (slots.in_flight, slots.limit.current));
-        let throttled = self.throttled.load(Ordering::SeqCst);
-        let recent = self.endpoint.traffic().recent(Instant::now());
-        let url = self.endpoint.url.clone();
-        ServerLoad { url, in_flight: taken.saturating_sub(throttled), limit, is_throttled: throttled > 0, ..recent }
-    }
-
-    fn has_open_circuit(&self) -> bool {
-        lock(&self.circuits).iter().any(|(circuit, _)| circuit.is_open())
-    }
-
-    /// Forgets the models that no client uses, once the server works with another one. It may never have them again.
-    fn forget_unused_models(&self) {
-        // The list and the task have a reference too.
-        let is_used = |circuit: &Arc<Circuit>| Arc::strong_count(circuit) > 2;
-        let mut circuits = lock(&self.circuits);
-        if circuits.iter().any(|(circuit, _)| is_used(circuit) && circuit.with(|breaker| breaker.is_serving())) {
-            circuits.retain(|(circuit, _)| is_used(circuit));
-        }
-    }
-
-    fn circuit(&self, name: &str, api: Api) -> Option<Arc<Circuit>> {
-        let circuits = lock(&self.circuits);
-        let known = circuits.iter().find(|(circuit, _)| circuit.model.name == name && circuit.model.api == api);
-        known.map(|(circuit, _)| Arc::clone(circuit))
-    }
-
-    async fn keep_showing_health(&self) -> Infallible {
-        let mut was_resting = false;
-        loop {
-            self.forget_unused_models();
-            let is_paused = self.with_slots(|slots| Instant::now() < slots.paused_until);
-            let is_resting = is_paused || self.has_open_circuit();
-            // Another role may show the same server as failing.
-            if std::mem::replace(&mut was_resting, is_resting) || is_resting {
-                let [.., resting] = &self.gauges;
-                resting.set(is_resting.into());
-            }
-            tokio::time::sleep(ADJUST_INTERVAL).await;
-        }
-    }
-
-    async fn keep_adjusting(&self) -> Infallible {
-        let (mut has_reported, mut next_question) = (false, Instant::now());
-        loop {
-            tokio::time::sleep(ADJUST_INTERVAL).await;
-            let mut queue_length = None;
-            if has_reported || Instant::now() >= next_question {
-                queue_length = self.endpoint.queue_length().await.ok().flatten();
-                has_reported |= queue_length.is_some();
-                next_question = Instant::now() + ASK_AGAIN;
-            }
-            // A server that has reported its queue before may be busy or restarting.
-            if queue_length.is_some() || !has_reported {
-                // More slots would not help the requests that wait for the rate limiter.
-                let throttled = self.throttled.load(Ordering::SeqCst);
-                self.with_slots(|slots| slots.limit.adjust(slots.in_flight.saturating_sub(throttled), queue_length));
-            }
-        }
-    }
 }
 
 impl Servers {
@@ -200,34 +60,26 @@ impl Servers {
     /// [`Failure::Usage`] for a wrong setting.
     pub fn start(settings: &LlmSettings, metrics: &Metrics) -> Result<Arc<Self>, Failure> {
         let fixed_limit = settings.fixed_concurrency()?;
+
         let mut all = Vec::new();
         let mut tasks = JoinSet::new();
         for endpoint in Endpoint::all_of(settings)? {
-            let gauges = [&metrics.in_flight, &metrics.limit, &metrics.resting];
-            let gauges = gauges.map(|gauge| gauge.with_label_values(&[&endpoint.url]));
-            let slots = Slots { limit: ConcurrencyLimit::new(fixed_limit), in_flight: 0, paused_until: Instant::now() };
-            let (claims, circuits) = Default::default();
-            let server =
-                Arc::new(Server { endpoint, slots: slots.into(), throttled: 0.into(), claims, circuits, gauges });
-            server.with_slots(|_| ()); // shows them in the metrics before the first request
-            let shown = Arc::clone(&server);
-            tasks.spawn(async move { shown.keep_showing_health().await });
+            let server = Arc::new(SharedServer::new(endpoint, fixed_limit, metrics));
+            tasks.spawn(Arc::clone(&server).keep_showing_health());
             if fixed_limit.is_none() {
-                let adjusted = Arc::clone(&server);
-                tasks.spawn(async move { adjusted.keep_adjusting().await });
+                tasks.spawn(Arc::clone(&server).keep_adjusting_limit());
             }
             all.push(server);
         }
-        let has_alternative = settings.is_in_fleet || all.len() > 1;
-        let recent = RecentReplies::default();
+
         Ok(Arc::new(Self {
             id: id_of(&all, settings),
+            has_alternative: settings.is_in_fleet || all.len() > 1,
             all,
-            recent,
-            has_alternative,
+            recent: RecentReplies::default(),
             metrics: metrics.clone(),
+            adding_circuits: Mutex::default(),
             _tasks: tasks,
-            adding: Mutex::default(),
         }))
     }
 
@@ -241,37 +93,266 @@ impl Servers {
         self.all.iter().map(|server| server.endpoint.for_another_client()).collect()
     }
 
-    /// The circuits of a model, one for each server.
-    pub(crate) fn circuits(&self, name: &str, api: Api) -> Vec<Arc<Circuit>> {
-        let _adding = lock(&self.adding);
-        let known = self.all.iter().find_map(|server| server.circuit(name, api));
-        let model = known.map_or_else(|| Arc::new(Model::new(name, api)), |circuit| Arc::clone(&circuit.model));
-        let add_to = |server: &Server| {
-            let prober = Prober::new(server.endpoint.for_another_client(), self.metrics.clone());
-            let circuit = Arc::new(Circuit::new(Arc::clone(&model), prober, self.has_alternative));
-            let mut task = JoinSet::new();
-            task.spawn(Arc::clone(&circuit).keep_probing());
-            lock(&server.circuits).push((Arc::clone(&circuit), task));
-            circuit
+    /// Returns the circuits of a model, one for each server. Missing ones are added.
+    pub(crate) fn circuits(&self, model_name: &str, api: Api) -> Vec<Arc<Circuit>> {
+        let _adding = self.adding_circuits.lock();
+
+        let model = match self.all.iter().find_map(|server| server.circuit(model_name, api)) {
+            Some(known_circuit) => Arc::clone(&known_circuit.model),
+            None => Arc::new(ServedModel::new(model_name, api)),
         };
-        self.all.iter().map(|server| server.circuit(name, api).unwrap_or_else(|| add_to(server))).collect()
+
+        let mut circuits = Vec::new();
+        for server in &self.all {
+            circuits.push(server.circuit(model_name, api).unwrap_or_else(|| self.add_circuit(server, &model)));
+        }
+        circuits
     }
 
-    /// Has the servers tested, because a client cannot even learn their models.
+    fn add_circuit(&self, server: &SharedServer, model: &Arc<ServedModel>) -> Arc<Circuit> {
+        let prober = Prober::new(server.endpoint.for_another_client(), self.metrics.clone());
+        let circuit = Arc::new(Circuit::new(Arc::clone(model), prober, self.has_alternative));
+
+        let mut task = JoinSet::new();
+        task.spawn(Arc::clone(&circuit).keep_probing());
+        server.circuits.lock().push(ProbedCircuit { circuit: Arc::clone(&circuit), _task: task });
+        circuit
+    }
+
+    /// Has all servers probed. A client calls this if it cannot even learn their models.
     pub(crate) fn doubt(&self, settings: &LlmSettings) {
-        for circuit in self.circuits(settings.model.as_deref().unwrap_or_default(), settings.sampling.api) {
-            circuit.with(|breaker| breaker.doubt(Instant::now()));
+        let model_name = settings.model.as_deref().unwrap_or_default();
+        for circuit in self.circuits(model_name, settings.sampling.api) {
+            circuit.with_breaker(|breaker| breaker.doubt(Instant::now()));
         }
     }
 }
 
-/// `localhost` is another server on each machine.
-fn id_of(servers: &[Arc<Server>], settings: &LlmSettings) -> blake3::Hash {
-    let mut urls = Vec::from_iter(servers.iter().map(|server| &server.endpoint.url));
+/// Computes [`Servers::id`].
+fn id_of(servers: &[Arc<SharedServer>], settings: &LlmSettings) -> blake3::Hash {
+    let mut urls: Vec<_> = servers.iter().map(|server| &server.endpoint.url).collect();
     urls.sort();
 
-    let is_local = |url: &&String| reqwest::Url::parse(url).is_ok_and(|url| crate::proxy::is_local(&url));
-    let host = urls.iter().any(is_local).then(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
+    // `localhost` is another server on each machine, so the name of the machine counts too.
+    let has_local_server = urls.iter().any(|url| reqwest::Url::parse(url).is_ok_and(|url| proxy::is_local(&url)));
+    let host = has_local_server.then(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
+
     let timeouts = (settings.servers.llm_timeout, settings.servers.llm_first_byte_timeout);
     blake3::hash(format!("{urls:?} {host:?} {timeouts:?}").as_bytes())
+}
+
+/// One server, as all clients of a process see it.
+#[derive(Debug)]
+pub(crate) struct SharedServer {
+    endpoint: Endpoint,
+    slots: Mutex<ServerSlots>,
+    /// The number of requests that have a slot, but still wait for the rate limiter.
+    pub throttled: AtomicUsize,
+    /// One claim for each client.
+    claims: Mutex<Vec<Weak<SlotClaim>>>,
+    /// One circuit for each model that a client has asked for.
+    circuits: Mutex<Vec<ProbedCircuit>>,
+    in_flight_gauge: IntGauge,
+    limit_gauge: IntGauge,
+    /// Is 1 while the server gets no requests.
+    resting_gauge: IntGauge,
+}
+
+#[derive(Debug)]
+pub(crate) struct ServerSlots {
+    pub limit: ConcurrencyLimit,
+    pub in_flight: usize,
+    /// The end of the pause that the server has asked all clients for.
+    pub paused_until: Instant,
+}
+
+impl ServerSlots {
+    pub fn has_free_slot(&self) -> bool {
+        self.in_flight < self.limit.current
+    }
+}
+
+/// The requests of one client that wait for a slot on any server.
+#[derive(Debug, Default)]
+pub(crate) struct SlotWaiters {
+    pub count: AtomicUsize,
+    pub slot_freed: Notify,
+}
+
+/// How many of a server's slots one client has, and whether it wants more.
+#[derive(Debug)]
+pub(crate) struct SlotClaim {
+    pub in_flight: AtomicUsize,
+    /// Whether the client could have used a slot when it last looked for one.
+    pub may_send: AtomicBool,
+    waiters: Arc<SlotWaiters>,
+}
+
+impl SlotClaim {
+    fn wants_slot(&self) -> bool {
+        self.waiters.count.load(Ordering::SeqCst) > 0 && self.may_send.load(Ordering::SeqCst)
+    }
+}
+
+/// A circuit with the task that sends its probes. Dropping it ends the task.
+#[derive(Debug)]
+struct ProbedCircuit {
+    circuit: Arc<Circuit>,
+    _task: JoinSet<Infallible>,
+}
+
+impl ProbedCircuit {
+    fn has_clients(&self) -> bool {
+        // This value and its task hold one reference each.
+        Arc::strong_count(&self.circuit) > 2
+    }
+
+    fn serves_clients(&self) -> bool {
+        self.has_clients() && self.circuit.with_breaker(|breaker| breaker.is_serving())
+    }
+}
+
+impl SharedServer {
+    fn new(endpoint: Endpoint, fixed_limit: Option<usize>, metrics: &Metrics) -> Self {
+        let slots =
+            ServerSlots { limit: ConcurrencyLimit::new(fixed_limit), in_flight: 0, paused_until: Instant::now() };
+        let server = Self {
+            in_flight_gauge: metrics.in_flight.with_label_values(&[&endpoint.url]),
+            limit_gauge: metrics.limit.with_label_values(&[&endpoint.url]),
+            resting_gauge: metrics.resting.with_label_values(&[&endpoint.url]),
+            endpoint,
+            slots: slots.into(),
+            throttled: 0.into(),
+            claims: Mutex::default(),
+            circuits: Mutex::default(),
+        };
+
+        server.show_in_metrics(&server.slots.lock());
+        server
+    }
+
+    pub fn add_client(&self, waiters: &Arc<SlotWaiters>) -> Arc<SlotClaim> {
+        let claim = Arc::new(SlotClaim { in_flight: 0.into(), may_send: true.into(), waiters: Arc::clone(waiters) });
+
+        let mut claims = self.claims.lock();
+        claims.retain(|earlier| earlier.strong_count() > 0); // forgets the clients that are gone
+        claims.push(Arc::downgrade(&claim));
+        claim
+    }
+
+    /// Takes a slot for a client. Returns false if no slot is free.
+    pub fn take_slot(&self, claim: &SlotClaim) -> bool {
+        self.with_slots(|slots| {
+            if !slots.has_free_slot() {
+                return false;
+            }
+            slots.in_flight += 1;
+            claim.in_flight.fetch_add(1, Ordering::SeqCst);
+            true
+        })
+    }
+
+    /// Frees a slot, and wakes the waiting client that has the fewest slots. So a run with slow requests cannot take
+    /// more than its share.
+    pub fn free_slot(&self, claim: &SlotClaim) {
+        claim.in_flight.fetch_sub(1, Ordering::SeqCst);
+        self.with_slots(|slots| slots.in_flight -= 1);
+
+        let claims = self.claims.lock();
+        let candidates = claims.iter().filter_map(Weak::upgrade).filter(|candidate| candidate.wants_slot());
+        if let Some(next) = candidates.min_by_key(|candidate| candidate.in_flight.load(Ordering::SeqCst)) {
+            next.waiters.slot_freed.notify_one();
+        }
+    }
+
+    /// Reads or changes the slots, and shows them in the metrics.
+    pub fn with_slots<T>(&self, change: impl FnOnce(&mut ServerSlots) -> T) -> T {
+        let mut slots = self.slots.lock();
+        let result = change(&mut slots);
+        self.show_in_metrics(&slots);
+        result
+    }
+
+    fn show_in_metrics(&self, slots: &ServerSlots) {
+        self.in_flight_gauge.set(slots.in_flight as i64);
+        self.limit_gauge.set(slots.limit.current as i64);
+    }
+
+    /// Whether the server has asked all clients for a pause that still lasts.
+    pub fn is_paused(&self) -> bool {
+        self.with_slots(|slots| Instant::now() < slots.paused_until)
+    }
+
+    /// What the command `status` shows of the server.
+    pub fn load(&self) -> ServerLoad {
+        let (taken_slots, limit) = self.with_slots(|slots| (slots.in_flight, slots.limit.current));
+        let throttled = self.throttled.load(Ordering::SeqCst);
+        let recent_traffic = self.endpoint.traffic().recent(Instant::now());
+
+        ServerLoad {
+            url: self.endpoint.url.clone(),
+            in_flight: taken_slots.saturating_sub(throttled),
+            limit,
+            is_throttled: throttled > 0,
+            ..recent_traffic
+        }
+    }
+
+    fn circuit(&self, model_name: &str, api: Api) -> Option<Arc<Circuit>> {
+        let all = self.circuits.lock();
+        let mut circuits = all.iter().map(|probed| &probed.circuit);
+        circuits.find(|circuit| circuit.model.name == model_name && circuit.model.api == api).cloned()
+    }
+
+    fn has_open_circuit(&self) -> bool {
+        self.circuits.lock().iter().any(|probed| probed.circuit.is_open())
+    }
+
+    /// Once the server works with some model, forgets the models that no client uses. It may never have them again.
+    fn forget_unused_models(&self) {
+        let mut circuits = self.circuits.lock();
+        if circuits.iter().any(ProbedCircuit::serves_clients) {
+            circuits.retain(ProbedCircuit::has_clients);
+        }
+    }
+
+    async fn keep_showing_health(self: Arc<Self>) -> Infallible {
+        let mut was_resting = false;
+        loop {
+            self.forget_unused_models();
+
+            // A healthy server writes its 0 only once, because another role may show the same server as failing.
+            let is_resting = self.is_paused() || self.has_open_circuit();
+            if is_resting || was_resting {
+                self.resting_gauge.set(is_resting.into());
+            }
+            was_resting = is_resting;
+
+            tokio::time::sleep(ADJUST_INTERVAL).await;
+        }
+    }
+
+    async fn keep_adjusting_limit(self: Arc<Self>) -> Infallible {
+        let mut has_ever_reported_queue = false;
+        let mut ask_again_at = Instant::now();
+        loop {
+            tokio::time::sleep(ADJUST_INTERVAL).await;
+
+            let mut queue_length = None;
+            if has_ever_reported_queue || Instant::now() >= ask_again_at {
+                queue_length = self.endpoint.queue_length().await.ok().flatten();
+                has_ever_reported_queue |= queue_length.is_some();
+                ask_again_at = Instant::now() + QUEUE_RETRY_INTERVAL;
+            }
+
+            // If a server stops reporting its queue, it may be busy or restarting. Its limit then stays as it is.
+            if has_ever_reported_queue && queue_length.is_none() {
+                continue;
+            }
+
+            // Requests that wait for the rate limiter do not count, because more slots would not help them.
+            let throttled = self.throttled.load(Ordering::SeqCst);
+            self.with_slots(|slots| slots.limit.adjust(slots.in_flight.saturating_sub(throttled), queue_length));
+        }
+    }
 }

@@ -21,8 +21,9 @@ use crate::{
 /// The highest number of concurrent requests to a server, unless the user sets another.
 pub const MAX_CONCURRENCY: usize = 512;
 
-/// How long requests for one function may wait for a server that works, and maximum time for an answer. Both together
-/// end before the worker's own deadline, which would count as a failure of the function.
+/// How long the requests for one function may wait for a server that works. It is also the longest timeout for an
+/// answer. Twice this time is still less than the worker's own deadline, whose end would count as a failure of the
+/// function.
 pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
 
 /// The highest limit on requests or tokens. No provider allows more.
@@ -38,6 +39,11 @@ const OTHER_BATCH_APIS: [(&str, &str); 6] = [
     ("generativelanguage.googleapis.com", "Gemini"),
 ];
 
+/// The fields of a request that `--extra-body` can neither set nor remove.
+const REQUIRED_FIELDS: [&str; 3] = ["model", "messages", "prompt"];
+/// The fields of a request that `--extra-body` can remove with `null`, but cannot set.
+const REMOVABLE_FIELDS: [&str; 4] = ["n", "seed", "stream", "response_format"];
+
 /// Which API of the server to use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
@@ -48,7 +54,10 @@ pub enum Api {
     Completion,
 }
 
-/// The value of `--n`. If a command has declared an `--n` of its own before, as `eval` has, this one is 1.
+/// The value of `--n`: the number of answers to ask for in one request.
+///
+/// The flag is declared by hand, because some commands, such as `eval`, have an `--n` with another meaning. In those
+/// commands, this value is 1.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct AnswersPerRequest(pub u32);
 
@@ -57,6 +66,7 @@ impl Args for AnswersPerRequest {
         if command.get_arguments().any(|option| option.get_long() == Some("n")) {
             return command;
         }
+
         let help = "Number of answers to ask for in one request. Their inputs become one list. A server that gives \
                     fewer is asked for the rest";
         let parser = clap::builder::TypedValueParser::map(value_parser!(u32), Self);
@@ -70,17 +80,36 @@ impl Args for AnswersPerRequest {
 
 impl FromArgMatches for AnswersPerRequest {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(matches.try_get_one("n").ok().flatten().copied().unwrap_or(Self(1)))
+        // The lookup fails if `--n` is the command's own flag.
+        let given = matches.try_get_one::<Self>("n").unwrap_or_default();
+        Ok(given.copied().unwrap_or(Self(1)))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        Self::from_arg_matches(matches).map(|updated| *self = updated)
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
     }
 }
 
-/// A value of `--llm-header`. It is checked after clap has read it, because clap would print a wrong one.
+/// A value of `--llm-header`. It may hold a secret. So we check it ourselves, because clap would print a wrong value.
 #[derive(Clone)]
 pub struct Header(String);
+
+impl Header {
+    /// Returns `None` if the text is no valid header.
+    fn parse(&self) -> Option<(HeaderName, HeaderValue)> {
+        let Self(text) = self;
+        if !text.is_ascii() {
+            return None;
+        }
+
+        let (name, value) = text.split_once(':')?;
+        let name: HeaderName = name.trim().parse().ok()?;
+        let mut value = HeaderValue::from_str(value.trim()).ok()?;
+        value.set_sensitive(true);
+        Some((name, value))
+    }
+}
 
 impl From<String> for Header {
     fn from(text: String) -> Self {
@@ -233,7 +262,7 @@ pub struct SpendingLimits {
     pub max_cost: Option<f64>,
 }
 
-/// What a model does that is not the main one.
+/// The job of a model other than the main one, such as reviewing.
 #[derive(Clone, Debug)]
 pub struct RoleOfModel {
     /// Its tokens are counted under this name.
@@ -254,10 +283,12 @@ impl LlmSettings {
         self.fixed_concurrency()?;
         self.extra_fields()?;
         self.headers()?;
+
         check_range("temperature", self.sampling.temperature, 0.0..=100.0)?;
         check_range("top-p", self.sampling.top_p, 0.0..=1.0)?;
         check_range("max-tokens", self.sampling.max_tokens, 1..=u32::MAX)?;
         check_range("n", self.n.0, 1..=64)?;
+
         if self.servers.llm_timeout == 0 {
             return Err(Failure::Usage("--llm-timeout 0: must be at least 1".into()));
         }
@@ -269,8 +300,11 @@ impl LlmSettings {
 
     /// Refuses `--batch` for a provider whose batch API is not that of OpenAI.
     pub(crate) fn check_batch_provider(&self) -> Result<(), Failure> {
-        let urls = self.servers.llm_url.iter().filter_map(|url| reqwest::Url::parse(url).ok());
-        for url in urls.filter(|_| self.batch == Some(BatchMode::Api)) {
+        if self.batch != Some(BatchMode::Api) {
+            return Ok(());
+        }
+
+        for url in self.servers.llm_url.iter().filter_map(|url| reqwest::Url::parse(url).ok()) {
             if let Some((_, name)) = OTHER_BATCH_APIS.iter().find(|(host, _)| url.host_str() == Some(host)) {
                 return Err(Failure::Usage(format!(
                     "--batch: the batch API of {name} differs from OpenAI's, and is not supported; leave out --batch"
@@ -278,6 +312,11 @@ impl LlmSettings {
             }
         }
         Ok(())
+    }
+
+    /// Whether batches go to the folder of `--batch-dir`, so that no server is asked.
+    pub(crate) fn has_batch_folder(&self) -> bool {
+        matches!(self.batch, Some(BatchMode::Files(_)))
     }
 
     /// The name of the role, unless this is the main model.
@@ -290,27 +329,35 @@ impl LlmSettings {
         self.role.as_ref().map_or(KEY_VARIABLE, |role| role.key_variable)
     }
 
-    /// Adds the settings that change a model's answers to an identity, which is a JSON object.
+    /// Adds the settings that change a model's answers to `identity`, the JSON object with all that decides a run's
+    /// output.
     pub fn with_sampling(&self, mut identity: Value) -> Value {
-        if let (Some(identity), Value::Object(sampling)) = (identity.as_object_mut(), json!(self.sampling)) {
-            identity.extend(sampling);
+        if let Some(fields) = identity.as_object_mut()
+            && let Value::Object(sampling) = json!(self.sampling)
+        {
+            fields.extend(sampling);
         }
         identity
     }
 
     /// The number given with `--concurrency`, or `None` for `auto`.
     pub(crate) fn fixed_concurrency(&self) -> Result<Option<usize>, Failure> {
-        match (self.servers.concurrency.as_str(), self.servers.concurrency.parse::<usize>()) {
-            ("auto", _) => Ok(None),
-            (_, Ok(number)) if number > 0 => Ok(Some(number)),
-            (wrong, _) => Err(Failure::Usage(format!("--concurrency {wrong}: must be a number above 0, or `auto`"))),
+        let value = &self.servers.concurrency;
+        if value == "auto" {
+            return Ok(None);
+        }
+
+        match value.parse::<usize>() {
+            Ok(number) if number > 0 => Ok(Some(number)),
+            _ => Err(Failure::Usage(format!("--concurrency {value}: must be a number above 0, or `auto`"))),
         }
     }
 
     /// The highest number of requests that all servers together may get at once.
     pub fn max_in_flight(&self) -> usize {
         let per_server = self.fixed_concurrency().ok().flatten().unwrap_or(MAX_CONCURRENCY);
-        per_server.saturating_mul(self.servers.llm_url.len().max(1)).min(usize::from(u16::MAX))
+        let server_count = self.servers.llm_url.len().max(1);
+        per_server.saturating_mul(server_count).min(usize::from(u16::MAX))
     }
 
     /// The budget with these limits. `before` is the usage of earlier processes.
@@ -324,24 +371,12 @@ impl LlmSettings {
     /// Like [`Self::budget`], for several models.
     ///
     /// # Errors
-    /// See there.
+    /// See [`Self::budget`].
     pub fn budget_at(&self, prices: Prices, before: Usage) -> Result<Budget, Failure> {
-        if let (Some(_), Some((role, _))) =
-            (self.limits.max_cost, prices.of_roles.iter().find(|(_, price)| price.is_none()))
-        {
-            return Err(Failure::Usage(format!(
-                "--max-cost needs a price for each model: add --price IN,OUT to --{role}"
-            )));
+        if let Some(max_cost) = self.limits.max_cost {
+            check_max_cost(max_cost, &prices)?;
         }
-        match self.limits.max_cost {
-            Some(limit) if !(limit.is_finite() && limit > 0.0) => {
-                Err(Failure::Usage(format!("--max-cost {limit}: must be a number above 0")))
-            }
-            Some(_) if prices.main.is_none() => {
-                Err(Failure::Usage("--max-cost needs --price IN,OUT, the price of a million tokens".into()))
-            }
-            _ => Ok(Budget::new(prices, self.limits.max_tokens_total, self.limits.max_cost, before)),
-        }
+        Ok(Budget::new(prices, self.limits.max_tokens_total, self.limits.max_cost, before))
     }
 
     /// The value of `--price`, if there is one.
@@ -352,23 +387,18 @@ impl LlmSettings {
         self.price.as_deref().map(str::parse).transpose()
     }
 
-    /// The price at which most requests are billed.
+    /// The price at which most requests are billed. A provider's batch API bills half of `--price`.
     ///
     /// # Errors
     /// See [`Self::price`].
     pub fn billed_price(&self) -> Result<Option<Price>, Failure> {
-        Ok(self.price()?.map(|price| if self.batch == Some(BatchMode::Api) { price.halved() } else { price }))
+        let price = self.price()?;
+        if self.batch == Some(BatchMode::Api) { Ok(price.map(Price::halved)) } else { Ok(price) }
     }
 
     /// The headers given with `--llm-header`.
     pub(crate) fn headers(&self) -> Result<HeaderMap, Failure> {
-        let parse = |Header(text): &Header| {
-            let (name, value) = text.split_once(':').filter(|_| text.is_ascii())?;
-            let mut value = HeaderValue::from_str(value.trim()).ok()?;
-            value.set_sensitive(true);
-            Some((name.trim().parse::<HeaderName>().ok()?, value))
-        };
-        let headers: Option<HeaderMap> = self.servers.llm_header.iter().map(parse).collect();
+        let headers: Option<HeaderMap> = self.servers.llm_header.iter().map(Header::parse).collect();
         headers.ok_or_else(|| Failure::Usage("--llm-header: must be 'NAME: VALUE', in ASCII and on one line".into()))
     }
 
@@ -380,15 +410,37 @@ impl LlmSettings {
         let Some(text) = &self.sampling.extra_body else { return Ok(Map::new()) };
         let fields: Map<String, Value> = serde_json::from_str(text)
             .map_err(|error| Failure::Usage(format!("--extra-body: not a JSON object: {error}")))?;
-        let reserved = ["model", "messages", "prompt", "n", "seed", "stream", "response_format"];
-        let is_removed = |name: &str| fields[name].is_null() && !["model", "messages", "prompt"].contains(&name);
-        match reserved.into_iter().find(|name| fields.contains_key(*name) && !is_removed(name)) {
-            Some(name) => {
-                Err(Failure::Usage(format!("--extra-body: `{name}` cannot be set here, the program sets it itself")))
+
+        for name in REQUIRED_FIELDS.into_iter().chain(REMOVABLE_FIELDS) {
+            let Some(value) = fields.get(name) else { continue };
+            let is_allowed_removal = value.is_null() && REMOVABLE_FIELDS.contains(&name);
+            if !is_allowed_removal {
+                let message = format!("--extra-body: `{name}` cannot be set here, the program sets it itself");
+                return Err(Failure::Usage(message));
             }
-            None => Ok(fields),
         }
+        Ok(fields)
     }
+
+    /// The fields that the user has removed from all requests, by setting them to `null` in `--extra-body`.
+    pub(crate) fn removed_fields(&self) -> Result<Vec<String>, Failure> {
+        let null_fields = self.extra_fields()?.into_iter().filter(|(_, value)| value.is_null());
+        Ok(null_fields.map(|(name, _)| name).collect())
+    }
+}
+
+/// Checks that the value of `--max-cost` is valid, and that each model has a price.
+fn check_max_cost(limit: f64, prices: &Prices) -> Result<(), Failure> {
+    if let Some((role, _)) = prices.of_roles.iter().find(|(_, price)| price.is_none()) {
+        return Err(Failure::Usage(format!("--max-cost needs a price for each model: add --price IN,OUT to --{role}")));
+    }
+    if !limit.is_finite() || limit <= 0.0 {
+        return Err(Failure::Usage(format!("--max-cost {limit}: must be a number above 0")));
+    }
+    if prices.main.is_none() {
+        return Err(Failure::Usage("--max-cost needs --price IN,OUT, the price of a million tokens".into()));
+    }
+    Ok(())
 }
 
 /// Checks the value of a flag.

@@ -1,10 +1,14 @@
-//! What one server has lately answered and refused. It tells three kinds of refusals apart, without reading their words:
+//! Follows what one server has lately answered and refused. From that, it tells three kinds of refusals apart, without
+//! reading the server's messages:
 //!
 //! | the server refuses | that means | what follows |
 //! | --- | --- | --- |
 //! | some requests, and answers them later | a rate limit | they wait |
 //! | one request, far more often than any that it answers | that request is too large | it is given up |
 //! | all requests, for minutes | the account is used up | a run in one process ends |
+//!
+//! The rate limits that one request meets in a row are its *streak*. The request is *overtaken* if the server answers
+//! another request between two of them. If there is no other request, the client sends a harmless one, the *canary*.
 
 use std::{
     collections::HashMap,
@@ -15,59 +19,68 @@ use records::fleet::ServerLoad;
 
 use crate::error::{MAX_RETRY_AFTER, RequestError};
 
-/// Most limits hold for a minute. One that refuses all requests for two is no rate limit.
+/// Most rate limits last a minute. A server that refuses all requests for two minutes has another reason.
 const MAX_TOTAL_REFUSAL: Duration = Duration::from_secs(120);
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// A request is singled out after it was refused this many times, plus [`CHANCE_FACTOR`] times as often as answered ones
-/// were. Under a real limit, such a streak happens less than once in a million requests.
+/// A streak is unlikely once it has `MIN_STREAK` refusals, plus `CHANCE_FACTOR` times as many as the longest streak
+/// that ended in an answer. Under a real rate limit, that happens less than once in a million requests.
 const MIN_STREAK: f64 = 5.0;
 const CHANCE_FACTOR: f64 = 6.0;
-/// With this factor for each answer, the longest streak of about the last hundred counts.
+/// Each answer multiplies the longest ended streak by this factor. So only about the last hundred answers count.
 const STREAK_DECAY: f64 = 0.99;
-/// It must also have been refused this many times right after the server had answered another request.
+/// A request with an unlikely streak is given up only after it was overtaken this many times.
 const MIN_OVERTAKINGS: u32 = 3;
 /// A streak is forgotten if its request does not come again within this time.
 const STREAK_MEMORY: Duration = Duration::from_secs(30 * 60);
 
 #[derive(Debug)]
 pub(crate) struct Traffic {
-    /// The current minute, and the one before.
-    minutes: [Minute; 2],
+    current_minute: MinuteOfTraffic,
+    previous_minute: MinuteOfTraffic,
     minute_began: Instant,
     total_refusal: Option<TotalRefusal>,
-    /// The requests that have met nothing but rate limits, by their hashes.
+    /// The streaks of the requests that have met nothing but rate limits, by the hashes of the requests.
     streaks: HashMap<blake3::Hash, Streak>,
     /// The most rate limits that a request has met before its answer. It shrinks with each further answer.
     longest_ended_streak: f64,
+    /// The number of all answers so far.
     answers: u64,
 }
 
 #[derive(Debug, Default)]
-struct Minute {
+struct MinuteOfTraffic {
     answered: u64,
     rate_limited: u64,
-    error: Option<String>,
-    rate_limit: Option<String>,
+    last_error: Option<String>,
+    last_rate_limit: Option<String>,
 }
 
 /// A time in which each response has had a 4xx status.
 #[derive(Debug)]
 struct TotalRefusal {
-    first: Instant,
-    last: Instant,
+    first_at: Instant,
+    last_at: Instant,
     longest_retry_after: Duration,
-    error: String,
+    last_error: String,
+}
+
+impl TotalRefusal {
+    /// Whether a new refusal continues this one. After a long silence it does not, because the server may have worked
+    /// meanwhile.
+    fn is_recent(&self, now: Instant) -> bool {
+        now < self.last_at + self.longest_retry_after.min(MAX_RETRY_AFTER) + MINUTE
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Streak {
-    first: Instant,
-    last: Instant,
+    first_at: Instant,
+    last_at: Instant,
     refusals: u32,
     overtakings: u32,
-    /// The server's number of answers at the last refusal.
-    answers_then: u64,
+    /// The value of [`Traffic::answers`] at the last refusal.
+    answers_at_last_refusal: u64,
 }
 
 /// What the rate limits that one request has met say about it.
@@ -75,7 +88,7 @@ struct Streak {
 pub(crate) enum StreakFinding {
     /// Any request could have met them.
     Ordinary,
-    /// The server has no other traffic, so a canary must show whether it answers others.
+    /// The server has no other traffic, so a canary must show whether it answers other requests.
     NeedsCanary,
     /// The server will never answer this request.
     SingledOut,
@@ -84,7 +97,8 @@ pub(crate) enum StreakFinding {
 impl Traffic {
     pub fn new(now: Instant) -> Self {
         Self {
-            minutes: Default::default(),
+            current_minute: MinuteOfTraffic::default(),
+            previous_minute: MinuteOfTraffic::default(),
             minute_began: now,
             total_refusal: None,
             streaks: HashMap::new(),
@@ -93,93 +107,130 @@ impl Traffic {
         }
     }
 
-    fn minute(&mut self, now: Instant) -> &mut Minute {
-        let age = now.saturating_duration_since(self.minute_began);
-        if age >= MINUTE {
-            let last = std::mem::take(&mut self.minutes[0]);
-            self.minutes[1] = if age < 2 * MINUTE { last } else { Minute::default() };
-            self.minute_began = now;
-            self.streaks.retain(|_, streak| now < streak.last + STREAK_MEMORY);
-        }
-        &mut self.minutes[0]
-    }
-
     pub fn record_answer(&mut self, now: Instant) {
-        self.minute(now).answered += 1;
+        self.begin_minute_if_due(now);
+        self.current_minute.answered += 1;
         self.answers += 1;
         self.total_refusal = None;
     }
 
     pub fn record_error(&mut self, now: Instant, error: &RequestError) {
-        let minute = self.minute(now);
+        self.begin_minute_if_due(now);
         if error.is_rate_limit() {
-            minute.rate_limited += 1;
-            minute.rate_limit = Some(error.to_string());
+            self.current_minute.rate_limited += 1;
+            self.current_minute.last_rate_limit = Some(error.to_string());
         } else {
-            minute.error = Some(error.to_string());
+            self.current_minute.last_error = Some(error.to_string());
         }
 
-        // A refusal after a long silence begins anew, because the server may have worked meanwhile.
-        let is_recent =
-            |refusal: &TotalRefusal| now < refusal.last + refusal.longest_retry_after.min(MAX_RETRY_AFTER) + MINUTE;
-        let earlier = self.total_refusal.take().filter(is_recent);
         if error.has_client_status() && !error.is_too_long {
-            let (first, longest) = earlier.map_or((now, Duration::ZERO), |it| (it.first, it.longest_retry_after));
-            let longest_retry_after = longest.max(error.retry_after.unwrap_or_default());
-            self.total_refusal = Some(TotalRefusal { first, last: now, longest_retry_after, error: error.to_string() });
+            self.extend_total_refusal(now, error);
+        } else {
+            self.total_refusal = None;
         }
     }
 
-    /// The server's last words if it has refused all requests for two minutes beyond any `Retry-After`.
+    fn extend_total_refusal(&mut self, now: Instant, error: &RequestError) {
+        let mut refusal = TotalRefusal {
+            first_at: now,
+            last_at: now,
+            longest_retry_after: error.retry_after.unwrap_or_default(),
+            last_error: error.to_string(),
+        };
+
+        if let Some(earlier) = &self.total_refusal
+            && earlier.is_recent(now)
+        {
+            refusal.first_at = earlier.first_at;
+            refusal.longest_retry_after = refusal.longest_retry_after.max(earlier.longest_retry_after);
+        }
+        self.total_refusal = Some(refusal);
+    }
+
+    /// Returns the server's last error if it has refused all requests for two minutes beyond any `Retry-After`.
     pub fn lasting_refusal(&self) -> Option<&str> {
         let refusal = self.total_refusal.as_ref()?;
-        let is_lasting =
-            (refusal.last - refusal.first).saturating_sub(refusal.longest_retry_after) >= MAX_TOTAL_REFUSAL;
-        is_lasting.then_some(&refusal.error)
+        let beyond_retry_after = (refusal.last_at - refusal.first_at).saturating_sub(refusal.longest_retry_after);
+        if beyond_retry_after >= MAX_TOTAL_REFUSAL { Some(&refusal.last_error) } else { None }
     }
 
-    /// Records that a request has met a rate limit.
+    /// Records that a request has met a rate limit, and judges its streak.
     pub fn extend_streak(&mut self, now: Instant, request: blake3::Hash) -> StreakFinding {
-        let new = Streak { first: now, last: now, refusals: 0, overtakings: 0, answers_then: self.answers };
+        let answers = self.answers;
+        let new = Streak { first_at: now, last_at: now, refusals: 0, overtakings: 0, answers_at_last_refusal: answers };
         let streak = self.streaks.entry(request).or_insert(new);
-        let is_overtaken = self.answers > streak.answers_then;
-        streak.last = now;
+
+        let is_overtaken = answers > streak.answers_at_last_refusal;
+        streak.last_at = now;
         streak.refusals += 1;
         streak.overtakings += u32::from(is_overtaken);
-        streak.answers_then = self.answers;
+        streak.answers_at_last_refusal = answers;
+        let streak = *streak;
 
-        let age = now - streak.first;
-        let is_unlikely = f64::from(streak.refusals) >= MIN_STREAK + CHANCE_FACTOR * self.longest_ended_streak;
-        if is_unlikely && age > MINUTE && is_overtaken && streak.overtakings >= MIN_OVERTAKINGS {
+        if is_overtaken && self.is_singled_out(&streak, now) {
             self.streaks.remove(&request);
             return StreakFinding::SingledOut;
         }
-        // A canary may take the only request that a limit allows. So the request gets each second turn for itself.
-        let is_turn_of_canary = !is_overtaken && streak.refusals.is_multiple_of(2);
-        // Without a canary, a server whose only request is too large would seem to refuse everything.
-        let seems_lost = self.total_refusal.as_ref().is_some_and(|refusal| now - refusal.first > MINUTE / 2);
-        let needs_canary = is_turn_of_canary && (seems_lost || is_unlikely && age > MINUTE / 2);
-        if needs_canary { StreakFinding::NeedsCanary } else { StreakFinding::Ordinary }
+        if !is_overtaken && self.needs_canary(&streak, now) {
+            return StreakFinding::NeedsCanary;
+        }
+        StreakFinding::Ordinary
     }
 
-    /// Records that a request is answered.
-    pub fn end_streak(&mut self, request: impl FnOnce() -> blake3::Hash) {
-        let streak = if self.streaks.is_empty() { None } else { self.streaks.remove(&request()) };
+    fn is_unlikely(&self, streak: &Streak) -> bool {
+        f64::from(streak.refusals) >= MIN_STREAK + CHANCE_FACTOR * self.longest_ended_streak
+    }
+
+    fn is_singled_out(&self, streak: &Streak, now: Instant) -> bool {
+        self.is_unlikely(streak) && now - streak.first_at > MINUTE && streak.overtakings >= MIN_OVERTAKINGS
+    }
+
+    fn needs_canary(&self, streak: &Streak, now: Instant) -> bool {
+        // A canary may take the only request that a limit allows. So it is sent only after every second refusal.
+        if !streak.refusals.is_multiple_of(2) {
+            return false;
+        }
+
+        // Without a canary, a server whose only request is too large would soon count as refusing everything.
+        let seems_to_refuse_all =
+            self.total_refusal.as_ref().is_some_and(|refusal| now - refusal.first_at > MINUTE / 2);
+        let is_suspicious = self.is_unlikely(streak) && now - streak.first_at > MINUTE / 2;
+        seems_to_refuse_all || is_suspicious
+    }
+
+    /// Records that a request is answered. Its hash is computed only if some request has a streak.
+    pub fn end_streak(&mut self, request_hash: impl FnOnce() -> blake3::Hash) {
+        let streak = if self.streaks.is_empty() { None } else { self.streaks.remove(&request_hash()) };
         let refusals = streak.map_or(0, |streak| streak.refusals);
         self.longest_ended_streak = (STREAK_DECAY * self.longest_ended_streak).max(refusals.into());
     }
 
     /// The counts and the errors of the last minute or two.
     pub fn recent(&mut self, now: Instant) -> ServerLoad {
-        self.minute(now);
-        let [current, last] = &self.minutes;
+        self.begin_minute_if_due(now);
+
+        let current = &self.current_minute;
+        let previous = &self.previous_minute;
         ServerLoad {
-            answered: current.answered + last.answered,
-            rate_limited: current.rate_limited + last.rate_limited,
-            error: current.error.clone().or(last.error.clone()),
-            rate_limit: current.rate_limit.clone().or(last.rate_limit.clone()),
+            answered: current.answered + previous.answered,
+            rate_limited: current.rate_limited + previous.rate_limited,
+            error: current.last_error.clone().or(previous.last_error.clone()),
+            rate_limit: current.last_rate_limit.clone().or(previous.last_rate_limit.clone()),
             ..ServerLoad::default()
         }
+    }
+
+    /// If the current minute is over, begins the next one and forgets old streaks.
+    fn begin_minute_if_due(&mut self, now: Instant) {
+        let age = now.saturating_duration_since(self.minute_began);
+        if age < MINUTE {
+            return;
+        }
+
+        let ended_minute = std::mem::take(&mut self.current_minute);
+        self.previous_minute = if age < 2 * MINUTE { ended_minute } else { MinuteOfTraffic::default() };
+        self.minute_began = now;
+        self.streaks.retain(|_, streak| now < streak.last_at + STREAK_MEMORY);
     }
 }
 

@@ -1,310 +1,223 @@
 //! Has requests answered in batches: by a provider's API, or through files for `vllm run-batch`.
 //!
 //! A request without an answer is *deferred*. When no function can go on, a *round* writes all deferred requests into
-//! batches, and stores their answers. The functions then ask again. Each step of a batch is saved before the next one
-//! begins, so a killed run finds its batches again.
+//! batches, waits for their results, and stores the answers. The functions then ask again. Each step of a batch is
+//! saved before the next one begins, so a killed run finds its batches again.
 //!
-//! - `deferred`: the requests for the next round
-//! - `saved`: what is saved of a batch, and how its results are read
-//! - `api`, `files`: the two ways to get these results
+//! - `deferred` keeps the requests for the next round.
+//! - `round` writes the batches of a round, and waits for them.
+//! - `saved` has what is saved of a batch.
+//! - `api` and `files` are the two ways to get the results of a batch, and `result_file` reads a file of them.
+//! - `results` turns the results into answers, and `stored_answer` keeps these on disk.
 
 mod api;
 mod deferred;
 mod files;
 mod result_file;
-mod saved;
+mod results;
+mod round;
+pub(crate) mod saved;
+pub(crate) mod stored_answer;
 
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     path::PathBuf,
 };
 
-use futures_util::future::join_all;
-use parking_lot::{Mutex, MutexGuard};
-use runtime::{error::Failure, failpoint, print_note};
+use parking_lot::Mutex;
+use runtime::error::Failure;
 
-pub use self::deferred::write_request_files;
-pub(crate) use self::saved::StoredAnswer;
 use self::{
-    deferred::{DeferredRequests, MAX_BYTES, MAX_REQUESTS},
+    deferred::DeferredRequests,
     result_file::ResultFile,
-    saved::{Batch, Ending, Outcome},
+    saved::{Batch, BatchOutcome},
+    stored_answer::StoredAnswer,
 };
+pub use self::{deferred::write_request_files, round::all_or_worst};
 use crate::{
     batch_mode::BatchMode,
-    budget::{Allowance, Budget, Usage},
-    cache,
+    budget::Budget,
+    compat, entry_files,
     error::{CallError, RequestError},
-    http::Endpoint,
     price::Price,
     protocol::{Reply, Request},
     settings::LlmSettings,
 };
 
-/// The folder of each role in a run's state begins so.
+/// In a run's state, each model has a folder for its batches. Its name is this prefix and the model's role.
 pub(crate) const FOLDER_PREFIX: &str = "batches-";
 
 /// The step of requests that test a model.
 pub const TEST_STEP: &str = "exam";
 
-/// How often a request may be refused, or fail, in batches in which others are answered.
+/// A request is given up after it was refused, or has failed, in this many batches in which others were answered.
 const MAX_REFUSALS: u32 = 2;
 const MAX_FAILURES: u32 = 3;
-
-/// After so many rounds in a row without any answer, the run stops.
-const MAX_EMPTY_ROUNDS: u32 = 3;
 
 /// The batches of one model in one run.
 #[derive(Debug)]
 pub(crate) struct Batches {
-    /// `None` if the run goes on without batches, and only uses the earlier ones.
+    /// `None` if the run goes on without batches, and only uses the answers of earlier ones.
     pub mode: Option<BatchMode>,
-    /// Whether the process waits for results.
+    /// Whether the process waits for results. With `--no-wait`, it ends instead.
     waits: bool,
     role: Option<&'static str>,
     price: Option<Price>,
     folder: PathBuf,
-    state: Mutex<State>,
+    ledger: Mutex<BatchLedger>,
 }
 
+/// The work that is still open, and what the finished batches have shown.
 #[derive(Debug, Default)]
-struct State {
+struct BatchLedger {
     deferred: DeferredRequests,
     unfinished: Vec<Batch>,
     /// Finished batches whose files the provider still has.
     undeleted: Vec<Batch>,
-    /// Number of all batches so far.
-    count: u64,
-    /// For the hash of a request: how often it has failed, and its last status.
-    failures: HashMap<String, (u32, u16)>,
-    /// The hashes of those that do not fit into the model's context.
+    /// The number of all batches so far.
+    batch_count: u64,
+
+    /// The requests that have failed, by their hashes.
+    failures: HashMap<String, RequestFailures>,
+    /// The hashes of the requests that do not fit into the model's context.
     too_long: HashSet<String>,
     unsupported_fields: BTreeSet<String>,
-    /// The files that lacked results when they were taken.
+    /// The files of earlier batches that lacked some results when they were read.
     unfinished_files: Vec<ResultFile>,
-    /// Whether a request has gone without an answer. Each batch then has a harmless one, to show who is at fault.
+    /// Set once a request has gone without an answer. Each later batch then has a *canary*, a harmless request whose
+    /// answer shows that the provider is not at fault.
     needs_canary: bool,
+
+    /// How many rounds in a row have brought no progress.
     empty_rounds: u32,
     /// Set after the provider's queue was too short for a round. It doubles after each round that fits.
-    max_round: Option<usize>,
+    max_requests_in_round: Option<usize>,
 }
 
-impl State {
-    fn note(&mut self, outcome: &Outcome) {
-        self.needs_canary |= outcome.unanswered > 0;
-        self.too_long.extend(outcome.too_long.iter().cloned());
-        self.unsupported_fields.extend(outcome.unsupported_fields.iter().cloned());
-        self.unfinished_files.extend(outcome.unfinished_file.clone());
-        for (hash, status) in &outcome.failed {
-            let failure = self.failures.entry(hash.clone()).or_default();
-            *failure = (failure.0 + 1, *status);
-        }
-    }
+#[derive(Clone, Copy, Debug, Default)]
+struct RequestFailures {
+    count: u32,
+    last_status: u16,
 }
 
 impl Batches {
-    /// `None` if the run neither sends batches nor has sent any.
+    /// Reads the batches in the run's state. Returns `None` if the run neither sends batches nor has sent any.
     pub fn open(settings: &LlmSettings, budget: &Budget) -> Result<Option<Self>, Failure> {
+        let Some(state_folder) = &settings.state else { return Ok(None) };
         let role = settings.role_name();
-        let folder =
-            settings.state.as_ref().map(|state| state.join(format!("{FOLDER_PREFIX}{}", role.unwrap_or("main"))));
-        let Some(folder) = folder.filter(|folder| settings.batch.is_some() || folder.exists()) else { return Ok(None) };
-        let (mut state, counted) = (State::default(), budget.total().accounts);
-        let batches = Batch::all_in(&folder)?;
-        Batch::unpack_answers(&folder, &batches)?;
-        Batch::pack_answers(&folder, &batches)?;
-        for mut batch in batches {
-            if let Some(BatchMode::Files(named)) = &settings.batch {
-                batch.move_to(named)?;
-            }
-            state.count += 1;
-            match &batch.outcome {
-                Some(outcome) => {
-                    state.note(outcome);
-                    // The process may have been killed before it saved its usage.
-                    if !counted.contains_key(&batch.name) {
-                        budget.spend(&outcome.usage);
-                    }
-                    // A script that starts one process for each round must also come to an end.
-                    if settings.leaves_batches {
-                        state.empty_rounds = if outcome.has_progress() { 0 } else { state.empty_rounds + 1 };
-                    }
-                    if !batch.stored_files.is_empty() {
-                        state.undeleted.push(batch);
-                    }
-                }
-                // No provider has it. Its requests are deferred again, under today's flags and limits.
-                None if batch.exchange_folder.is_none() && batch.file.is_none() => batch.discard(),
-                None => state.unfinished.push(batch),
-            }
+        let folder = state_folder.join(format!("{FOLDER_PREFIX}{}", role.unwrap_or("main")));
+        if settings.batch.is_none() && !folder.exists() {
+            return Ok(None);
         }
+
+        let batches = Batch::all_in(&folder)?;
+        stored_answer::unpack_if_missing(&folder, &batches)?;
+        compat::pack_answers_of_old_batches(&folder, &batches)?;
+        let ledger = BatchLedger::restore(batches, settings, budget)?;
+
         Ok(Some(Self {
             mode: settings.batch.clone(),
             waits: !settings.leaves_batches,
             role,
             price: settings.billed_price()?,
             folder,
-            state: state.into(),
+            ledger: ledger.into(),
         }))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        // No code panics while it holds the lock.
-        self.state.lock()
-    }
-
-    /// What the batches so far say about a request. `None` if it has to be sent, perhaps once more.
+    /// Returns the answer to a request, or the error with which it is given up. Returns `None` if it has to be sent,
+    /// perhaps once more.
     pub async fn answer(&self, request: &Request) -> Option<Result<Reply, CallError>> {
         let hash = request.hash();
-        if let Some(stored) = cache::read::<StoredAnswer>(&StoredAnswer::path(&self.folder, hash)).await {
+        if let Some(stored) = entry_files::read::<StoredAnswer>(&StoredAnswer::path(&self.folder, hash)).await {
             return Some(Ok(stored.into_reply()));
         }
-        let (times, status) = *self.state().failures.get(hash.to_hex().as_str())?;
-        if self.state().too_long.contains(hash.to_hex().as_str()) {
-            return Some(Err(RequestError::too_long(status).blamed_on_request()));
-        }
-        let error = RequestError::of_response(status, "", None);
-        let max_times = if error.is_refusal() { MAX_REFUSALS } else { MAX_FAILURES };
-        (times >= max_times).then(|| Err(error.blamed_on_request()))
+
+        let error = self.ledger.lock().final_error(&hash.to_hex())?;
+        Some(Err(error.blamed_on_request()))
     }
 
     /// The fields that the provider has refused in a batch.
     pub fn unsupported_fields(&self) -> BTreeSet<String> {
-        self.state().unsupported_fields.clone()
+        self.ledger.lock().unsupported_fields.clone()
     }
 
-    /// Keeps a request for the next round. `sent` is its form for the server.
-    pub fn defer(&self, request: &Request, sent: &Request) -> std::io::Result<()> {
-        self.state().deferred.add(&self.folder, request.hash(), sent)
-    }
-
-    /// See [`crate::Client::write_batches`].
-    pub fn write_round(
-        &self,
-        allowance: &mut Allowance,
-        first_steps: &[&str],
-        canary: impl Fn(u64) -> Request,
-    ) -> anyhow::Result<usize> {
-        let state = &mut *self.state();
-        let mut deferred = std::mem::take(&mut state.deferred);
-        let max_requests = state.max_round.unwrap_or(usize::MAX);
-        let waiting = deferred.count();
-        let chosen = deferred.choose(first_steps, max_requests, |tokens| allowance.take(tokens, self.price));
-        if (1..waiting).contains(&chosen.len()) {
-            print_note!("the limits allow {} of {waiting} requests in this round", chosen.len());
-        }
-        // The canary needs room too.
-        for mut lines in deferred::split(chosen, MAX_REQUESTS - 1, MAX_BYTES - (64 << 10)) {
-            state.count += 1;
-            if state.needs_canary {
-                let canary = canary(state.count);
-                let line = deferred.append(&self.folder, &canary.hash().to_string(), canary.hash(), &canary)?;
-                lines.extend(allowance.take(line.max_tokens(), self.price).then_some(line));
-            }
-            let prefix = format!("{}-{:04}", self.role.unwrap_or("batch"), state.count);
-            let mode = self.mode.as_ref().unwrap_or(&BatchMode::Api);
-            state.unfinished.push(Batch::write(&self.folder, &prefix, mode, &deferred, lines)?);
-            failpoint::pass("batch-written");
-        }
-        Ok(state.unfinished.iter().map(|batch| batch.requests.len()).sum())
-    }
-
-    /// See [`crate::Client::wait_for_batches`].
-    pub async fn finish_round(
-        &self,
-        provider: Option<&Endpoint>,
-        model: &str,
-        spend: impl Fn(&Usage),
-    ) -> Result<(), Failure> {
-        if let Some(provider) = provider {
-            let undeleted = std::mem::take(&mut self.state().undeleted);
-            for mut batch in undeleted {
-                api::delete_files(&mut batch, provider).await;
-            }
-        }
-        let batches = std::mem::take(&mut self.state().unfinished);
-        if batches.is_empty() {
-            return Ok(());
-        }
-        let requests: usize = batches.iter().map(|batch| batch.requests.len()).sum();
-        let results = join_all(batches.into_iter().map(|batch| self.finish(batch, provider, model, &spend))).await;
-        let results = all_or_worst(results)?;
-        let state = &mut *self.state();
-        if requests > 1 && results.iter().any(|(ending, _)| *ending == Ending::QueueFull) {
-            tracing::warn!("the provider's queue is too short for {requests} requests; sending half as many at a time");
-            state.max_round = Some(requests / 2 - usize::from(requests > 3)).filter(|max| *max > 0);
-            if requests > 2 {
-                return Ok(());
-            }
-        } else {
-            // Other people's batches may have filled the queue.
-            state.max_round = state.max_round.map(|max| max.saturating_mul(2));
-        }
-        let is_empty = !results.iter().any(|(_, outcome)| outcome.has_progress());
-        state.empty_rounds = if is_empty { state.empty_rounds + 1 } else { 0 };
-        match results.iter().find(|_| state.empty_rounds >= MAX_EMPTY_ROUNDS) {
-            Some((_, Outcome { problem, .. })) => Err(Failure::Unavailable(format!(
-                "no request was answered in {MAX_EMPTY_ROUNDS} rounds of batches ({problem}); the same command tries again"
-            ))),
-            None => Ok(()),
-        }
-    }
-
-    async fn finish(
-        &self,
-        mut batch: Batch,
-        provider: Option<&Endpoint>,
-        model: &str,
-        spend: &impl Fn(&Usage),
-    ) -> Result<(Ending, Outcome), Failure> {
-        let mut earlier = self.state().unfinished_files.clone();
-        let paid = tokio::task::block_in_place(|| files::paid_results(&batch));
-        let (ending, results) = match (batch.exchange_folder.clone(), provider) {
-            _ if !paid.is_empty() => {
-                print_note!("{}: {} has answers to the same requests", batch.name, paid[0].path.display());
-                earlier.extend(paid);
-                (Ending::Done, Vec::new())
-            }
-            (Some(folder), _) => {
-                let file = files::wait_for_results(&batch, &folder, model, &earlier, self.waits).await?;
-                (Ending::Done, Vec::from_iter(file.map(|file| file.path)))
-            }
-            (None, Some(provider)) => api::wait_for_results(&mut batch, provider, self.waits).await?,
-            (None, None) => {
-                let message = format!("a provider still has {}: go on with --batch and its --llm-url", batch.name);
-                return Err(Failure::Usage(message));
-            }
-        };
-        let (name, requests) = (batch.name.clone(), batch.requests.len());
-        let mut outcome = tokio::task::block_in_place(|| batch.finish(&results, &earlier, self.role))?;
-        failpoint::pass("batch-taken");
-        spend(&outcome.usage);
-        self.state().note(&outcome);
-        if let Some(provider) = provider {
-            outcome.problem = provider.printable(&outcome.problem);
-            api::delete_files(&mut batch, provider).await;
-        }
-        match (&ending, outcome.unanswered) {
-            (Ending::Stopped(why), _) => {
-                return Err(Failure::Unavailable(format!(
-                    "{name} {why}; the same command sends its open requests again"
-                )));
-            }
-            (Ending::QueueFull, _) => outcome.problem = "the provider's queue of batches is full".into(),
-            (Ending::Done, 0) => print_note!("{name}: every request is answered"),
-            (Ending::Done, open) => {
-                print_note!("{name}: {open} of {requests} requests got no answer (for example: {})", outcome.problem)
-            }
-        }
-        Ok((ending, outcome))
+    /// Keeps a request for the next round. `adapted` is the form in which the server gets it.
+    pub fn defer(&self, request: &Request, adapted: &Request) -> std::io::Result<()> {
+        self.ledger.lock().deferred.add(&self.folder, request.hash(), adapted)
     }
 }
 
-/// All values, or else the first failure. That answers are still missing counts last.
-///
-/// # Errors
-/// One of the results is a failure.
-pub fn all_or_worst<T>(mut results: Vec<Result<T, Failure>>) -> Result<Vec<T>, Failure> {
-    results.sort_by_key(|result| matches!(result, Err(Failure::Waiting(_))));
-    results.into_iter().collect()
+impl BatchLedger {
+    /// Rebuilds the ledger from the batches of earlier processes.
+    fn restore(batches: Vec<Batch>, settings: &LlmSettings, budget: &Budget) -> std::io::Result<Self> {
+        let counted_accounts = budget.total().accounts;
+        let mut ledger = Self::default();
+
+        for mut batch in batches {
+            if let Some(BatchMode::Files(exchange_folder)) = &settings.batch {
+                batch.move_to(exchange_folder)?;
+            }
+            ledger.batch_count += 1;
+
+            let Some(outcome) = &batch.outcome else {
+                ledger.resume_or_discard(batch);
+                continue;
+            };
+            ledger.record_outcome(outcome);
+            // The process may have been killed before it saved its usage.
+            if !counted_accounts.contains_key(&batch.name) {
+                budget.spend(&outcome.usage);
+            }
+            // With `--no-wait`, a script starts one process for each round. It too must stop after several empty
+            // rounds.
+            if settings.leaves_batches {
+                ledger.count_round(outcome.has_progress());
+            }
+            if !batch.stored_files.is_empty() {
+                ledger.undeleted.push(batch);
+            }
+        }
+        Ok(ledger)
+    }
+
+    /// Takes up a batch that an earlier process has not finished.
+    fn resume_or_discard(&mut self, batch: Batch) {
+        let was_never_uploaded = batch.exchange_folder.is_none() && batch.file.is_none();
+        if was_never_uploaded {
+            // Its requests will be deferred again, under the flags and limits of this process.
+            batch.discard();
+        } else {
+            self.unfinished.push(batch);
+        }
+    }
+
+    fn record_outcome(&mut self, outcome: &BatchOutcome) {
+        self.needs_canary |= outcome.unanswered > 0;
+        self.too_long.extend(outcome.too_long.iter().cloned());
+        self.unsupported_fields.extend(outcome.unsupported_fields.iter().cloned());
+        self.unfinished_files.extend(outcome.unfinished_file.clone());
+
+        for (hash, status) in &outcome.failed {
+            let failures = self.failures.entry(hash.clone()).or_default();
+            failures.count += 1;
+            failures.last_status = *status;
+        }
+    }
+
+    fn count_round(&mut self, has_progress: bool) {
+        self.empty_rounds = if has_progress { 0 } else { self.empty_rounds + 1 };
+    }
+
+    /// If the request with this hash is not worth sending again, returns the reason.
+    fn final_error(&self, hash: &str) -> Option<RequestError> {
+        let failures = self.failures.get(hash)?;
+        if self.too_long.contains(hash) {
+            return Some(RequestError::too_long(failures.last_status));
+        }
+
+        let error = RequestError::of_response(failures.last_status, "", None);
+        let max_count = if error.is_refusal() { MAX_REFUSALS } else { MAX_FAILURES };
+        if failures.count >= max_count { Some(error) } else { None }
+    }
 }

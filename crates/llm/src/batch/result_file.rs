@@ -10,7 +10,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// A file that lacks results may still be written to. It is taken when it has not changed for so long.
+/// A file that lacks results may still be written to. It is accepted as it is when it has not changed for this time.
 pub(super) const QUIET_TIME: Duration = Duration::from_secs(5 * 60);
 
 /// The file that gets the results of a batch.
@@ -22,18 +22,20 @@ pub(super) struct ResultFile {
 }
 
 impl ResultFile {
-    pub fn new(folder: &Path, batch: &str, requests: usize) -> Self {
-        Self { path: folder.join(format!("{batch}.results.jsonl")), requests }
+    pub fn new(folder: &Path, batch_name: &str, requests: usize) -> Self {
+        Self { path: folder.join(format!("{batch_name}.results.jsonl")), requests }
     }
 
-    /// 0 if it does not exist. `vllm run-batch` creates it before it has any result.
+    /// The size of the file, or 0 if it does not exist. Both mean the same, because `vllm run-batch` creates the file
+    /// before it has any result.
     pub fn bytes(&self) -> u64 {
         self.path.metadata().map_or(0, |metadata| metadata.len())
     }
 
+    /// Whether the file has not changed for [`QUIET_TIME`].
     pub fn is_quiet(&self) -> bool {
-        let modified = self.path.metadata().and_then(|metadata| metadata.modified());
-        modified.is_ok_and(|time| time.elapsed().is_ok_and(|age| age >= QUIET_TIME))
+        let Ok(modified) = self.path.metadata().and_then(|metadata| metadata.modified()) else { return false };
+        modified.elapsed().is_ok_and(|age| age >= QUIET_TIME)
     }
 
     pub fn is_complete(&self) -> bool {
@@ -41,10 +43,21 @@ impl ResultFile {
     }
 }
 
-/// The lines of a file that are JSON.
+/// Returns the lines of a file that are JSON, and skips the others.
 pub(super) fn results_in(file: &Path) -> io::Result<impl Iterator<Item = io::Result<Value>>> {
-    let parse =
-        |line: Vec<u8>| serde_json::from_str(String::from_utf8_lossy(&line).trim_start_matches('\u{feff}')).ok();
     let lines = BufReader::new(File::open(file)?).split(b'\n');
-    Ok(lines.filter_map(move |line| line.map(parse).transpose()))
+    Ok(lines.filter_map(|line| match line {
+        Ok(bytes) => parse_line(&bytes).map(Ok),
+        Err(error) => Some(Err(error)),
+    }))
+}
+
+/// Like [`results_in`], but ends silently where the file cannot be read. A missing file has no results.
+pub(super) fn readable_results_in(file: &Path) -> impl Iterator<Item = Value> {
+    results_in(file).into_iter().flatten().map_while(Result::ok)
+}
+
+fn parse_line(bytes: &[u8]) -> Option<Value> {
+    const BYTE_ORDER_MARK: char = '\u{feff}';
+    serde_json::from_str(String::from_utf8_lossy(bytes).trim_start_matches(BYTE_ORDER_MARK)).ok()
 }

@@ -1,4 +1,7 @@
 //! The client's part in a run with batches.
+//!
+//! In such a run, a request without an answer is not sent but *deferred*: it is kept for the next batch. The caller has
+//! the batches written and answered, and then asks again.
 
 use std::sync::atomic::Ordering;
 
@@ -8,13 +11,14 @@ use serde_json::Value;
 
 use super::{CallError, Client, PAUSES, Reply, Request, unavailable};
 use crate::{
-    batch::TEST_STEP, batch_mode::BatchMode, budget::Allowance, dialect::Dialect, error::RequestError, http::Endpoint,
+    batch::TEST_STEP, batch_mode::BatchMode, budget::Allowance, dialect::RequestDialect, error::RequestError,
+    http::Endpoint,
 };
 
-/// So many functions look for their answers at once. They only wait for the disk.
+/// How many functions look for their answers at once. They wait only for the disk.
 pub(super) const CONCURRENCY: usize = 32;
 
-/// How often the provider is asked again which fields it accepts, while it fails.
+/// How often a failing provider is asked again which fields it accepts.
 const MAX_RETRIES: usize = 3;
 
 impl Client {
@@ -23,75 +27,54 @@ impl Client {
         self.batches.as_ref().is_some_and(|batches| batches.mode.is_some())
     }
 
-    /// The server that gets the batches, if there is one.
-    fn provider(&self) -> Option<&Endpoint> {
-        self.pool.endpoints().next()
-    }
-
-    /// Finds out which fields the provider accepts. A batch would need hours to show that.
-    pub(super) async fn check_batch_provider(&self, provider: &Endpoint) -> Result<(), RequestError> {
-        let is_only_for_batches = |error: &RequestError| error.code.eq_ignore_ascii_case("OperationNotSupported");
-        let may_pass =
-            |error: &RequestError| !error.is_refusal() && !error.is_out_of_quota && !is_only_for_batches(error);
-        let negotiate = || self.negotiate(provider);
-        match negotiate.retry(PAUSES.with_factor(3.0).with_max_times(MAX_RETRIES)).when(may_pass).await {
-            Err(error) if is_only_for_batches(&error) => self.takes_only_batches.store(true, Ordering::Relaxed),
-            Err(error) if !may_pass(&error) => return Err(error),
-            _ => {}
-        }
-        Ok(())
-    }
-
     /// Whether a batch has answered this request.
     pub async fn is_answered_in_batch(&self, request: &Request) -> bool {
         let Some(batches) = &self.batches else { return false };
-        matches!(batches.answer(request).await, Some(Ok(_)))
+        batches.answer(request).await.is_some_and(|result| result.is_ok())
     }
 
-    /// The answer from an earlier batch, or else the note that it will be in the next one. `None` if a server is to be asked.
+    /// Returns the result of a request from an earlier batch, or else defers the request. Returns `None` if the caller
+    /// should send the request to a server directly.
     pub(super) async fn ask_batches(&self, request: &Request) -> Option<Result<Reply, CallError>> {
         let batches = self.batches.as_ref()?;
         if let Some(result) = batches.answer(request).await {
             return Some(result);
         }
-        // The few requests that test the model hold up all others.
+        let mode = batches.mode.as_ref()?;
+
+        // All other requests wait for the few that test the model, so these are sent directly where that is possible.
         let is_test = request.step.is_none_or(|step| step == TEST_STEP);
-        if *batches.mode.as_ref()? == BatchMode::Api && is_test && !self.takes_only_batches.load(Ordering::Relaxed) {
+        let can_send_directly = *mode == BatchMode::Api && !self.takes_only_batches.load(Ordering::Relaxed);
+        if is_test && can_send_directly {
             return None;
         }
-        Some(Err(match batches.defer(request, &self.as_sent(request)) {
+
+        let adapted = self.dialect_of_batches().apply(request, &self.removed_fields);
+        let error = match batches.defer(request, &adapted) {
             Ok(()) => CallError::Service(StageError::Deferred),
             Err(error) => unavailable(format!("cannot save a request for the next batch: {error}")),
-        }))
+        };
+        Some(Err(error))
     }
 
-    fn as_sent(&self, request: &Request) -> Request {
-        self.dialect_of_batches().apply(request, &self.removed_fields)
-    }
-
-    /// What the provider accepts, by its direct answers and by the results of earlier batches.
-    pub(super) fn dialect_of_batches(&self) -> Dialect {
-        let mut dialect = self.provider().map(Endpoint::dialect).unwrap_or_default();
-        for field in self.batches.iter().flat_map(|batches| batches.unsupported_fields()) {
-            dialect.avoid(&field);
-        }
-        dialect
-    }
-
-    /// Writes batches with as many deferred requests as the allowance pays for, and returns their number. The others are
-    /// forgotten. Requests of the `first_steps` come last, so that begun work is finished first.
+    /// Writes batches with as many deferred requests as the allowance pays for, and returns the number of requests in
+    /// all unfinished batches. The other deferred requests are forgotten.
+    ///
+    /// `first_steps` are the steps with which a function begins. Their requests are chosen last, so that begun
+    /// functions are finished first.
     ///
     /// # Errors
     /// The files cannot be written.
     pub fn write_batches(&self, allowance: &mut Allowance, first_steps: &[&str]) -> Result<usize, Failure> {
         let Some(batches) = &self.batches else { return Ok(0) };
+
         let dialect = self.dialect_of_batches();
-        let canary = |seed: u64| {
+        let canary_with_seed = |seed: u64| {
             let mut canary = self.canary.clone();
             canary.body.insert("seed".into(), Value::from(seed));
             dialect.apply(&canary, &self.removed_fields)
         };
-        Ok(batches.write_round(allowance, first_steps, canary)?)
+        Ok(batches.write_round(allowance, first_steps, canary_with_seed)?)
     }
 
     /// Sends the written batches, also those of an earlier process, and waits for their answers.
@@ -101,7 +84,46 @@ impl Client {
     /// [`Failure::Waiting`] says that answers are missing.
     pub async fn wait_for_batches(&self) -> Result<(), Failure> {
         let Some(batches) = &self.batches else { return Ok(()) };
-        let place = self.provider().map_or("batch-dir", |endpoint| &endpoint.url);
-        batches.finish_round(self.provider(), &self.model, |usage| self.meter.spend(place, usage)).await
+
+        let endpoint_label = self.provider().map_or("batch-dir", |endpoint| &endpoint.url);
+        batches.finish_round(self.provider(), &self.model, |usage| self.meter.spend(endpoint_label, usage)).await
     }
+
+    /// Finds out with direct requests which fields the provider accepts. A batch would need hours to show that.
+    pub(super) async fn check_batch_provider(&self, provider: &Endpoint) -> Result<(), RequestError> {
+        let negotiate = || self.negotiate(provider);
+        let pauses = PAUSES.with_factor(3.0).with_max_times(MAX_RETRIES);
+        let Err(error) = negotiate.retry(pauses).when(is_temporary).await else { return Ok(()) };
+
+        if says_only_batches(&error) {
+            self.takes_only_batches.store(true, Ordering::Relaxed);
+            return Ok(());
+        }
+        if is_temporary(&error) { Ok(()) } else { Err(error) }
+    }
+
+    /// The form of requests that the provider accepts, judging by its direct answers and by earlier batches.
+    pub(super) fn dialect_of_batches(&self) -> RequestDialect {
+        let mut dialect = self.provider().map(Endpoint::dialect).unwrap_or_default();
+        if let Some(batches) = &self.batches {
+            for field in batches.unsupported_fields() {
+                dialect.avoid(&field);
+            }
+        }
+        dialect
+    }
+
+    /// The server that gets the batches. There is none with `--batch-dir`.
+    fn provider(&self) -> Option<&Endpoint> {
+        self.pool.endpoints().next()
+    }
+}
+
+/// Whether the provider says that it answers no direct requests, as Azure's deployments for batches do.
+fn says_only_batches(error: &RequestError) -> bool {
+    error.code.eq_ignore_ascii_case("OperationNotSupported")
+}
+
+fn is_temporary(error: &RequestError) -> bool {
+    !error.is_refusal() && !error.is_out_of_quota && !says_only_batches(error)
 }

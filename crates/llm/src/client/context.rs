@@ -5,151 +5,162 @@
 use std::{
     hash::{BuildHasher as _, RandomState},
     sync::atomic::{AtomicBool, Ordering},
-    time::Instant,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
+use tokio::time::timeout;
 
 use super::{CANARY_TIMEOUT, CallError, Client, Reply, Request, unavailable};
-use crate::{error::RequestError, http::Endpoint, pool::Peer};
+use crate::{error::RequestError, http::Endpoint, pool::PooledServer};
 
-/// The usual sizes of a context are multiples of this.
-const USUAL_STEP: u64 = 256;
+/// The usual sizes of a context are multiples of this number of tokens.
+const CONTEXT_SIZE_STEP: u64 = 256;
 
 const ADVICE: &str = "start the server with a larger context (vLLM: --max-model-len; Ollama: OLLAMA_CONTEXT_LENGTH, or \
                       num_ctx in the Modelfile; llama.cpp: --ctx-size)";
 
-/// What a client knows about the context of its model.
+/// What a client has learnt about the context of its model.
 #[derive(Debug, Default)]
-pub(super) struct Context {
-    counts: Mutex<Counts>,
+pub(super) struct ContextObservations {
+    counts: Mutex<PromptTokenCounts>,
     has_warned: AtomicBool,
 }
 
-/// What the servers have reported as `prompt_tokens`.
+/// What the servers have reported as `prompt_tokens` so far.
 #[derive(Debug, Default)]
-struct Counts {
-    fewest: Option<u64>,
-    most: u64,
-    /// Whether a whole prompt had a low count. Some servers leave out cached tokens.
-    are_low: bool,
+struct PromptTokenCounts {
+    lowest: Option<u64>,
+    highest: u64,
+    /// Whether a prompt that was not cut has had a count far below our estimate. Some servers leave out cached tokens.
+    are_low_anyway: bool,
 }
 
-impl Context {
-    fn counts(&self) -> MutexGuard<'_, Counts> {
-        // No code panics while it holds the lock.
-        self.counts.lock()
-    }
-
-    pub fn note(&self, reply: &Reply) {
-        let (mut counts, tokens) = (self.counts(), reply.prompt_tokens);
-        if tokens > 0 {
-            counts.fewest = Some(counts.fewest.unwrap_or(tokens).min(tokens));
-            counts.most = counts.most.max(tokens);
+impl ContextObservations {
+    pub fn record_prompt_tokens(&self, reply: &Reply) {
+        let tokens = reply.prompt_tokens;
+        if tokens == 0 {
+            return; // the server reports no counts
         }
+
+        let mut counts = self.counts.lock();
+        counts.lowest = Some(counts.lowest.unwrap_or(tokens).min(tokens));
+        counts.highest = counts.highest.max(tokens);
     }
 
-    /// Whether the count of a reply hints at a cut prompt.
-    fn is_suspect(&self, request: &Request, tokens: u64) -> bool {
-        let counts = self.counts();
-        // A server that always reports the same number does not count.
-        let is_counted = counts.fewest.is_some_and(|fewest| fewest < tokens);
-        let is_at_limit = tokens.is_multiple_of(USUAL_STEP) && tokens >= counts.most;
-        let is_low = 2 * tokens < request.estimated_tokens() && !counts.are_low;
-        is_counted && (is_at_limit || is_low)
-    }
-}
+    /// Whether the number of prompt tokens that a server has reported suggests that it has cut the prompt.
+    fn suggests_cut_prompt(&self, request: &Request, reported_tokens: u64) -> bool {
+        let counts = self.counts.lock();
 
-/// The error for a `--max-tokens` that the context cannot hold.
-pub(super) fn limit_too_high(limit: u64, context: u64) -> String {
-    format!(
-        "--max-tokens {limit} leaves no room for a prompt in the model's maximum context length of {context} tokens: lower \
-         it, or {ADVICE}"
-    )
+        // Some servers always report the same number, which means nothing.
+        let is_real_count = counts.lowest.is_some_and(|lowest| lowest < reported_tokens);
+        let looks_like_context_size =
+            reported_tokens.is_multiple_of(CONTEXT_SIZE_STEP) && reported_tokens >= counts.highest;
+        let is_unusually_low = is_far_below_estimate(reported_tokens, request) && !counts.are_low_anyway;
+
+        is_real_count && (looks_like_context_size || is_unusually_low)
+    }
 }
 
 impl Client {
-    /// Says so if the model has not seen the whole prompt.
-    pub(super) async fn cut_prompt(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> Option<String> {
-        let context = if reply.is_from_ollama { endpoint.context_of_ollama(&self.model).await } else { None };
-        let is_cut = match context {
-            // It also forgets a part of the prompt when the answer fills the context.
-            Some(context) if reply.prompt_tokens + reply.completion_tokens > context => true,
-            // It drops the first turns of a conversation, so that the count may be anything.
-            Some(context) => {
-                let may_be_full = request.is_conversation() && 2 * request.estimated_tokens() > context;
-                // Since 0.30.11, it cuts a single prompt to about half of the context.
-                let is_about_half = reply.prompt_tokens.abs_diff(context / 2) <= context / 32;
-                let may_be_cut = may_be_full || is_about_half || request.estimated_tokens() > context;
-                may_be_cut && self.ignores_start(endpoint, request, reply).await
-            }
-            None => {
-                self.context.is_suspect(request, reply.prompt_tokens)
-                    && self.ignores_start(endpoint, request, reply).await
-            }
-        };
-        if !is_cut {
+    /// If the model has not seen the whole prompt, warns the user and returns a description of the problem.
+    pub(super) async fn detect_cut_prompt(
+        &self,
+        endpoint: &Endpoint,
+        request: &Request,
+        reply: &Reply,
+    ) -> Option<String> {
+        let context_size = if reply.is_from_ollama { endpoint.context_of_ollama(&self.model).await } else { None };
+        if !self.is_prompt_cut(endpoint, request, reply, context_size).await {
             return None;
         }
-        let size = context.map(|tokens| format!(" of {tokens} tokens")).unwrap_or_default();
+
+        let size = context_size.map(|tokens| format!(" of {tokens} tokens")).unwrap_or_default();
         let problem = format!("the LLM server has cut the prompt to fit the model's maximum context length{size}");
         self.warn_of_context(&problem);
         Some(problem)
     }
 
-    /// Sends the request with further words at its start. A server that counts no further tokens has cut the prompt.
-    async fn ignores_start(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> bool {
-        // Some servers do not count a start that they have cached, so each test has its own.
+    async fn is_prompt_cut(
+        &self,
+        endpoint: &Endpoint,
+        request: &Request,
+        reply: &Reply,
+        context_of_ollama: Option<u64>,
+    ) -> bool {
+        let is_suspect = match context_of_ollama {
+            // Ollama also forgets a part of the prompt when the answer fills the context.
+            Some(context_size) if reply.prompt_tokens + reply.completion_tokens > context_size => return true,
+            Some(context_size) => ollama_may_have_cut(request, reply, context_size),
+            None => self.context.suggests_cut_prompt(request, reply.prompt_tokens),
+        };
+        is_suspect && self.ignores_start_of_prompt(endpoint, request, reply).await
+    }
+
+    /// Sends the request again with more words at its start. If the server counts as many tokens as before, it cuts the
+    /// prompt.
+    async fn ignores_start_of_prompt(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> bool {
+        // The words begin with a random number, because some servers do not count a start that they have cached.
         let number = RandomState::new().hash_one(0) >> 32;
-        let mut longer = request.with_start(&format!("{number}. Read all of this text.\n\n"));
-        longer.change_limit(|_| 1);
-        let is_cut = self.send(endpoint, &longer).await.is_ok_and(|it| it.prompt_tokens == reply.prompt_tokens);
-        self.context.counts().are_low |= !is_cut && 2 * reply.prompt_tokens < request.estimated_tokens();
+        let mut longer_request = request.with_start(&format!("{number}. Read all of this text.\n\n"));
+        longer_request.change_limit(|_| 1);
+
+        let result = self.send(endpoint, &longer_request).await;
+        let is_cut = result.is_ok_and(|second_reply| second_reply.prompt_tokens == reply.prompt_tokens);
+        if !is_cut && is_far_below_estimate(reply.prompt_tokens, request) {
+            self.context.counts.lock().are_low_anyway = true;
+        }
         is_cut
     }
 
-    /// After a server has refused a request as too long: whether it has room for the canary at least.
+    /// After a server has refused a request as too long, finds out whether it has room for a short prompt.
     ///
     /// # Errors
-    /// No server has.
+    /// No server has room for any prompt of this run.
     pub(super) async fn has_room_for_others(
         &self,
-        peer: &Peer,
+        server: &PooledServer,
         request: &Request,
         error: &RequestError,
     ) -> Result<bool, CallError> {
-        // The caller goes on with the usual limit.
-        if request.limit() > self.canary.limit() {
+        // Only the raised limit may be too high. The caller then goes on with a lower one.
+        if self.has_raised_limit(request) {
             return Ok(true);
         }
 
-        let ask_canary = async || {
-            let answer = tokio::time::timeout(CANARY_TIMEOUT, self.send(&peer.endpoint, &self.canary)).await;
-            answer.ok()?.err().filter(|error| error.is_too_long).map(|error| error.to_string())
-        };
-        match peer.limit_problem.get_or_init(ask_canary).await {
-            Some(problem) => self.leave_out(peer, problem).map(|()| false),
-            None => {
-                self.warn_of_context(&error.to_string());
-                Ok(true)
-            }
+        let canary_refusal = server.canary_too_long.get_or_init(|| self.refusal_of_canary_as_too_long(server)).await;
+        if let Some(problem) = canary_refusal {
+            self.exclude_server(server, problem)?;
+            return Ok(false);
+        }
+
+        self.warn_of_context(&error.to_string());
+        Ok(true)
+    }
+
+    /// Sends the canary, which has a very short prompt. Returns the error if the server refuses even that as too long.
+    async fn refusal_of_canary_as_too_long(&self, server: &PooledServer) -> Option<String> {
+        let result = timeout(CANARY_TIMEOUT, self.send(&server.endpoint, &self.canary)).await.ok()?;
+        match result {
+            Err(error) if error.is_too_long => Some(error.to_string()),
+            _ => None,
         }
     }
 
-    /// Sends no further request to a server that refuses `--max-tokens` with any prompt.
+    /// Stops using a server that refuses `--max-tokens` with any prompt.
     ///
     /// # Errors
-    /// It was the last server. This process then does no more for the run.
-    pub(super) fn leave_out(&self, peer: &Peer, problem: &str) -> Result<(), CallError> {
-        let endpoint = &peer.endpoint.url;
-        if peer.misfit.set((Instant::now(), problem.to_owned())).is_ok() {
+    /// No other server is left. This process then does no more work for the run.
+    pub(super) fn exclude_server(&self, server: &PooledServer, problem: &str) -> Result<(), CallError> {
+        let endpoint = &server.endpoint.url;
+        let is_newly_excluded = server.exclude(problem);
+        if is_newly_excluded {
             tracing::warn!(
                 endpoint,
                 problem,
                 "an LLM server has no room for --max-tokens; it gets no work of this run"
             );
         }
-        if self.pool.peers().any(|peer| peer.misfit.get().is_none()) {
+        if !self.pool.members().all(PooledServer::is_excluded) {
             return Ok(());
         }
 
@@ -159,10 +170,32 @@ impl Client {
     }
 
     fn warn_of_context(&self, problem: &str) {
-        if !self.context.has_warned.swap(true, Ordering::Relaxed) {
+        let has_warned = self.context.has_warned.swap(true, Ordering::Relaxed);
+        if !has_warned {
             tracing::warn!(
                 "{problem}. Such a request goes to other servers, if there are any. To get answers here, {ADVICE}"
             );
         }
     }
+}
+
+fn ollama_may_have_cut(request: &Request, reply: &Reply, context_size: u64) -> bool {
+    // Ollama drops the first turns of a long conversation, so the count in its reply can have any value.
+    let is_long_conversation = request.is_conversation() && 2 * request.estimated_tokens() > context_size;
+    // Since 0.30.11, Ollama cuts a single prompt to about half of the context.
+    let is_about_half = reply.prompt_tokens.abs_diff(context_size / 2) <= context_size / 32;
+
+    is_long_conversation || is_about_half || request.estimated_tokens() > context_size
+}
+
+fn is_far_below_estimate(reported_tokens: u64, request: &Request) -> bool {
+    2 * reported_tokens < request.estimated_tokens()
+}
+
+/// The message for a `--max-tokens` that the context cannot hold.
+pub(super) fn limit_too_high(limit: u64, context: u64) -> String {
+    format!(
+        "--max-tokens {limit} leaves no room for a prompt in the model's maximum context length of {context} tokens: lower \
+         it, or {ADVICE}"
+    )
 }

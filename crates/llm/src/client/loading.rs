@@ -1,8 +1,10 @@
 //! Waits at the start for servers that are loading their model.
 //!
-//! llama.cpp answers 503 meanwhile. vLLM reserves its port first, and refuses connections until it is ready.
+//! llama.cpp answers 503 while it loads. vLLM reserves its port first, and refuses connections until it is ready.
 
 use std::{
+    fs,
+    io::ErrorKind,
     net::{Ipv4Addr, SocketAddr},
     time::{Duration, Instant},
 };
@@ -15,75 +17,112 @@ use crate::{http::Endpoint, proxy, settings::LlmSettings};
 
 const MAX_LOADING_TIME: Duration = Duration::from_secs(30 * 60);
 
-/// If a port on this machine is still free after so long, and no server is starting, the URL is wrong.
+/// If a port on this machine is still free after this time, and no server is starting, the URL is wrong.
 const MAX_STARTING_TIME: Duration = Duration::from_secs(30);
 
-/// The programs of servers. On a cold machine, they need minutes until they reserve their port.
-const SERVERS: [&str; 4] = ["vllm", "sglang", "llama-server", "ollama"];
+/// The programs of known servers, and their usual ports. On a cold machine, they need minutes until they reserve a
+/// port.
+const SERVER_PROGRAMS: [&str; 4] = ["vllm", "sglang", "llama-server", "ollama"];
 const USUAL_PORTS: [u16; 4] = [8000, 30000, 8080, 11434];
 
-/// Returns when one of the servers is ready, or when none seems to be loading any more. Calls `on_wait` if it waits.
+/// A reason to believe that a server is loading. Signs are ordered by how long they are worth waiting for.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct SignOfLoading {
+    max_wait: Duration,
+    description: String,
+}
+
+/// Returns as soon as one server does not seem to be loading, or when the wait has lasted too long. Calls `on_wait`
+/// each time that it tells the user about the wait.
 pub(super) async fn wait_while_loading(endpoints: &[Endpoint], settings: &LlmSettings, on_wait: impl Fn()) {
-    let (started, throttle) = (Instant::now(), LogThrottle::default());
-    loop {
-        let signs = join_all(endpoints.iter().map(|endpoint| sign_of_loading(endpoint, settings))).await;
-        let signs: Option<Vec<_>> = signs.into_iter().collect();
-        let Some((max_wait, sign)) = signs.into_iter().flatten().max() else { return };
-        let max_wait = max_wait.min(settings.max_wait.unwrap_or(max_wait));
+    let started = Instant::now();
+    let throttle = LogThrottle::default();
+
+    while let Some(sign) = sign_that_all_are_loading(endpoints, settings).await {
+        let max_wait = sign.max_wait.min(settings.max_wait.unwrap_or(Duration::MAX));
         if started.elapsed() >= max_wait {
             return;
         }
-        if throttle.allows(&sign) {
+
+        let description = sign.description;
+        if throttle.allows(&description) {
             on_wait();
-            tracing::warn!("{sign}, so it may be loading its model; waiting up to {} s", max_wait.as_secs());
+            tracing::warn!("{description}, so it may be loading its model; waiting up to {} s", max_wait.as_secs());
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
-/// How long to wait for a server, and why. `None` if it is not loading.
-async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<(Duration, String)> {
-    let error = endpoint.models().await.err()?;
-    if error.is_unavailable() {
-        // A proxy answers so if it cannot reach the server.
-        let max_wait = if error.proxy.is_some() { MAX_STARTING_TIME } else { MAX_LOADING_TIME };
-        return Some((max_wait, format!("the LLM server at {} answers 503 ({error})", endpoint.url)));
-    }
-    // A worker of a fleet ends and is started again. Until then, `status` shows why it cannot work.
-    if !error.is_port_closed || error.proxy.is_some() || settings.is_in_fleet {
+/// If every server seems to be loading, returns the sign that is worth the longest wait.
+async fn sign_that_all_are_loading(endpoints: &[Endpoint], settings: &LlmSettings) -> Option<SignOfLoading> {
+    let signs = join_all(endpoints.iter().map(|endpoint| sign_of_loading(endpoint, settings))).await;
+    if signs.iter().any(Option::is_none) {
         return None;
     }
+    signs.into_iter().flatten().max()
+}
+
+async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<SignOfLoading> {
+    let Err(error) = endpoint.models().await else { return None };
+    let has_proxy = error.proxy.is_some();
+
+    if error.is_unavailable() {
+        // A proxy also answers 503 if it cannot reach the server at all.
+        let max_wait = if has_proxy { MAX_STARTING_TIME } else { MAX_LOADING_TIME };
+        let description = format!("the LLM server at {} answers 503 ({error})", endpoint.url);
+        return Some(SignOfLoading { max_wait, description });
+    }
+
+    let server_refuses_connections = error.is_port_closed && !has_proxy;
+    // A worker of a fleet does not wait, but ends and is started again. Until then, `status` shows why it cannot work.
+    if !server_refuses_connections || settings.is_in_fleet {
+        return None;
+    }
+
     let short_wait = MAX_STARTING_TIME.min(Duration::from_secs(settings.servers.llm_timeout));
     let max_wait = if is_free_local_port(&endpoint.url) { short_wait } else { MAX_LOADING_TIME };
-    Some((max_wait, format!("the LLM server at {} refuses connections", endpoint.url)))
+    Some(SignOfLoading { max_wait, description: format!("the LLM server at {} refuses connections", endpoint.url) })
 }
 
-/// Whether the URL names a port of this machine that no process has reserved, or is about to.
+/// Whether the URL names a port of this machine that no process has reserved or is about to reserve.
 fn is_free_local_port(url: &str) -> bool {
     let Ok(url) = reqwest::Url::parse(url) else { return false };
-    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, url.port_or_known_default().unwrap_or_default()));
-    let is_reserved = || {
-        let bound = TcpSocket::new_v4().and_then(|socket| socket.bind(address));
-        bound.is_err_and(|error| error.kind() == std::io::ErrorKind::AddrInUse)
-    };
-    proxy::is_local(&url) && !is_reserved() && !command_lines().any(|line| is_starting_server(&line, address.port()))
+    let port = url.port_or_known_default().unwrap_or_default();
+    if !proxy::is_local(&url) || is_reserved(port) {
+        return false;
+    }
+
+    !command_lines().any(|line| is_starting_server(&line, port))
 }
 
-/// The command lines of this machine's processes, with a zero after each word.
+fn is_reserved(port: u16) -> bool {
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    let bound = TcpSocket::new_v4().and_then(|socket| socket.bind(address));
+    bound.is_err_and(|error| error.kind() == ErrorKind::AddrInUse)
+}
+
+/// The readable command lines of this machine's processes. Each word is followed by a zero byte.
 fn command_lines() -> impl Iterator<Item = String> {
-    let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok())
+    let processes = fs::read_dir("/proc").into_iter().flatten().filter_map(Result::ok);
+    processes.filter_map(|process| fs::read_to_string(process.path().join("cmdline")).ok())
 }
 
-/// Whether a command is told to listen on this port, or starts a known server on its usual one.
+/// Whether a command is told to listen on this port, or starts a known server on a usual port.
 fn is_starting_server(command_line: &str, port: u16) -> bool {
     let words: Vec<&str> = command_line.split(['\0', '=']).collect();
-    if let Some(at) = words.iter().position(|word| *word == "--port") {
-        return words.get(at + 1).is_some_and(|word| word.parse() == Ok(port));
+    if let Some(flag_index) = words.iter().position(|word| *word == "--port") {
+        return words.get(flag_index + 1).is_some_and(|value| value.parse() == Ok(port));
     }
-    // Python comes first, and perhaps `-m` with a module.
-    let mut programs = words.iter().take(3).filter_map(|word| word.rsplit('/').next()?.split('.').next());
-    USUAL_PORTS.contains(&port) && programs.any(|program| SERVERS.contains(&program))
+
+    // The server's name is at most the third word, as in `python -m sglang.launch_server`.
+    let mut programs = words.iter().take(3).filter_map(|word| program_name(word));
+    USUAL_PORTS.contains(&port) && programs.any(|program| SERVER_PROGRAMS.contains(&program))
+}
+
+/// Returns `vllm` for `/env/bin/vllm`, and `sglang` for `sglang.launch_server`.
+fn program_name(word: &str) -> Option<&str> {
+    let file_name = word.rsplit('/').next()?;
+    file_name.split('.').next()
 }
 
 #[cfg(test)]

@@ -1,13 +1,16 @@
-//! Finds out by trial which optional fields a server accepts. That takes about ten short requests.
+//! Finds out by trial which optional fields a server accepts. The result is the server's [`RequestDialect`], and takes
+//! about ten short requests.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use backon::Retryable;
+use runtime::attempt::StageError;
+use serde_json::json;
 
-use super::{Client, PAUSES, blame::MAX_FAILURES};
+use super::{CallError, Client, PAUSES, blame::MAX_FAILURES};
 use crate::{
     breakpoints,
-    dialect::{Dialect, OPTIONAL_FIELDS},
+    dialect::{OPTIONAL_FIELDS, RequestDialect},
     error::{MAX_RETRY_AFTER, RequestError},
     http::Endpoint,
 };
@@ -15,78 +18,154 @@ use crate::{
 /// Time for all trials together. It includes pauses for rate limits.
 const TRIALS_TIMEOUT: Duration = Duration::from_secs(180);
 
+/// The token limit of the trial that shows whether a server refuses `max_tokens` only because its value is too high.
+const LOW_LIMIT: u64 = 64;
+
 impl Client {
-    /// Finds the dialect of a server, unless it is known. Fails if no dialect helps.
-    pub(super) async fn negotiate(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
-        let trials = async {
-            let mut is_known = endpoint.is_dialect_known.lock().await;
-            if !*is_known {
-                let dialect = self.find_dialect(endpoint).await?;
-                if dialect != endpoint.dialect() {
-                    let changes = dialect.changes().join(", ");
-                    tracing::warn!(endpoint = endpoint.url, "adapting to what the LLM server accepts: {changes}");
-                    endpoint.set_dialect(dialect);
-                }
-                *is_known = true;
-            }
-            Ok(())
-        };
-        tokio::time::timeout(TRIALS_TIMEOUT, trials).await.map_err(|_| RequestError::new("timed out"))?
+    /// Whether the servers accept JSON schemas.
+    ///
+    /// # Errors
+    /// No server works.
+    pub async fn accepts_schemas(&self, deadline: Instant) -> Result<bool, StageError> {
+        let mut canary = self.canary.clone();
+        canary.set_schema(&json!({
+            "type": "object",
+            "properties": { "answer": { "type": "string", "enum": ["yes"] } },
+            "required": ["answer"],
+            "additionalProperties": false,
+        }));
+
+        match self.ask(&canary, None, deadline).await {
+            Ok(_) => Ok(true),
+            // Some servers fail on a schema instead of refusing it.
+            Err(CallError::Refused(_) | CallError::Failed { .. } | CallError::OnlyThoughts(_)) => Ok(false),
+            Err(CallError::Service(error)) => Err(error),
+        }
     }
 
-    /// Leaves out all optional fields, then undoes one change after the other. A change stays only if the server refuses
-    /// the request without it after it has accepted one with it, so a passing outage changes nothing.
-    async fn find_dialect(&self, endpoint: &Endpoint) -> Result<Dialect, RequestError> {
-        if self.refusal_of(endpoint, &endpoint.dialect()).await?.is_none() {
+    /// Finds the dialect of a server, unless it is known. Fails if the server refuses every dialect.
+    pub(super) async fn negotiate(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
+        match tokio::time::timeout(TRIALS_TIMEOUT, self.negotiate_without_timeout(endpoint)).await {
+            Ok(result) => result,
+            Err(_) => Err(RequestError::new("timed out")),
+        }
+    }
+
+    async fn negotiate_without_timeout(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
+        let mut is_known = endpoint.is_dialect_known.lock().await;
+        if *is_known {
+            return Ok(());
+        }
+
+        let dialect = self.find_dialect(endpoint).await?;
+        if dialect != endpoint.dialect() {
+            let changes = dialect.changes().join(", ");
+            tracing::warn!(endpoint = endpoint.url, "adapting to what the LLM server accepts: {changes}");
+            endpoint.set_dialect(dialect);
+        }
+        *is_known = true;
+        Ok(())
+    }
+
+    /// Leaves out all optional fields, and then adds them again one at a time.
+    ///
+    /// A field stays out only if the server refuses it after it has accepted a request without it. So a short outage,
+    /// in which the server refuses everything, removes no field.
+    async fn find_dialect(&self, endpoint: &Endpoint) -> Result<RequestDialect, RequestError> {
+        if self.accepts(endpoint, &endpoint.dialect()).await? {
             return Ok(endpoint.dialect());
         }
-        let mut fields = OPTIONAL_FIELDS.to_vec();
-        let usual = Dialect::default().apply(&self.probe, &self.removed_fields);
-        let has_breakpoint = usual.body.get("messages") != self.probe.body.get("messages");
-        fields.retain(|name| self.probe.body.contains_key(*name) || *name == breakpoints::FIELD && has_breakpoint);
-        let bare = Dialect { omitted: fields.iter().copied().collect(), renames_limit: false };
-        let mut accepted = bare.clone();
-        if let Some(refusal) = self.refusal_of(endpoint, &bare).await? {
-            accepted.renames_limit = true;
-            if let Some(second) = self.refusal_of(endpoint, &accepted).await? {
-                return Err(refusal.with_message_of(&second));
-            }
-            // A server that refuses only the value may ignore the other name, and would then have no limit at all.
-            let mut short = self.probe.clone();
-            short.change_limit(|limit| limit.min(64));
-            if self.refusal_of(endpoint, &bare).await?.is_none() {
-                accepted = bare;
-            } else if self.send_in(&bare, endpoint, &short).await.is_ok() {
-                return Err(RequestError { is_too_long: true, ..refusal });
+
+        let fields = self.optional_fields_in_use();
+        let mut dialect = self.find_dialect_without(&fields, endpoint).await?;
+        for field in fields {
+            dialect.omitted.remove(field);
+            if !self.accepts(endpoint, &dialect).await? {
+                dialect.omitted.insert(field);
             }
         }
-        for name in fields {
-            accepted.omitted.remove(name);
-            if self.refusal_of(endpoint, &accepted).await?.is_some() {
-                accepted.omitted.insert(name);
-            }
-        }
-        Ok(accepted)
+        Ok(dialect)
     }
 
-    /// Sends the probe in a dialect. Returns `None` if the server accepts it, and an error if that stays unknown.
-    async fn refusal_of(&self, endpoint: &Endpoint, dialect: &Dialect) -> Result<Option<RequestError>, RequestError> {
-        let send = || async {
+    /// The optional fields that the requests of this run have.
+    fn optional_fields_in_use(&self) -> Vec<&'static str> {
+        // A dialect changes the messages only to add a cache breakpoint.
+        let usual_form = RequestDialect::default().apply(&self.full_canary, &self.removed_fields);
+        let has_breakpoint = usual_form.body.get("messages") != self.full_canary.body.get("messages");
+
+        let mut fields = OPTIONAL_FIELDS.to_vec();
+        fields.retain(|field| {
+            let is_added_when_sent = *field == breakpoints::FIELD && has_breakpoint;
+            self.full_canary.body.contains_key(*field) || is_added_when_sent
+        });
+        fields
+    }
+
+    /// Returns an accepted dialect that omits all `fields`. It has the name for the token limit that the server takes.
+    async fn find_dialect_without(
+        &self,
+        fields: &[&'static str],
+        endpoint: &Endpoint,
+    ) -> Result<RequestDialect, RequestError> {
+        let bare = RequestDialect { omitted: fields.iter().copied().collect(), renames_limit: false };
+        let Some(refusal) = self.refusal_of(endpoint, &bare).await? else { return Ok(bare) };
+
+        let renamed = RequestDialect { renames_limit: true, ..bare.clone() };
+        if let Some(second_refusal) = self.refusal_of(endpoint, &renamed).await? {
+            return Err(refusal.with_message_of(&second_refusal));
+        }
+
+        // The first refusal may have come from a short outage.
+        if self.accepts(endpoint, &bare).await? {
+            return Ok(bare);
+        }
+
+        // The server may refuse only the high value of `max_tokens`, and ignore the other name. Renamed requests would
+        // then have no limit at all.
+        let mut with_low_limit = self.full_canary.clone();
+        with_low_limit.change_limit(|limit| limit.min(LOW_LIMIT));
+        if self.send_in_dialect(&bare, endpoint, &with_low_limit).await.is_ok() {
+            return Err(RequestError { is_too_long: true, ..refusal });
+        }
+        Ok(renamed)
+    }
+
+    async fn accepts(&self, endpoint: &Endpoint, dialect: &RequestDialect) -> Result<bool, RequestError> {
+        Ok(self.refusal_of(endpoint, dialect).await?.is_none())
+    }
+
+    /// Makes one trial, and repeats it after a rate limit. Returns the server's refusal, or `None` if the server
+    /// accepts the dialect. Fails if the trial shows neither.
+    async fn refusal_of(
+        &self,
+        endpoint: &Endpoint,
+        dialect: &RequestDialect,
+    ) -> Result<Option<RequestError>, RequestError> {
+        let send_trial = || async {
             if let Some(reason) = self.budget.why() {
                 return Err(RequestError::new(reason));
             }
             if self.budget.permit().is_revoked() {
                 return Err(RequestError::new("the run is stopped"));
             }
-            match self.send_in(dialect, endpoint, &self.probe).await {
+
+            match self.send_in_dialect(dialect, endpoint, &self.full_canary).await {
                 Ok(_) => Ok(None),
                 Err(error) if error.is_about_body() => Ok(Some(error)),
                 Err(error) => Err(error),
             }
         };
-        send.retry(PAUSES.with_factor(3.0).with_max_times(MAX_FAILURES as usize))
+
+        send_trial
+            .retry(PAUSES.with_factor(3.0).with_max_times(MAX_FAILURES as usize))
             .when(RequestError::is_rate_limit)
-            .adjust(|error, pause| pause.map(|usual| error.retry_after.unwrap_or(usual).min(MAX_RETRY_AFTER)))
+            .adjust(pause_after_rate_limit)
             .await
     }
+}
+
+/// Prefers the pause that the server asks for to the usual one. `usual_pause` is `None` when no retry is left.
+fn pause_after_rate_limit(error: &RequestError, usual_pause: Option<Duration>) -> Option<Duration> {
+    let pause = error.retry_after.unwrap_or(usual_pause?);
+    Some(pause.min(MAX_RETRY_AFTER))
 }

@@ -1,8 +1,11 @@
 //! Sends a request until it is answered, or until every server has failed on it.
+//!
+//! Each *try* waits for its turn on a server, sends the request, and examines the reply or the error.
 
 use std::time::{Duration, Instant};
 
 use backon::BackoffBuilder as _;
+use records::answering_models::AnsweringModels;
 use runtime::attempt::note_waiting;
 use tokio::time::{sleep, sleep_until, timeout_at};
 
@@ -13,54 +16,48 @@ use super::{
 };
 use crate::{
     budget::Usage,
-    dialect::Dialect,
+    dialect::RequestDialect,
     error::RequestError,
-    pool::{Lease, Peer, Pool},
+    pool::{PooledServer, ServerPool, SlotLease},
     rate_limiter::Reservation,
 };
 
-/// How often a waiting request looks whether it should give up.
-const LOOK_INTERVAL: Duration = Duration::from_millis(200);
+/// How often a waiting request checks whether it may be sent, or should give up.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How one request has fared so far.
-#[derive(Default)]
-struct Tries<'a> {
-    /// An entry for each time that a server has failed on it, but has answered others.
-    failures: Vec<&'a Peer>,
-    /// The servers that cannot answer it.
-    given_up: Vec<&'a Peer>,
-    /// Why they cannot. A timeout or a crash outweighs a refusal, because a later attempt may succeed.
+/// A request that has no answer yet, and what has happened to it so far.
+struct PendingRequest<'a> {
+    request: &'a Request,
+    check: Check<'a>,
+    deadline: Instant,
+    /// Has an entry for each time that a server has failed on this request while it answered others.
+    failures: Vec<&'a PooledServer>,
+    /// The servers that cannot answer this request.
+    given_up: Vec<&'a PooledServer>,
+    /// Why the servers in `given_up` cannot answer.
     cause: Option<CallError>,
     last_error: Option<String>,
 }
 
-impl<'a> Tries<'a> {
-    fn allows(&self, peer: &Peer) -> bool {
-        !self.given_up.iter().any(|given_up| std::ptr::eq(*given_up, peer))
-    }
-
-    fn failures_on(&self, peer: &Peer) -> u32 {
-        self.failures.iter().filter(|failed| std::ptr::eq(**failed, peer)).count() as u32
-    }
-
-    fn give_up(&mut self, peer: &'a Peer, cause: CallError) {
-        self.given_up.push(peer);
-        if !matches!(self.cause, Some(CallError::Failed { .. })) {
-            self.cause = Some(cause);
-        }
-    }
-
-    /// Whether some server could not answer the request, and no other one is worth waiting for.
-    fn are_exhausted(&self, pool: &Pool) -> bool {
-        self.cause.is_some() && !pool.peers().any(|peer| self.allows(peer) && peer.is_worth_waiting_for())
-    }
+/// The right to send one request now.
+struct SendingTurn<'a> {
+    lease: SlotLease<'a>,
+    reservation: Reservation<'a>,
 }
 
-/// What follows from sending a request once.
-enum Next {
+/// What follows from one try.
+enum AfterTry {
     Return(Box<Reply>),
     RetryAtOnce,
     RetryAfterPause,
+}
+
+/// Why a request stops waiting for its turn.
+enum EndOfWaiting {
+    /// Each server that is worth waiting for has failed on the request.
+    NoServerLeft,
+    /// The deadline has passed, the servers are down, or the run has stopped. The text says which.
+    Unavailable(String),
 }
 
 impl Client {
@@ -74,206 +71,310 @@ impl Client {
         if let Some(result) = self.ask_batches(request).await {
             return result;
         }
-        let check = check.filter(|_| !self.sends_batches());
-        if check.is_some() && self.budget.why().is_none() && !self.budget.permit().is_revoked() {
+
+        let check = if self.sends_batches() { None } else { check };
+        let is_running = || self.budget.why().is_none() && !self.budget.permit().is_revoked();
+        if check.is_some() && is_running() {
+            // An unusable answer can be blamed on its server only if the model is known to solve the easy task.
             let _ = timeout_at(deadline.into(), self.solves_easy_task()).await;
         }
 
-        let mut tries = Tries::default();
+        self.try_until_answered(PendingRequest::new(request, check, deadline)).await
+    }
+
+    async fn try_until_answered<'a>(&'a self, mut pending: PendingRequest<'a>) -> Result<Reply, CallError> {
+        // The jitter can double a pause.
         let mut pauses = PAUSES.with_max_delay(MAX_PAUSE / 2).without_max_times().build();
         let mut waiting_since = Instant::now();
+
         loop {
-            // Without a server, the function starts again later. Its answers so far are known then.
-            let (lease, reservation) = self.wait_for_turn(request, &mut tries, deadline).await?;
-            self.record(&lease.0.endpoint, &Usage::waited(waiting_since.elapsed()));
+            // If no turn comes, the caller starts its function again later, and reuses the answers that it has so far.
+            let turn = self.wait_for_turn(&mut pending).await?;
+            self.record_usage(&turn.lease.server.endpoint, &Usage::waited(waiting_since.elapsed()));
             note_waiting(waiting_since.elapsed());
 
-            let next = self.try_once(lease, reservation, request, check, &mut tries, deadline).await?;
+            let after_try = self.try_once(turn, &mut pending).await?;
             waiting_since = Instant::now();
-            match next {
-                Next::Return(reply) => return Ok(*reply),
-                Next::RetryAtOnce => {}
-                Next::RetryAfterPause => {
-                    let pause = pauses.next().unwrap_or(MAX_PAUSE);
-                    sleep_until((Instant::now() + pause).min(deadline).into()).await;
+
+            match after_try {
+                AfterTry::Return(reply) => return Ok(*reply),
+                AfterTry::RetryAtOnce => {}
+                AfterTry::RetryAfterPause => {
+                    let pause_end = Instant::now() + pauses.next().unwrap_or(MAX_PAUSE);
+                    sleep_until(pause_end.min(pending.deadline).into()).await;
                 }
             }
         }
+    }
+
+    /// Waits until the request may be sent. Fails if it has to give up first.
+    async fn wait_for_turn<'a>(&'a self, pending: &mut PendingRequest<'a>) -> Result<SendingTurn<'a>, CallError> {
+        let end = tokio::select! {
+            biased;
+            end = self.wait_for_reason_to_give_up(pending) => end,
+            turn = self.acquire_turn(pending) => {
+                // The budget may have been used up a moment ago.
+                return match self.budget.why() {
+                    Some(reason) => Err(unavailable(reason)),
+                    None => Ok(turn),
+                };
+            }
+        };
+
+        let cause = pending.cause.take();
+        match end {
+            EndOfWaiting::NoServerLeft => Err(cause.unwrap_or_else(|| unavailable(String::new()))),
+            EndOfWaiting::Unavailable(reason) => match cause {
+                // The caller's next attempt would begin with the same servers, so this attempt must count as failed.
+                Some(failure @ CallError::Failed { .. }) if Instant::now() >= pending.deadline => Err(failure),
+                _ => Err(unavailable(reason)),
+            },
+        }
+    }
+
+    /// Waits for the run's permit to spend tokens, for a free server, and for the rate limiter.
+    async fn acquire_turn<'a>(&'a self, pending: &PendingRequest<'a>) -> SendingTurn<'a> {
+        loop {
+            while !self.budget.is_permitted() {
+                sleep(POLL_INTERVAL).await;
+            }
+
+            let lease = self.pool.lease(pending.request.step, |server| pending.may_go_to(server)).await;
+            let reservation = lease.server.wait_for_rate_limiter(pending.request).await;
+
+            // The permit may have expired while the request waited.
+            if self.budget.is_permitted() {
+                return SendingTurn { lease, reservation };
+            }
+        }
+    }
+
+    async fn wait_for_reason_to_give_up(&self, pending: &PendingRequest<'_>) -> EndOfWaiting {
+        while !pending.has_no_server_left(&self.pool) {
+            self.halt_run_after_lasting_outage();
+            if let Some(reason) = self.reason_to_give_up(pending) {
+                return EndOfWaiting::Unavailable(reason);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        EndOfWaiting::NoServerLeft
+    }
+
+    /// A worker of a fleet never halts, because its servers may get a new key or model, and others may serve the run.
+    fn halt_run_after_lasting_outage(&self) {
+        if let Some(outage) = self.pool.lasting_outage()
+            && !self.is_in_fleet
+        {
+            self.budget.halt(&outage);
+        }
+    }
+
+    fn reason_to_give_up(&self, pending: &PendingRequest<'_>) -> Option<String> {
+        if self.budget.permit().is_revoked() {
+            return Some(self.budget.why().unwrap_or_else(|| "the run is stopped".into()));
+        }
+        if let Some(reason) = self.budget.why() {
+            return Some(reason);
+        }
+
+        let has_waited_enough = self.is_down() || Instant::now() >= pending.deadline;
+        if !has_waited_enough {
+            return None;
+        }
+        let problem = pending.last_error.clone().or_else(|| self.pool.outage());
+        Some(problem.unwrap_or_else(|| "every LLM server is busy or fails".into()))
     }
 
     async fn try_once<'a>(
         &'a self,
-        lease: Lease<'a>,
-        reservation: Reservation<'a>,
-        request: &Request,
-        check: Check<'_>,
-        tries: &mut Tries<'a>,
-        deadline: Instant,
-    ) -> Result<Next, CallError> {
-        let peer = lease.0;
-        let (sent, dialect) = (Instant::now(), peer.endpoint.dialect());
-        let result = self.send_unless_hung(&dialect, peer, request).await;
+        turn: SendingTurn<'a>,
+        pending: &mut PendingRequest<'a>,
+    ) -> Result<AfterTry, CallError> {
+        let SendingTurn { lease, reservation } = turn;
+        let server = lease.server;
+        let sent_at = Instant::now();
+        let dialect = server.endpoint.dialect();
+
+        let result = self.send_unless_hung(&dialect, server, pending.request).await;
         drop(reservation);
-
-        let reply = match result {
-            None => return Ok(Next::RetryAtOnce),
-            Some(Ok(reply)) => reply,
-            Some(Err(error)) if self.has_adapted(peer, &error, &dialect, deadline).await? => {
-                return Ok(Next::RetryAtOnce);
-            }
-            Some(Err(error)) => return self.take_error(peer, request, &error, sent, tries, deadline).await,
+        let Some(result) = result else {
+            return Ok(AfterTry::RetryAtOnce); // the server hangs
         };
-        if reply.is_empty(request) && !self.answers_others(peer, request, sent, deadline).await {
-            tries.last_error = Some("the LLM server gives empty answers".into());
-            return Ok(self.retry(peer, Next::RetryAfterPause));
-        }
 
-        peer.record_answer(sent);
-        peer.record_step(request.step, true);
-        peer.endpoint.traffic().end_streak(|| request.hash());
-        if let Some(problem) = self.cut_prompt(&peer.endpoint, request, &reply).await {
-            tries.give_up(peer, CallError::Refused(problem));
-            return Ok(Next::RetryAtOnce);
-        }
-
-        drop(lease);
-        let is_of_model = match &reply.model {
-            Some(name) => peer.circuit.accepts_name(name).await,
-            None => true,
-        };
-        if is_of_model && self.is_final(peer, &reply, check, sent, deadline).await {
-            self.record_name(request, &reply);
-            return Ok(Next::Return(Box::new(reply)));
-        }
-        Ok(self.retry(peer, Next::RetryAtOnce))
-    }
-
-    fn retry(&self, peer: &Peer, next: Next) -> Next {
-        self.record(&peer.endpoint, &Usage { retries: 1, ..Usage::default() });
-        next
-    }
-
-    /// After a refusal, finds out whether the server takes other fields, or has no room for any request of this client.
-    /// The test request at the start may have been left out, or the server was not ready for it.
-    async fn has_adapted(
-        &self,
-        peer: &Peer,
-        error: &RequestError,
-        dialect: &Dialect,
-        deadline: Instant,
-    ) -> Result<bool, CallError> {
-        if error.is_too_long || !error.is_about_body() || peer.is_resting() {
-            return Ok(false);
-        }
-        match timeout_at(deadline.into(), self.negotiate(&peer.endpoint)).await {
-            Ok(Ok(())) => Ok(peer.endpoint.dialect() != *dialect),
-            Ok(Err(error)) if error.is_too_long => self.leave_out(peer, &error.to_string()).map(|()| true),
-            _ => Ok(false),
-        }
-    }
-
-    async fn take_error<'a>(
-        &'a self,
-        peer: &'a Peer,
-        request: &Request,
-        error: &RequestError,
-        sent: Instant,
-        tries: &mut Tries<'a>,
-        deadline: Instant,
-    ) -> Result<Next, CallError> {
-        tries.last_error = Some(error.to_string());
-        let failed = FailedTry { peer, request, error, sent, earlier_failures: tries.failures_on(peer), deadline };
-        match self.find_blame(failed).await? {
-            Blame::ServerOrRun => {}
-            Blame::Undecided => tries.failures.push(peer),
-            Blame::RequestOnThisServer => {
-                let cause = error.blamed_on_request();
-                if matches!(cause, CallError::Failed { .. }) {
-                    peer.record_step(request.step, false);
+        match result {
+            Ok(reply) => Ok(self.examine_reply(reply, lease, sent_at, pending).await),
+            Err(error) => {
+                if self.adapt_after_refusal(server, &error, &dialect, pending.deadline).await? {
+                    return Ok(AfterTry::RetryAtOnce);
                 }
-                tries.give_up(peer, cause);
-                return Ok(Next::RetryAtOnce);
+                self.examine_error(&error, server, sent_at, pending).await
             }
         }
-        Ok(self.retry(peer, Next::RetryAfterPause))
     }
 
-    /// Waits for a free server, for the rate limiter, and for the permit to send a request.
-    async fn wait_for_turn<'a>(
-        &'a self,
-        request: &Request,
-        tries: &mut Tries<'a>,
-        deadline: Instant,
-    ) -> Result<(Lease<'a>, Reservation<'a>), CallError> {
-        let permitted = async {
-            loop {
-                while !self.budget.is_permitted() {
-                    sleep(LOOK_INTERVAL).await;
-                }
-                let lease = self.pool.lease(request.step, |peer| tries.allows(peer)).await;
-                let reservation = lease.0.wait_for_rate_limiter(request).await;
-                if self.budget.is_permitted() {
-                    return (lease, reservation);
-                }
-            }
-        };
-        let given_up = async {
-            while !tries.are_exhausted(&self.pool) {
-                if let Some(reason) = self.reason_to_give_up(deadline, tries.last_error.as_deref()) {
-                    return Some(reason);
-                }
-                sleep(LOOK_INTERVAL).await;
-            }
-            None
-        };
-        let reason = tokio::select! {
-            biased;
-            reason = given_up => reason,
-            // The budget may have been used up a moment ago.
-            turn = permitted => return self.budget.why().map_or(Ok(turn), |reason| Err(unavailable(reason))),
-        };
-
-        Err(match (tries.cause.take(), reason) {
-            (Some(cause), None) => cause,
-            // The next attempt would begin with the same servers, so this one must count.
-            (Some(cause @ CallError::Failed { .. }), _) if Instant::now() >= deadline => cause,
-            (_, reason) => unavailable(reason.unwrap_or_default()),
-        })
-    }
-
-    fn reason_to_give_up(&self, deadline: Instant, last_error: Option<&str>) -> Option<String> {
-        // A worker waits instead, because its servers may get a new key or model, and others may serve the run.
-        if let Some(outage) = self.pool.lasting_outage().filter(|_| !self.is_in_fleet) {
-            self.budget.halt(&outage);
-        }
-        if self.budget.permit().is_revoked() {
-            return Some(self.budget.why().unwrap_or_else(|| "the run is stopped".into()));
-        }
-        let has_waited_enough = self.is_down() || Instant::now() >= deadline;
-        let problem = || {
-            let last_error = last_error.map(str::to_owned).or_else(|| self.pool.outage());
-            last_error.unwrap_or_else(|| "every LLM server is busy or fails".into())
-        };
-        self.budget.why().or_else(|| has_waited_enough.then(problem))
-    }
-
-    /// Sends a request once, and gives it up if its server hangs while another one could answer it.
+    /// Sends a request once. Returns `None` if the server hangs while another one could answer the request.
     async fn send_unless_hung(
         &self,
-        dialect: &Dialect,
-        peer: &Peer,
+        dialect: &RequestDialect,
+        server: &PooledServer,
         request: &Request,
     ) -> Option<Result<Reply, RequestError>> {
-        let sent = Instant::now();
-        let hung = async {
-            while !peer.circuit.with(|breaker| breaker.has_hung_since(sent)) {
+        let sent_at = Instant::now();
+        let hang = async {
+            while !server.circuit.with_breaker(|breaker| breaker.has_hung_since(sent_at)) {
                 sleep(MAX_DOWNTIME / 5).await;
             }
         };
-        peer.circuit.prober.charge_to(&self.meter);
+
+        server.circuit.prober.charge_to(&self.meter);
         tokio::select! {
-            result = self.send_in(dialect, &peer.endpoint, request) => Some(result),
-            () = hung => None,
+            result = self.send_in_dialect(dialect, &server.endpoint, request) => Some(result),
+            () = hang => None,
         }
+    }
+
+    /// Decides whether a reply goes to the caller, or the request is sent again.
+    async fn examine_reply<'a>(
+        &self,
+        reply: Reply,
+        lease: SlotLease<'a>,
+        sent_at: Instant,
+        pending: &mut PendingRequest<'a>,
+    ) -> AfterTry {
+        let PendingRequest { request, check, deadline, .. } = *pending;
+        let server = lease.server;
+
+        if reply.is_empty(request) && !self.answers_others(server, request, sent_at, deadline).await {
+            pending.last_error = Some("the LLM server gives empty answers".into());
+            self.count_retry(server);
+            return AfterTry::RetryAfterPause;
+        }
+
+        server.record_answer(sent_at);
+        server.record_step_answer(request.step);
+        server.endpoint.traffic().end_streak(|| request.hash());
+
+        if let Some(problem) = self.detect_cut_prompt(&server.endpoint, request, &reply).await {
+            pending.give_up_on(server, CallError::Refused(problem));
+            return AfterTry::RetryAtOnce;
+        }
+
+        // The remaining checks may wait for a probe. Another request can use the server's slot meanwhile.
+        drop(lease);
+        let is_from_right_model = match &reply.model {
+            Some(name) => server.circuit.accepts_name(name).await,
+            None => true,
+        };
+        if is_from_right_model && self.can_trust_reply(server, &reply, check, sent_at, deadline).await {
+            self.record_model_name(request, &reply);
+            return AfterTry::Return(Box::new(reply));
+        }
+
+        self.count_retry(server);
+        AfterTry::RetryAtOnce
+    }
+
+    /// After a server has refused the body of a request, finds out which fields the server takes. The client may not
+    /// know that yet, because the test request at the start was left out or came before the server was ready.
+    ///
+    /// Returns true if the next try will differ: it has other fields, or this server gets no more requests because it
+    /// has no room for `--max-tokens`.
+    async fn adapt_after_refusal(
+        &self,
+        server: &PooledServer,
+        error: &RequestError,
+        used_dialect: &RequestDialect,
+        deadline: Instant,
+    ) -> Result<bool, CallError> {
+        let other_fields_may_help = error.is_about_body() && !error.is_too_long;
+        if !other_fields_may_help || server.is_resting() {
+            return Ok(false);
+        }
+
+        let Ok(negotiated) = timeout_at(deadline.into(), self.negotiate(&server.endpoint)).await else {
+            return Ok(false); // the deadline has passed
+        };
+        match negotiated {
+            Ok(()) => Ok(server.endpoint.dialect() != *used_dialect),
+            Err(refusal) if refusal.is_too_long => {
+                self.exclude_server(server, &refusal.to_string())?;
+                Ok(true)
+            }
+            Err(_) => Ok(false),
+        }
+    }
+
+    /// Finds out who is to blame for an error, and decides how the request goes on.
+    async fn examine_error<'a>(
+        &self,
+        error: &RequestError,
+        server: &'a PooledServer,
+        sent_at: Instant,
+        pending: &mut PendingRequest<'a>,
+    ) -> Result<AfterTry, CallError> {
+        let PendingRequest { request, deadline, .. } = *pending;
+        pending.last_error = Some(error.to_string());
+        let earlier_failures = pending.failures_on(server);
+
+        match self.find_blame(FailedTry { server, request, error, sent_at, earlier_failures, deadline }).await? {
+            Blame::ServerOrRun => {}
+            Blame::Undecided => pending.failures.push(server),
+            Blame::RequestOnThisServer => {
+                let cause = error.blamed_on_request();
+                if matches!(cause, CallError::Failed { .. }) {
+                    server.record_step_failure(request.step);
+                }
+                pending.give_up_on(server, cause);
+                return Ok(AfterTry::RetryAtOnce);
+            }
+        }
+
+        self.count_retry(server);
+        Ok(AfterTry::RetryAfterPause)
+    }
+
+    fn count_retry(&self, server: &PooledServer) {
+        self.record_usage(&server.endpoint, &Usage { retries: 1, ..Usage::default() });
+    }
+
+    /// Counts an answer under the name that the server has given its model. A request without a step only tests a
+    /// server, and is not counted.
+    fn record_model_name(&self, request: &Request, reply: &Reply) {
+        if let Some(name) = &reply.model
+            && request.step.is_some()
+        {
+            let answered_by = AnsweringModels::of_answer(&self.model, name);
+            self.budget.spend(&Usage { answered_by, ..Usage::default() });
+        }
+    }
+}
+
+impl<'a> PendingRequest<'a> {
+    fn new(request: &'a Request, check: Check<'a>, deadline: Instant) -> Self {
+        Self { request, check, deadline, failures: Vec::new(), given_up: Vec::new(), cause: None, last_error: None }
+    }
+
+    fn may_go_to(&self, server: &PooledServer) -> bool {
+        !self.given_up.iter().any(|given_up| std::ptr::eq(*given_up, server))
+    }
+
+    fn failures_on(&self, server: &PooledServer) -> u32 {
+        self.failures.iter().filter(|failed| std::ptr::eq(**failed, server)).count() as u32
+    }
+
+    fn give_up_on(&mut self, server: &'a PooledServer, cause: CallError) {
+        self.given_up.push(server);
+
+        // A timeout or a crash stays the cause even if another server refuses, because a later attempt may succeed.
+        let has_failed_before = matches!(self.cause, Some(CallError::Failed { .. }));
+        if !has_failed_before {
+            self.cause = Some(cause);
+        }
+    }
+
+    /// Whether some server could not answer the request, and no other one is worth waiting for.
+    fn has_no_server_left(&self, pool: &ServerPool) -> bool {
+        let may_still_answer = |server: &PooledServer| self.may_go_to(server) && server.is_worth_waiting_for();
+        self.cause.is_some() && !pool.members().any(may_still_answer)
     }
 }

@@ -1,81 +1,115 @@
 //! Raises the token limit for models that use it up for thinking.
+//!
+//! A *factor* in this module is a multiple of `--max-tokens`.
 
 use std::{
-    sync::atomic::Ordering,
+    sync::atomic::{AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
-use super::{CallError, Check, Client, MAX_WAIT, Reply, Request, unavailable};
+use tokio::sync::OnceCell;
 
-/// The limit grows by `STEP` at a time, up to `MAX_FACTOR` times `--max-tokens`.
-const STEP: u64 = 4;
+use super::{CallError, Check, Client, Reply, Request, unavailable};
+use crate::{recent::RecentReplies, settings::MAX_WAIT};
+
+/// Each raise multiplies the limit by `GROWTH`, up to `MAX_FACTOR` times `--max-tokens`.
+const GROWTH: u64 = 4;
 const MAX_FACTOR: u64 = 16;
 
-/// Says that thinking has used up a limit.
-pub(super) fn only_thoughts(limit: &str) -> String {
-    format!(
-        "the model used all {limit} tokens for thinking and gave no answer: start a new run with a higher \
-         --max-tokens, or with less thinking (--extra-body)"
-    )
+/// What a client has learnt about the thinking of its model.
+#[derive(Debug, Default)]
+pub(super) struct ThinkingObservations {
+    /// The highest factor with which the model has answered. It is 0 until the first answer.
+    limit_factor: AtomicU64,
+    /// Whether the model answers the client's easy request. This is asked only after another request has got nothing
+    /// but thoughts.
+    answers_easy_request: OnceCell<bool>,
+    /// Whether the chat template opens `<think>`, so that thoughts begin without a tag.
+    pub template_opens_thoughts: OnceCell<bool>,
+    /// The number of answers that thinking has not cut off.
+    uncut_answers: AtomicU64,
+    /// The tokens that the model has used for thinking before those answers.
+    thinking_tokens: AtomicU64,
+    /// The replies for which a limit was too low. A function that passes its deadline starts again, and need not pay
+    /// for them again. They are never saved to disk, because the server may think less in a later process.
+    cut_replies: RecentReplies,
 }
 
-/// The reply to the highest limit that was tried.
+impl ThinkingObservations {
+    pub fn limit_factor(&self) -> u64 {
+        self.limit_factor.load(Ordering::Relaxed)
+    }
+}
+
+/// How far raising the limit has got for one request.
+#[derive(Default)]
 struct RaisedReply {
+    /// The reply to the highest limit that was answered. Its token counts include those of the lower limits.
     reply: Reply,
-    /// The highest multiple of the limit that was too low.
-    factor: u64,
+    /// The highest factor that was too low, or 0.
+    too_low_factor: u64,
     /// Set if the reply is cut off, and the servers have refused a higher limit.
     refusal: Option<String>,
 }
 
+impl RaisedReply {
+    fn replace_reply(&mut self, mut reply: Reply) {
+        reply.prompt_tokens += self.reply.prompt_tokens;
+        reply.completion_tokens += self.reply.completion_tokens;
+        self.reply = reply;
+    }
+}
+
 impl Client {
-    /// The tokens that the model has used for thinking before an answer, on average.
-    pub fn usual_thoughts(&self) -> u64 {
-        let [answers, tokens] = self.thoughts.each_ref().map(|sum| sum.load(Ordering::Relaxed));
-        tokens / answers.max(1)
+    /// Lets the token limit rise for a model that thinks. `easy_prompt` must resemble the real prompts, and be so easy
+    /// that every usable model answers it.
+    pub fn with_rising_limit(self, easy_prompt: &str) -> Self {
+        Self { easy_request: Some(self.request(easy_prompt, 1)), ..self }
     }
 
-    /// A timeout grows with a raised limit, as far as a worker may keep its function.
-    pub(super) fn with_time_to_think(&self, request: &Request, timeout: Duration) -> Duration {
-        let factor = request.limit().zip(self.canary.limit()).map_or(1, |(own, usual)| own / usual.max(1));
-        if factor < STEP {
-            return timeout;
-        }
-        timeout.saturating_mul(factor as u32).min(2 * MAX_WAIT)
-    }
-
-    /// Gets an answer with as many tokens as the model needs. If no limit is enough, the reply has only thoughts. If not
-    /// even `easy` gets an answer, the model is at fault, and the run stops.
-    pub(super) async fn ask_with_room(
+    /// Gets an answer with as many tokens as the model needs. If no limit is enough, the reply has only thoughts.
+    ///
+    /// If not even `easy_request` gets an answer, the model is at fault, and the run stops.
+    pub(super) async fn ask_with_rising_limit(
         &self,
         request: &Request,
-        easy: &Request,
+        easy_request: &Request,
         check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        let RaisedReply { reply, factor, refusal } = self.raise_limit(request, check, deadline).await?;
-        // A server with a larger context may have room for the whole answer.
-        let refusal = refusal.filter(|_| self.has_other_workers());
-        let unless_refused = |reply| refusal.map_or(Ok(reply), |reason| Err(CallError::Refused(reason)));
-        if !reply.has_only_thoughts() {
-            return unless_refused(reply);
+        let RaisedReply { reply, too_low_factor, refusal } = self.raise_limit(request, check, deadline).await?;
+        let has_other_workers = self.has_other_workers();
+
+        if reply.has_only_thoughts() && !self.model_can_answer(easy_request, deadline).await? {
+            let highest_limit = request.limit().map(|limit| limit.saturating_mul(too_low_factor).to_string());
+            let reason = only_thoughts(highest_limit.as_deref().unwrap_or("its"));
+            self.budget.halt(&reason);
+            return Err(unavailable(reason));
         }
-        // This process may have seen no answer only because the others were stored or cached.
-        let ask_easy = async || Ok(!self.raise_limit(easy, None, deadline).await?.reply.has_only_thoughts());
-        if self.limit_factor.load(Ordering::Relaxed) > 0 || *self.answers_easy_request.get_or_try_init(ask_easy).await?
-        {
-            return unless_refused(reply);
+
+        match refusal {
+            // Another worker may have a server with a larger context, which has room for the whole answer.
+            Some(reason) if has_other_workers => Err(CallError::Refused(reason)),
+            _ => Ok(reply),
         }
-        let limit = request.limit().map_or("its".to_owned(), |limit| limit.saturating_mul(factor).to_string());
-        let reason = only_thoughts(&limit);
-        self.budget.halt(&reason);
-        Err(unavailable(reason))
     }
 
-    /// Sends a request, and again with a higher limit while thinking leaves no room for the answer. Later requests start
-    /// with the limit that was enough.
-    ///
-    /// A function that passes its deadline starts again. It does not pay again for the limits that were too low then.
+    /// Whether the model ever gets past its thoughts.
+    async fn model_can_answer(&self, easy_request: &Request, deadline: Instant) -> Result<bool, CallError> {
+        let has_answered = self.thinking.limit_factor() > 0;
+        if has_answered {
+            return Ok(true);
+        }
+
+        // This process may have seen no answer only because all other answers were stored or cached.
+        let ask_easy_request = async || {
+            let raised = self.raise_limit(easy_request, None, deadline).await?;
+            Ok(!raised.reply.has_only_thoughts())
+        };
+        self.thinking.answers_easy_request.get_or_try_init(ask_easy_request).await.copied()
+    }
+
+    /// Sends a request, and repeats it with a higher limit while thinking leaves no room for the answer.
     async fn raise_limit(
         &self,
         request: &Request,
@@ -84,65 +118,120 @@ impl Client {
     ) -> Result<RaisedReply, CallError> {
         let mut factor = self.first_factor(request).await;
         let mut max_factor = if request.limit().is_some() { MAX_FACTOR } else { 1 };
-        let (mut too_low, mut last) = (0, Reply::default());
-        let mut refusal = None;
-        while factor > too_low {
-            let raised = raised(request, factor);
-            let known = self.cut_by_thinking.get(&raised.hash());
-            match if let Some(reply) = known { Ok(reply) } else { self.ask_servers(&raised, check, deadline).await } {
+        let mut so_far = RaisedReply::default();
+
+        while factor > so_far.too_low_factor {
+            let raised_request = request.with_limit_times(factor);
+            match self.reuse_cut_reply_or_ask(&raised_request, check, deadline).await {
                 Ok(mut reply) => {
-                    if let Err(error) = self.tag_thoughts(&mut reply, deadline).await {
-                        self.cut_by_thinking.put(raised.hash(), &reply);
-                        return Err(error);
-                    }
-                    let is_cut = reply.is_cut_by_thinking(&raised);
-                    if is_cut {
-                        self.cut_by_thinking.put(raised.hash(), &reply);
-                    } else {
-                        let [answers, tokens] = &self.thoughts;
-                        answers.fetch_add(1, Ordering::Relaxed);
-                        tokens.fetch_add(reply.thinking_tokens(), Ordering::Relaxed);
-                    }
-                    reply.prompt_tokens += last.prompt_tokens;
-                    reply.completion_tokens += last.completion_tokens;
-                    last = reply;
+                    let is_cut = self.examine_thoughts(&raised_request, &mut reply, deadline).await?;
+                    so_far.replace_reply(reply);
                     if !is_cut {
-                        refusal = None;
-                        if self.limit_factor.fetch_max(factor, Ordering::Relaxed).max(1) < factor {
-                            let limit = raised.limit().unwrap_or_default();
-                            tracing::warn!("the model uses up --max-tokens for thinking; the limit is now {limit}");
-                        }
-                        break;
+                        self.remember_sufficient_factor(factor, &raised_request);
+                        return Ok(RaisedReply { refusal: None, ..so_far });
                     }
-                    too_low = factor;
+                    so_far.too_low_factor = factor;
                 }
-                // The limit may be more than the model's context holds.
+                // The raised limit may be more than the model's context holds, so half of it is tried next.
                 Err(CallError::Refused(reason)) if factor > 1 => {
                     max_factor = factor / 2;
-                    refusal = Some(reason);
+                    so_far.refusal = Some(reason);
                 }
                 Err(error) => return Err(error),
             }
-            factor = (factor * STEP).min(max_factor);
+            factor = (factor * GROWTH).min(max_factor);
         }
-        Ok(RaisedReply { reply: last, factor: too_low, refusal })
+        Ok(so_far)
     }
 
-    /// The multiple of the limit to begin with. It may have risen since a batch has answered this request with a lower one.
+    /// The factor to begin with. This is usually the one that was enough for earlier requests. But if a batch has
+    /// answered this request already, its factor is used, so that the answer is found.
     async fn first_factor(&self, request: &Request) -> u64 {
         if let Some(batches) = &self.batches {
-            for factor in (0..=MAX_FACTOR.ilog2()).map(|exponent| 1 << exponent) {
-                if batches.answer(&raised(request, factor)).await.is_some() {
+            let powers_of_two = (0..=MAX_FACTOR.ilog2()).map(|exponent| 1 << exponent);
+            for factor in powers_of_two {
+                if batches.answer(&request.with_limit_times(factor)).await.is_some() {
                     return factor;
                 }
             }
         }
-        self.limit_factor.load(Ordering::Relaxed).max(1)
+        self.thinking.limit_factor().max(1)
+    }
+
+    async fn reuse_cut_reply_or_ask(
+        &self,
+        request: &Request,
+        check: Check<'_>,
+        deadline: Instant,
+    ) -> Result<Reply, CallError> {
+        match self.thinking.cut_replies.get(&request.hash()) {
+            Some(reply) => Ok(reply),
+            None => self.ask_servers(request, check, deadline).await,
+        }
+    }
+
+    /// Tags and counts the thoughts in a reply. Returns whether they have cut off the answer.
+    async fn examine_thoughts(
+        &self,
+        request: &Request,
+        reply: &mut Reply,
+        deadline: Instant,
+    ) -> Result<bool, CallError> {
+        if let Err(error) = self.tag_thoughts(reply, deadline).await {
+            // The reply is paid for, so the next attempt reuses it.
+            self.thinking.cut_replies.put(request.hash(), reply);
+            return Err(error);
+        }
+
+        if reply.is_cut_by_thinking(request) {
+            self.thinking.cut_replies.put(request.hash(), reply);
+            return Ok(true);
+        }
+
+        self.thinking.uncut_answers.fetch_add(1, Ordering::Relaxed);
+        self.thinking.thinking_tokens.fetch_add(reply.thinking_tokens(), Ordering::Relaxed);
+        Ok(false)
+    }
+
+    /// Lets later requests begin with a factor that was enough.
+    fn remember_sufficient_factor(&self, factor: u64, raised_request: &Request) {
+        let earlier_factor = self.thinking.limit_factor.fetch_max(factor, Ordering::Relaxed);
+        if factor > earlier_factor.max(1) {
+            let limit = raised_request.limit().unwrap_or_default();
+            tracing::warn!("the model uses up --max-tokens for thinking; the limit is now {limit}");
+        }
+    }
+
+    /// The tokens that the model has used for thinking before an answer, on average.
+    pub fn usual_thoughts(&self) -> u64 {
+        let answers = self.thinking.uncut_answers.load(Ordering::Relaxed);
+        let tokens = self.thinking.thinking_tokens.load(Ordering::Relaxed);
+        tokens / answers.max(1)
+    }
+
+    /// Whether a request has a higher token limit than `--max-tokens`.
+    pub(super) fn has_raised_limit(&self, request: &Request) -> bool {
+        request.limit() > self.canary.limit()
+    }
+
+    /// Multiplies a timeout by the factor of a raised limit, but not beyond the time that a worker may keep its
+    /// function.
+    pub(super) fn with_time_to_think(&self, request: &Request, timeout: Duration) -> Duration {
+        let Some(limit) = request.limit() else { return timeout };
+        let Some(usual_limit) = self.canary.limit() else { return timeout };
+
+        let factor = limit / usual_limit.max(1);
+        if factor < GROWTH {
+            return timeout;
+        }
+        timeout.saturating_mul(factor as u32).min(2 * MAX_WAIT)
     }
 }
 
-fn raised(request: &Request, factor: u64) -> Request {
-    let mut raised = request.clone();
-    raised.change_limit(|limit| limit.saturating_mul(factor));
-    raised
+/// The message for a model that has used up a limit by thinking. `limit` is a number, or the word "its".
+pub(super) fn only_thoughts(limit: &str) -> String {
+    format!(
+        "the model used all {limit} tokens for thinking and gave no answer: start a new run with a higher \
+         --max-tokens, or with less thinking (--extra-body)"
+    )
 }

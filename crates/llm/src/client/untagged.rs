@@ -1,7 +1,8 @@
-//! Recognises thoughts that the chat template has opened.
+//! Recognises thoughts that lack their opening tag.
 //!
-//! A server without a reasoning parser returns them with no tag until `</think>`. If they are cut off, they look like an
-//! answer. Only a complete reply of the same model shows what they are.
+//! Some chat templates end the prompt with `<think>`. A server without a reasoning parser then returns the thoughts
+//! with no tag until `</think>`. If they are cut off before that, they look like an answer. Only a complete reply of
+//! the same model shows whether its template works like this.
 
 use std::time::Instant;
 
@@ -10,42 +11,62 @@ use python::answer::Parts;
 use super::{CallError, Client, Reply};
 use crate::settings::Api;
 
-const OPENING: &str = "<think>";
-/// Some models think for long even about the canary. It gets these multiples of the token limit.
+const OPENING_TAG: &str = "<think>";
+const CLOSING_TAG: &str = "</think>";
+
+/// The canary, a request with a harmless prompt, is sent with these multiples of the token limit until its reply is
+/// complete. Some models think for long even about that prompt.
 const CANARY_FACTORS: [u64; 5] = [1, 2, 4, 8, 16];
-/// A reply to the canary that has not ended after so many bytes counts as thoughts.
+
+/// A reply to the canary that has not ended after this many bytes counts as thoughts.
 const ENDLESS_BYTES: usize = 6_000;
 
+/// The answers to our prompts begin in one of these ways, whereas thoughts are prose. Under a JSON schema, a server
+/// without a reasoning parser lets the model begin with its answer at once.
+const STARTS_OF_ANSWERS: [&str; 4] = ["```", "{", "examples", "verdict:"];
+
 impl Client {
-    /// Puts the opening tag before each text of a reply that was cut off within such thoughts.
+    /// Puts the opening tag before each text of a reply that was cut off within untagged thoughts.
     pub(super) async fn tag_thoughts(&self, reply: &mut Reply, deadline: Instant) -> Result<(), CallError> {
         if has_only_closing_tag(&reply.text) {
-            let _ = self.opens_thoughts.set(true); // it may be known already
+            let _ = self.thinking.template_opens_thoughts.set(true); // fails only if it is known already
         }
-        if self.canary.api != Api::Chat || !reply.reasoning.is_empty() {
+
+        let has_chat_template = self.canary.api == Api::Chat;
+        let has_reasoning_parser = !reply.reasoning.is_empty();
+        if !has_chat_template || has_reasoning_parser {
             return Ok(());
         }
-        let further = reply.further.iter_mut().map(|choice| (&mut choice.text, &choice.finish_reason));
-        for (text, finish_reason) in Vec::from_iter(further.chain([(&mut reply.text, &reply.finish_reason)])) {
-            if finish_reason == "length"
-                && may_be_thoughts(text)
-                && *self.opens_thoughts.get_or_try_init(|| self.has_canary_thoughts(deadline)).await?
-            {
-                *text = format!("{OPENING}\n{text}");
-            }
+
+        for choice in &mut reply.further {
+            self.tag_text(&mut choice.text, &choice.finish_reason, deadline).await?;
+        }
+        self.tag_text(&mut reply.text, &reply.finish_reason, deadline).await
+    }
+
+    async fn tag_text(&self, text: &mut String, finish_reason: &str, deadline: Instant) -> Result<(), CallError> {
+        if !may_be_cut_thoughts(text, finish_reason) {
+            return Ok(());
+        }
+
+        let find_out = || self.canary_gets_untagged_thoughts(deadline);
+        let template_opens_thoughts = *self.thinking.template_opens_thoughts.get_or_try_init(find_out).await?;
+        if template_opens_thoughts {
+            *text = format!("{OPENING_TAG}\n{text}");
         }
         Ok(())
     }
 
-    async fn has_canary_thoughts(&self, deadline: Instant) -> Result<bool, CallError> {
+    async fn canary_gets_untagged_thoughts(&self, deadline: Instant) -> Result<bool, CallError> {
         for factor in CANARY_FACTORS {
-            let mut canary = self.canary.clone();
-            canary.change_limit(|limit| limit.saturating_mul(factor));
+            let canary = self.canary.with_limit_times(factor);
             let reply = match self.ask_servers(&canary, None, deadline).await {
+                Ok(reply) => reply,
                 Err(CallError::Refused(_)) => break,
-                reply => reply?,
+                Err(error) => return Err(error),
             };
-            if reply.finish_reason != "length" || !may_be_thoughts(&reply.text) {
+
+            if !may_be_cut_thoughts(&reply.text, &reply.finish_reason) {
                 return Ok(has_only_closing_tag(&reply.text));
             }
             if reply.text.len() > ENDLESS_BYTES {
@@ -56,14 +77,24 @@ impl Client {
     }
 }
 
+/// Whether a text ends thoughts that it has never opened.
 fn has_only_closing_tag(text: &str) -> bool {
-    // A tag in a string of some code is part of the answer.
-    text.contains("</think>") && !text.trim_start().starts_with(OPENING) && !Parts::of(text).text.contains("</think>")
+    if !text.contains(CLOSING_TAG) || text.trim_start().starts_with(OPENING_TAG) {
+        return false;
+    }
+
+    // A tag within a string of some code ends no thoughts. `Parts` leaves such a tag in the answer.
+    let answer = Parts::of(text).text;
+    !answer.contains(CLOSING_TAG)
 }
 
-/// Thoughts are prose. Under a JSON schema, such a server lets the model begin with its answer.
-fn may_be_thoughts(text: &str) -> bool {
+/// Whether a text has reached the token limit, and is prose without any marked thoughts.
+fn may_be_cut_thoughts(text: &str, finish_reason: &str) -> bool {
     let text = text.trim_start();
-    let is_answer = ["```", "{", "examples", "verdict:"].iter().any(|start| text.starts_with(start));
-    !text.is_empty() && !is_answer && !has_only_closing_tag(text) && Parts::of(text).thoughts.is_empty()
+    if finish_reason != "length" || text.is_empty() {
+        return false;
+    }
+
+    let is_answer = STARTS_OF_ANSWERS.iter().any(|start| text.starts_with(start));
+    !is_answer && !has_only_closing_tag(text) && Parts::of(text).thoughts.is_empty()
 }

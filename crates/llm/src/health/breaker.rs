@@ -1,33 +1,47 @@
-//! The circuit breaker of one model on one server. Events go in, and it says which probe is due.
+//! The circuit breaker of one model on one server. It is told what has happened, and says which probe is due.
 //!
-//! There are two probes. A *ping* asks for a few tokens, and shows whether the server answers. A *test* asks for the easy
-//! task, and shows whether the answers make sense.
+//! There are two probes:
+//!
+//! - A *ping* asks for a few tokens, and shows whether the server answers.
+//! - A *test* asks for the solution of an easy task, and shows whether the answers make sense.
+//!
+//! A server that fails a probe is *ejected*: its circuit is open, and it gets only probes.
+//!
+//! A failed test counts only for a *proven* model, which has passed a test before. A *baseline* is a test that is sent
+//! without any suspicion, to prove the model.
+//!
+//! Many times here are `Option<Instant>`. `None` means "never", and compares as earlier than any time.
 
 use std::time::{Duration, Instant};
 
-/// A server that has given no answer for so long gets a ping, unless its answers have lately taken longer.
+/// A server gets a ping when it has had requests but no answer for some time. That time follows the duration of its
+/// answers, within these bounds.
 const MIN_SILENCE: Duration = Duration::from_secs(30);
 const MAX_SILENCE: Duration = Duration::from_secs(18 * 60);
 
-/// The pause between the probes of an open circuit doubles from the first to the last. A failed ping costs nothing.
+/// The pause between the probes of an open circuit doubles from `FIRST_PAUSE` to a maximum. Pings have the lower
+/// maximum, because a failed ping costs no tokens.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const MAX_PING_PAUSE: Duration = Duration::from_secs(10);
 const MAX_TEST_PAUSE: Duration = Duration::from_secs(30);
 
-/// So many tests in a row must fail. The number grows for a weak model, which fails some by chance.
+/// The bounds of [`Breaker::max_tries`].
 const MIN_TRIES: u32 = 2;
 const MAX_TRIES: u32 = 8;
 
-/// A key or a quota that is refused so many times in a row will not come back by itself. That takes 15 seconds.
+/// A key or a quota that is refused this many times in a row will not come back by itself. The probes take 15 seconds.
 const ACCOUNT_FAILURES: u32 = 5;
+
+/// A baseline is repeated after this many usable answers, and again each time that their number has doubled.
+const ANSWERS_BEFORE_SECOND_BASELINE: u64 = 16;
 
 const HANGS: &str = "it hangs, and does not answer even a short request";
 
-/// The result of a ping.
+/// The result of a ping. Each text describes the problem to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Ping {
+pub(crate) enum PingResult {
     Answered,
-    /// The server responds or works for others, but has not answered.
+    /// The server has not answered, but it responds or works for others.
     Alive,
     /// No response has come in time.
     Silent,
@@ -38,14 +52,14 @@ pub(crate) enum Ping {
     Failed(String),
 }
 
-/// The result of a test.
+/// The result of a test. Each text describes the problem to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Test {
+pub(crate) enum TestResult {
     Passed,
     Failed(String),
     /// The server does not take such a request, so it cannot be tested.
     Refused,
-    /// It has met a rate limit.
+    /// The test has met a rate limit.
     Postponed,
     /// The server refuses the key, or the quota is used up.
     NoAccount(String),
@@ -53,45 +67,54 @@ pub(crate) enum Test {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fault {
+enum ServerFault {
     Outage,
     Account,
     Nonsense,
     OtherModel,
 }
 
-/// Why a circuit is open. The server gets only probes meanwhile.
+/// Why a circuit is open.
 #[derive(Debug)]
 pub(crate) struct Ejection {
     pub problem: String,
     pub since: Instant,
-    fault: Fault,
+    fault: ServerFault,
     /// How many probes in a row have shown this fault.
     failures: u32,
     next_probe: Instant,
 }
 
 impl Ejection {
-    /// Whether only a person can mend it.
+    /// Whether the server will not work until a person changes the key or adds credit.
     pub fn needs_new_account(&self) -> bool {
-        self.fault == Fault::Account && self.failures >= ACCOUNT_FAILURES
+        self.fault == ServerFault::Account && self.failures >= ACCOUNT_FAILURES
     }
+}
+
+#[derive(Clone, Copy, Debug)]
+struct SentPing {
+    sent_at: Instant,
+    is_answered: bool,
 }
 
 #[derive(Debug)]
 pub(crate) struct Breaker {
+    /// `None` while the circuit is closed.
     ejection: Option<Ejection>,
-    /// When a request last failed together with its canary.
-    doubted_at: Option<Instant>,
-    /// When the last ping was sent, and whether it was answered.
-    last_ping: Option<(Instant, bool)>,
 
+    /// When a client last asked for a ping.
+    doubted_at: Option<Instant>,
+    last_ping: Option<SentPing>,
+
+    /// Whether a long silence leads to a ping.
     watches_silence: bool,
-    has_worked: bool,
+    has_answered: bool,
     in_flight: usize,
-    /// When the server last showed that it works, or got work after a pause.
+    /// When the server last showed that it works, or got a request after it had none.
     silent_since: Instant,
     max_silence: Duration,
+    /// When the server was last found to hang.
     hung_at: Option<Instant>,
 
     /// When the last unusable answer came.
@@ -100,13 +123,16 @@ pub(crate) struct Breaker {
     cleared_at: Option<Instant>,
     /// When the server was last found to answer with nonsense.
     nonsense_at: Option<Instant>,
+    /// How many tests have failed in a row.
     failed_tries: u32,
+    /// The server is ejected when this many tests have failed in a row. The number grows for a weak model, which fails
+    /// some tests by chance.
     max_tries: u32,
-    /// Whether to find out if the model can solve the easy task at all.
     wants_baseline: bool,
     usable_answers: u64,
 }
 
+/// Whether the circuit is open.
 impl Breaker {
     pub fn new(now: Instant, watches_silence: bool) -> Self {
         Self {
@@ -114,7 +140,7 @@ impl Breaker {
             doubted_at: None,
             last_ping: None,
             watches_silence,
-            has_worked: false,
+            has_answered: false,
             in_flight: 0,
             silent_since: now,
             max_silence: MIN_SILENCE,
@@ -129,7 +155,7 @@ impl Breaker {
         }
     }
 
-    /// `None` while the circuit is closed.
+    /// Returns `None` while the circuit is closed.
     pub fn ejection(&self) -> Option<&Ejection> {
         self.ejection.as_ref()
     }
@@ -139,31 +165,40 @@ impl Breaker {
         self.ejection.is_none() && self.cleared_at.is_some()
     }
 
-    /// Whether the server has ever answered.
+    /// Whether the server has ever answered a request or passed a test.
     pub fn has_worked(&self) -> bool {
-        self.has_worked || self.cleared_at.is_some()
+        self.has_answered || self.cleared_at.is_some()
     }
 
-    fn fault(&self) -> Option<Fault> {
-        self.ejection.as_ref().map(|ejection| ejection.fault)
-    }
-
-    fn eject(&mut self, now: Instant, fault: Fault, problem: String) {
-        let earlier = self.ejection.take();
-        let since = earlier.as_ref().map_or(now, |earlier| earlier.since);
-        let failures = earlier.filter(|earlier| earlier.fault == fault).map_or(0, |earlier| earlier.failures);
-        let max_pause = if fault == Fault::Nonsense { MAX_TEST_PAUSE } else { MAX_PING_PAUSE };
-        let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(failures)).min(max_pause);
-        self.ejection = Some(Ejection { problem, since, fault, failures: failures + 1, next_probe: now + pause });
-    }
-
-    /// Makes the next probe of an open circuit due at once, because a new run wants to know.
+    /// Makes the next probe of an open circuit due at once. A new run calls this, so that it need not wait for the
+    /// pause.
     pub fn hurry(&mut self, now: Instant) {
         if let Some(ejection) = &mut self.ejection {
             ejection.next_probe = now;
         }
     }
 
+    fn is_ejected_for(&self, fault: ServerFault) -> bool {
+        self.ejection.as_ref().is_some_and(|ejection| ejection.fault == fault)
+    }
+
+    /// Opens the circuit or keeps it open, and sets the time of the next probe.
+    fn eject(&mut self, now: Instant, fault: ServerFault, problem: String) {
+        let since = self.ejection.as_ref().map_or(now, |earlier| earlier.since);
+        let earlier_failures = match &self.ejection {
+            Some(earlier) if earlier.fault == fault => earlier.failures,
+            _ => 0,
+        };
+
+        let max_pause = if fault == ServerFault::Nonsense { MAX_TEST_PAUSE } else { MAX_PING_PAUSE };
+        let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(max_pause);
+        self.ejection =
+            Some(Ejection { problem, since, fault, failures: earlier_failures + 1, next_probe: now + pause });
+    }
+}
+
+/// Whether the server hangs.
+impl Breaker {
     pub fn begin_request(&mut self, now: Instant) {
         if self.in_flight == 0 {
             self.silent_since = now;
@@ -175,78 +210,102 @@ impl Breaker {
         self.in_flight -= 1;
     }
 
-    /// Records a sign of life. It ends an outage, but says nothing about nonsense or about the model.
+    /// Records a sign of life. It does not show that the answers make sense, or that they come from the right model.
     pub fn record_life(&mut self, now: Instant) {
         self.silent_since = now;
-        self.ejection.take_if(|ejection| matches!(ejection.fault, Fault::Outage | Fault::Account));
+        if self.is_ejected_for(ServerFault::Outage) || self.is_ejected_for(ServerFault::Account) {
+            self.ejection = None;
+        }
     }
 
-    /// The allowed silence is twice as long as a slow answer, and shrinks again with each quicker one.
+    /// Records the answer to an ordinary request.
     pub fn record_answer(&mut self, now: Instant, latency: Duration) {
         self.record_life(now);
-        self.has_worked = true;
-        self.max_silence = (self.max_silence * 15 / 16).max(2 * latency).clamp(MIN_SILENCE, MAX_SILENCE);
+        self.has_answered = true;
+
+        // The allowed silence is twice as long as a slow answer, and shrinks a little with each quicker one.
+        let shrunk_silence = self.max_silence * 15 / 16;
+        self.max_silence = shrunk_silence.max(2 * latency).clamp(MIN_SILENCE, MAX_SILENCE);
     }
 
     pub fn max_silence(&self) -> Duration {
         self.max_silence
     }
 
+    /// Whether the server was found to hang after a request was sent. That request should then go to another server.
+    pub fn has_hung_since(&self, sent_at: Instant) -> bool {
+        self.hung_at > Some(sent_at)
+    }
+
     fn is_too_silent(&self, now: Instant) -> bool {
         self.watches_silence && self.in_flight > 0 && now >= self.silent_since + self.max_silence
     }
+}
 
-    /// Whether a request that was sent at this time should go to another server.
-    pub fn has_hung_since(&self, sent: Instant) -> bool {
-        self.hung_at > Some(sent)
-    }
-
+/// Pings, which show whether the server answers.
+impl Breaker {
     /// Asks for a ping, because a request has failed.
     pub fn doubt(&mut self, now: Instant) {
         self.doubted_at = Some(now);
     }
 
-    /// Whether the server has answered a ping since a doubt. `None` until that is known.
+    /// Whether the server has answered a ping that was sent after a doubt. `None` until that is known.
     pub fn has_answered_since(&self, doubted_at: Instant) -> Option<bool> {
-        match self.last_ping {
-            _ if self.ejection.is_some() => Some(false),
-            Some((sent, is_answered)) if sent >= doubted_at => Some(is_answered),
-            _ => None,
+        if self.ejection.is_some() {
+            return Some(false);
         }
+
+        let ping_after_doubt = self.last_ping.filter(|ping| ping.sent_at >= doubted_at)?;
+        Some(ping_after_doubt.is_answered)
     }
 
     pub fn wants_ping(&self, now: Instant) -> bool {
-        match &self.ejection {
-            Some(ejection) if ejection.fault != Fault::Nonsense => now >= ejection.next_probe,
-            _ => self.doubted_at > self.last_ping.map(|(sent, _)| sent) || self.is_too_silent(now),
+        if let Some(ejection) = &self.ejection
+            && ejection.fault != ServerFault::Nonsense
+        {
+            return now >= ejection.next_probe;
+        }
+
+        let has_new_doubt = self.doubted_at > self.last_ping.map(|ping| ping.sent_at);
+        has_new_doubt || self.is_too_silent(now)
+    }
+
+    pub fn record_ping(&mut self, sent_at: Instant, now: Instant, result: PingResult) {
+        self.last_ping = Some(SentPing { sent_at, is_answered: result == PingResult::Answered });
+        let has_shown_life_meanwhile = self.ejection.is_none() && self.silent_since > sent_at;
+
+        match result {
+            PingResult::Answered | PingResult::Alive => {
+                if self.is_ejected_for(ServerFault::OtherModel) {
+                    self.ejection = None;
+                }
+                self.record_life(now);
+            }
+            PingResult::Silent if has_shown_life_meanwhile => {}
+            PingResult::Silent => self.record_failed_ping(now, ServerFault::Outage, HANGS.to_owned()),
+            PingResult::NoAccount(problem) => self.record_failed_ping(now, ServerFault::Account, problem),
+            PingResult::Failed(problem) => self.record_failed_ping(now, ServerFault::Outage, problem),
+            PingResult::OtherModel(problem) => self.record_failed_ping(now, ServerFault::OtherModel, problem),
         }
     }
 
-    pub fn record_ping(&mut self, sent: Instant, now: Instant, ping: Ping) {
-        self.last_ping = Some((sent, ping == Ping::Answered));
-        if matches!(ping, Ping::Answered | Ping::Alive) {
-            self.ejection.take_if(|ejection| ejection.fault == Fault::OtherModel);
-        }
-        let (fault, problem) = match ping {
-            Ping::Answered | Ping::Alive => return self.record_life(now),
-            // Another request was answered meanwhile.
-            Ping::Silent if self.ejection.is_none() && self.silent_since > sent => return,
-            Ping::Silent => (Fault::Outage, HANGS.to_owned()),
-            Ping::NoAccount(problem) => (Fault::Account, problem),
-            Ping::Failed(problem) => (Fault::Outage, problem),
-            Ping::OtherModel(problem) => (Fault::OtherModel, problem),
-        };
+    fn record_failed_ping(&mut self, now: Instant, fault: ServerFault, problem: String) {
         if self.is_too_silent(now) {
             self.hung_at = Some(now);
-            // A slow server whose slots are all taken looks the same. It must get the time to answer in the end.
+            // A slow server whose slots are all taken looks like one that hangs. So it gets more time in the next
+            // round.
             self.max_silence = (4 * self.max_silence).min(MAX_SILENCE);
         }
-        // Only a test ends an ejection for nonsense.
-        if self.fault() != Some(Fault::Nonsense) {
+
+        // An ejection for nonsense keeps its fault, because only a test may end it.
+        if !self.is_ejected_for(ServerFault::Nonsense) {
             self.eject(now, fault, problem);
         }
     }
+}
 
+/// Tests, which show whether the answers make sense.
+impl Breaker {
     /// Asks for a test of a model that has never passed one.
     pub fn ask_for_baseline(&mut self) {
         self.wants_baseline = true;
@@ -256,60 +315,83 @@ impl Breaker {
         self.wants_baseline && self.ejection.is_none()
     }
 
-    pub fn record_usable(&mut self, sent: Instant) {
-        self.cleared_at = self.cleared_at.max(Some(sent));
+    /// Records that the answer to an ordinary request has made sense.
+    pub fn record_usable(&mut self, sent_at: Instant) {
+        self.cleared_at = self.cleared_at.max(Some(sent_at));
         self.failed_tries = 0;
         self.usable_answers += 1;
-        // The first baseline may have met an outage, or a slip. Further ones come ever more rarely.
-        self.wants_baseline |= self.usable_answers >= 16 && self.usable_answers.is_power_of_two();
+
+        // The first baseline may have failed because of an outage or by chance. So it is repeated, ever more rarely.
+        if self.usable_answers >= ANSWERS_BEFORE_SECOND_BASELINE && self.usable_answers.is_power_of_two() {
+            self.wants_baseline = true;
+        }
     }
 
+    /// Records that the answer to an ordinary request was unusable.
     pub fn record_unusable(&mut self, now: Instant) {
         self.suspected_at = Some(now);
     }
 
-    /// Whether an unusable answer is the model's own, and no fault of the server. `None` until that is known.
-    pub fn is_cleared(&self, sent: Instant, received: Instant) -> Option<bool> {
-        if self.ejection.is_some() || self.nonsense_at >= Some(sent) {
+    /// Whether the server is cleared of the blame for an unusable answer, so that the answer is the model's own. `None`
+    /// until that is known.
+    pub fn is_cleared(&self, sent_at: Instant, received_at: Instant) -> Option<bool> {
+        if self.ejection.is_some() || self.nonsense_at >= Some(sent_at) {
             return Some(false);
         }
-        (self.cleared_at >= Some(received)).then_some(true)
+        if self.cleared_at >= Some(received_at) {
+            return Some(true);
+        }
+        None
     }
 
-    /// A model `is_proven` if it has ever passed a test.
+    /// Whether an unusable answer has come, and no later request has had a usable one.
+    fn is_under_suspicion(&self) -> bool {
+        self.suspected_at > self.cleared_at
+    }
+
     pub fn wants_test(&self, now: Instant, is_proven: bool) -> bool {
         match &self.ejection {
-            Some(ejection) => ejection.fault == Fault::Nonsense && now >= ejection.next_probe,
-            None if is_proven => self.suspected_at > self.cleared_at,
+            Some(ejection) => ejection.fault == ServerFault::Nonsense && now >= ejection.next_probe,
+            None if is_proven => self.is_under_suspicion(),
             None => self.wants_baseline,
         }
     }
 
-    pub fn record_test(&mut self, sent: Instant, now: Instant, test: Test, is_proven: bool) {
-        let was_baseline = std::mem::take(&mut self.wants_baseline) && self.suspected_at <= self.cleared_at;
-        match test {
-            Test::Postponed => {}
-            Test::NoAccount(problem) => self.eject(now, Fault::Account, problem),
-            Test::Unreachable(problem) => self.eject(now, Fault::Outage, problem),
-            Test::Failed(_) if !is_proven || was_baseline && self.ejection.is_none() => {}
-            Test::Failed(problem) => {
-                self.failed_tries += 1;
-                if self.failed_tries >= self.max_tries || self.fault() == Some(Fault::Nonsense) {
-                    self.nonsense_at = Some(now);
-                    self.eject(now, Fault::Nonsense, problem);
-                }
-            }
-            Test::Passed | Test::Refused => {
-                // A real fault lasts longer than a few tests.
-                if (1..=self.max_tries + 1).contains(&self.failed_tries) {
-                    self.max_tries = (self.max_tries + 1).min(MAX_TRIES);
-                }
-                self.failed_tries = 0;
-                self.cleared_at = self.cleared_at.max(Some(sent));
-                if self.ejection.take_if(|ejection| ejection.fault == Fault::Nonsense).is_some() {
-                    self.nonsense_at = Some(sent); // earlier requests may still have met the fault
-                }
-            }
+    pub fn record_test(&mut self, sent_at: Instant, now: Instant, result: TestResult, is_proven: bool) {
+        let was_only_baseline = self.awaits_baseline() && !self.is_under_suspicion();
+        self.wants_baseline = false;
+
+        match result {
+            TestResult::Postponed => {}
+            TestResult::NoAccount(problem) => self.eject(now, ServerFault::Account, problem),
+            TestResult::Unreachable(problem) => self.eject(now, ServerFault::Outage, problem),
+            TestResult::Failed(_) if !is_proven || was_only_baseline => {}
+            TestResult::Failed(problem) => self.record_failed_test(now, problem),
+            TestResult::Passed | TestResult::Refused => self.record_passed_test(sent_at),
+        }
+    }
+
+    fn record_failed_test(&mut self, now: Instant, problem: String) {
+        self.failed_tries += 1;
+        if self.failed_tries >= self.max_tries || self.is_ejected_for(ServerFault::Nonsense) {
+            self.nonsense_at = Some(now);
+            self.eject(now, ServerFault::Nonsense, problem);
+        }
+    }
+
+    fn record_passed_test(&mut self, sent_at: Instant) {
+        // A real fault lasts longer than a few tests. So a few failures before this success show a weak model.
+        let has_failed_by_chance = self.failed_tries > 0 && self.failed_tries <= self.max_tries + 1;
+        if has_failed_by_chance {
+            self.max_tries = (self.max_tries + 1).min(MAX_TRIES);
+        }
+        self.failed_tries = 0;
+        self.cleared_at = self.cleared_at.max(Some(sent_at));
+
+        if self.is_ejected_for(ServerFault::Nonsense) {
+            self.ejection = None;
+            // Requests that were sent before this test may still have met the fault.
+            self.nonsense_at = Some(sent_at);
         }
     }
 }
@@ -324,8 +406,8 @@ mod tests {
         (Breaker::new(zero, true), move |seconds| zero + Duration::from_secs(seconds))
     }
 
-    fn nonsense() -> Test {
-        Test::Failed("nonsense".into())
+    fn nonsense() -> TestResult {
+        TestResult::Failed("nonsense".into())
     }
 
     #[test]
@@ -334,10 +416,10 @@ mod tests {
         assert!(!breaker.wants_ping(at(999)) && !breaker.wants_test(at(999), true));
         breaker.doubt(at(1));
         assert!(breaker.wants_ping(at(1)) && breaker.has_answered_since(at(1)).is_none());
-        breaker.record_ping(at(1), at(2), Ping::Answered);
+        breaker.record_ping(at(1), at(2), PingResult::Answered);
         assert!(breaker.has_answered_since(at(1)) == Some(true) && breaker.ejection().is_none());
         breaker.doubt(at(3));
-        breaker.record_ping(at(3), at(3), Ping::Failed("down".into()));
+        breaker.record_ping(at(3), at(3), PingResult::Failed("down".into()));
         assert!(breaker.has_answered_since(at(3)) == Some(false) && breaker.ejection().is_some());
     }
 
@@ -348,13 +430,13 @@ mod tests {
         let mut pings = Vec::new();
         for second in 0..1_000 {
             if breaker.wants_ping(at(second)) {
-                breaker.record_ping(at(second), at(second), Ping::NoAccount("expired".into()));
+                breaker.record_ping(at(second), at(second), PingResult::NoAccount("expired".into()));
                 pings.push((second, breaker.ejection().is_some_and(Ejection::needs_new_account)));
             }
         }
         assert_eq!(pings[..6], [(0, false), (1, false), (3, false), (7, false), (15, true), (25, true)]);
         assert_eq!(pings.last(), Some(&(995, true)));
-        breaker.record_ping(at(1_005), at(1_005), Ping::Answered);
+        breaker.record_ping(at(1_005), at(1_005), PingResult::Answered);
         assert!(breaker.ejection().is_none() && !breaker.wants_ping(at(9_999)));
     }
 
@@ -363,7 +445,7 @@ mod tests {
         let (mut breaker, at) = start();
         breaker.begin_request(at(100));
         assert!(!breaker.wants_ping(at(129)) && breaker.wants_ping(at(130)));
-        breaker.record_ping(at(130), at(145), Ping::Silent);
+        breaker.record_ping(at(130), at(145), PingResult::Silent);
         assert!(breaker.has_hung_since(at(100)) && breaker.max_silence() == 4 * MIN_SILENCE);
         breaker.record_answer(at(200), Duration::from_secs(100));
         assert!(breaker.ejection().is_none() && breaker.max_silence() == Duration::from_secs(200));
@@ -390,9 +472,9 @@ mod tests {
             breaker.record_test(at(second), at(second), nonsense(), true);
         }
         breaker.record_answer(at(16), Duration::ZERO);
-        breaker.record_ping(at(16), at(16), Ping::Answered);
+        breaker.record_ping(at(16), at(16), PingResult::Answered);
         assert!(breaker.ejection().is_some() && breaker.wants_test(at(44), true));
-        breaker.record_test(at(44), at(45), Test::Passed, true);
+        breaker.record_test(at(44), at(45), TestResult::Passed, true);
         assert!(breaker.ejection().is_none() && breaker.max_tries == MIN_TRIES);
         assert_eq!([4, 43].map(|sent| breaker.is_cleared(at(sent), at(44))), [Some(false); 2]);
     }
@@ -402,9 +484,9 @@ mod tests {
         let (mut breaker, at) = start();
         breaker.record_unusable(at(1));
         (1..3).for_each(|second| breaker.record_test(at(second), at(second), nonsense(), true));
-        breaker.record_test(at(4), at(4), Test::NoAccount("expired".into()), true);
+        breaker.record_test(at(4), at(4), TestResult::NoAccount("expired".into()), true);
         assert!(breaker.wants_ping(at(5)) && !breaker.wants_test(at(99), true));
-        (5..9).for_each(|second| breaker.record_ping(at(second), at(second), Ping::NoAccount("expired".into())));
+        (5..9).for_each(|second| breaker.record_ping(at(second), at(second), PingResult::NoAccount("expired".into())));
         assert!(breaker.ejection().is_some_and(Ejection::needs_new_account));
     }
 
@@ -419,7 +501,7 @@ mod tests {
             breaker.record_unusable(at(second));
             (0..2).for_each(|_| breaker.record_test(at(second), at(second), nonsense(), true));
             ejections += u32::from(breaker.ejection().is_some());
-            breaker.record_test(at(second), at(second), Test::Passed, true);
+            breaker.record_test(at(second), at(second), TestResult::Passed, true);
         }
         assert_eq!(ejections, 1);
     }

@@ -1,7 +1,10 @@
-//! The health of one model on one server. Ordinary requests raise a suspicion, and a probe decides.
+//! Watches the health of one model on one server.
 //!
-//! - `breaker`: the circuit breaker, a state machine without I/O
-//! - `probes`: the requests that test a server. They have no setting and no function of any run
+//! When ordinary requests fail, a *probe* checks whether the server is at fault. A probe is a small request that
+//! contains nothing of any run. If it fails too, the *circuit opens*: the server gets only probes until it passes one.
+//!
+//! - `breaker` is the circuit breaker, a state machine without I/O.
+//! - `probes` sends the probes.
 //!
 //! A [`Circuit`] connects the two. It sends the probes in the background, also while no client uses it.
 
@@ -24,91 +27,69 @@ use records::answering_models::MAX_NAMES;
 use tokio::time::{sleep, timeout};
 
 pub use self::probes::EasyTask;
-use self::probes::Listing;
 pub(crate) use self::{
-    breaker::{Breaker, Ping},
+    breaker::{Breaker, Ejection},
     probes::Prober,
 };
-use crate::{settings::Api, sync::lock};
+use self::{
+    breaker::{PingResult, TestResult},
+    probes::{ModelListing, PING_PATIENCE},
+};
+use crate::settings::Api;
 
-/// How often a circuit looks whether a probe is due, and a request whether its probe has decided.
-const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+/// How often a circuit checks whether a probe is due, and how often a request checks whether its probe has ended.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What a process knows about a model, on whichever server.
 #[derive(Debug)]
-pub(crate) struct Model {
+pub(crate) struct ServedModel {
     pub name: String,
     pub api: Api,
     /// Set by the first client that checks its answers.
     pub easy_task: OnceLock<EasyTask>,
-    solves_easy_task: AtomicBool,
+    has_solved_easy_task: AtomicBool,
 }
 
-impl Model {
+impl ServedModel {
     pub fn new(name: &str, api: Api) -> Self {
-        Self { name: name.to_owned(), api, easy_task: OnceLock::new(), solves_easy_task: false.into() }
+        Self { name: name.to_owned(), api, easy_task: OnceLock::new(), has_solved_easy_task: false.into() }
     }
 
-    /// Whether it has ever solved the easy task. Only then does a wrong answer to that task show a fault.
+    /// Whether the model has ever solved the easy task. Only then does a wrong answer to that task show a server's
+    /// fault.
     pub fn is_proven(&self) -> bool {
-        self.solves_easy_task.load(Ordering::Relaxed)
+        self.has_solved_easy_task.load(Ordering::Relaxed)
     }
 
     pub fn mark_proven(&self) {
-        self.solves_easy_task.store(true, Ordering::Relaxed);
+        self.has_solved_easy_task.store(true, Ordering::Relaxed);
     }
 }
 
 /// The circuit breaker of one model on one server, and its probes.
 #[derive(Debug)]
 pub(crate) struct Circuit {
-    pub model: Arc<Model>,
+    pub model: Arc<ServedModel>,
     pub prober: Prober,
     breaker: Mutex<Breaker>,
-    /// The names in the server's replies, from times when it had the model.
+    /// The names that the server has given the model in replies that were accepted.
     known_names: Mutex<BTreeSet<String>>,
 }
 
 impl Circuit {
-    /// Silence is suspicious only if another server or worker could take the requests.
-    pub fn new(model: Arc<Model>, prober: Prober, has_alternative: bool) -> Self {
+    /// `has_alternative` says whether another server or worker could take the requests. Only then does the circuit
+    /// watch for a server that hangs.
+    pub fn new(model: Arc<ServedModel>, prober: Prober, has_alternative: bool) -> Self {
         let breaker = Mutex::new(Breaker::new(Instant::now(), has_alternative));
         Self { model, prober, breaker, known_names: Mutex::default() }
     }
 
-    /// Whether a reply with this name in it counts. After a new name, the server must still list the model.
-    pub async fn accepts_name(&self, name: &str) -> bool {
-        let is_known = |names: &BTreeSet<String>| names.contains(name) || names.len() >= MAX_NAMES;
-        if is_known(&lock(&self.known_names)) {
-            return true;
-        }
-
-        let asked = Instant::now();
-        let listing =
-            if name == self.model.name { Listing::Unchanged } else { self.prober.listing_of(&self.model).await };
-        match listing {
-            Listing::Unchanged => {}
-            Listing::Unknown => return true, // the next reply asks again
-            Listing::Replaced(_) => {
-                self.with(|breaker| breaker.doubt(asked));
-                self.wait_for(|breaker| breaker.has_answered_since(asked)).await;
-                return false;
-            }
-        }
-
-        let mut names = lock(&self.known_names);
-        if names.insert(name.to_owned()) && names.len() > 1 {
-            tracing::warn!(endpoint = self.prober.url(), name, "the replies of an LLM server name another model now");
-        }
-        true
-    }
-
-    /// Reads or changes the breaker, and logs when it opens or closes.
-    pub fn with<T>(&self, change: impl FnOnce(&mut Breaker) -> T) -> T {
-        // A panic cannot leave the state half changed, so a poisoned lock is still usable.
+    /// Reads or changes the breaker, and logs when the circuit opens or closes.
+    pub fn with_breaker<T>(&self, change: impl FnOnce(&mut Breaker) -> T) -> T {
         let mut breaker = self.breaker.lock();
         let was_open = breaker.ejection().is_some();
         let result = change(&mut breaker);
+
         let endpoint = self.prober.url();
         match breaker.ejection() {
             Some(ejection) if !was_open => {
@@ -122,76 +103,131 @@ impl Circuit {
     }
 
     pub fn is_open(&self) -> bool {
-        self.with(|breaker| breaker.ejection().is_some())
+        self.with_breaker(|breaker| breaker.ejection().is_some())
     }
 
-    /// Waits until `decision` finds one in the breaker.
-    pub async fn wait_for<T>(&self, decision: impl Fn(&Breaker) -> Option<T>) -> T {
+    /// Calls `read` again and again, and returns the first value that it finds in the breaker.
+    pub async fn wait_for<T>(&self, read: impl Fn(&Breaker) -> Option<T>) -> T {
         loop {
-            if let Some(decided) = self.with(|breaker| decision(breaker)) {
-                return decided;
+            if let Some(value) = self.with_breaker(|breaker| read(breaker)) {
+                return value;
             }
-            sleep(LOOK_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Sends the probes that are due. A slow answer to the easy task must not hold up the pings.
+    /// Waits until the breaker meets a condition.
+    pub async fn wait_until(&self, condition: impl Fn(&Breaker) -> bool) {
+        self.wait_for(|breaker| condition(breaker).then_some(())).await;
+    }
+
+    /// Whether a reply in which the server gives its model this name can be used. A new name is accepted unless the
+    /// server has stopped listing our model.
+    pub async fn accepts_name(&self, name: &str) -> bool {
+        if self.needs_no_check(name) {
+            return true;
+        }
+
+        if name != self.model.name {
+            let asked_at = Instant::now();
+            match self.prober.listing_of(&self.model).await {
+                ModelListing::Unchanged => {}
+                // The name is not remembered, so the next reply with it is checked again.
+                ModelListing::Unknown => return true,
+                ModelListing::Replaced(_) => {
+                    self.with_breaker(|breaker| breaker.doubt(asked_at));
+                    self.wait_for(|breaker| breaker.has_answered_since(asked_at)).await;
+                    return false;
+                }
+            }
+        }
+
+        self.remember_name(name);
+        true
+    }
+
+    fn needs_no_check(&self, name: &str) -> bool {
+        let names = self.known_names.lock();
+        names.contains(name) || names.len() >= MAX_NAMES
+    }
+
+    fn remember_name(&self, name: &str) {
+        let mut names = self.known_names.lock();
+        let is_new = names.insert(name.to_owned());
+        if is_new && names.len() > 1 {
+            tracing::warn!(endpoint = self.prober.url(), name, "the replies of an LLM server name another model now");
+        }
+    }
+
+    /// Sends the probes that are due. Pings and tests run side by side, so that a slow test does not hold up the pings.
     pub async fn keep_probing(self: Arc<Self>) -> Infallible {
-        let read_list = async {
+        // The prober reads the list of models once at the start, so that it can notice later if the model disappears.
+        let read_first_list = async {
             self.prober.listing_of(&self.model).await;
             std::future::pending().await
         };
+
         tokio::select! {
-            never = read_list => never,
+            never = read_first_list => never,
             never = self.keep_pinging() => never,
             never = self.keep_testing() => never,
         }
     }
 
     async fn keep_pinging(&self) -> Infallible {
-        // A slow server may still answer a ping that has taken too long. That is a sign of life.
+        // These pings have taken too long. If a slow server still answers one of them, that is a sign of life.
         let mut late_pings = FuturesUnordered::new();
         loop {
             tokio::select! {
-                () = self.wait_for(|breaker| breaker.wants_ping(Instant::now()).then_some(())) => {}
-                Some(ping) = late_pings.next() => {
-                    self.record_late(&ping);
+                () = self.wait_until(|breaker| breaker.wants_ping(Instant::now())) => {}
+                Some(late_result) = late_pings.next() => {
+                    self.record_late_ping(&late_result);
                     continue;
                 }
             }
-            let sent = Instant::now();
+
+            let sent_at = Instant::now();
             let mut ping = Box::pin(self.prober.ping(&self.model));
-            let (in_time, written) =
-                tokio::join!(timeout(probes::PING_PATIENCE, &mut ping), self.prober.written_tokens());
-            let result = match in_time {
+            let (result_in_time, tokens_before) =
+                tokio::join!(timeout(PING_PATIENCE, &mut ping), self.prober.written_tokens());
+
+            let result = match result_in_time {
                 Ok(result) => result,
-                // The ping waits in the queue of a server that works for others.
-                Err(_) if written.is_some() && self.prober.written_tokens().await > written => Ping::Alive,
+                // The ping only waits in the queue of a server that works for others.
+                Err(_) if self.has_written_more_than(tokens_before).await => PingResult::Alive,
                 Err(_) => {
                     late_pings.push(ping);
-                    Ping::Silent
+                    PingResult::Silent
                 }
             };
-            self.with(|breaker| breaker.record_ping(sent, Instant::now(), result));
+            self.with_breaker(|breaker| breaker.record_ping(sent_at, Instant::now(), result));
         }
     }
 
-    fn record_late(&self, ping: &Ping) {
-        if matches!(ping, Ping::Answered | Ping::Alive) {
-            self.with(|breaker| breaker.record_life(Instant::now()));
+    /// Whether the server's count of written tokens has grown. Returns false if the server reports no count.
+    async fn has_written_more_than(&self, tokens_before: Option<usize>) -> bool {
+        let Some(tokens_before) = tokens_before else { return false };
+        self.prober.written_tokens().await.is_some_and(|tokens| tokens > tokens_before)
+    }
+
+    fn record_late_ping(&self, result: &PingResult) {
+        if matches!(result, PingResult::Answered | PingResult::Alive) {
+            self.with_breaker(|breaker| breaker.record_life(Instant::now()));
         }
     }
 
     async fn keep_testing(&self) -> Infallible {
         loop {
-            let is_due = |breaker: &Breaker| breaker.wants_test(Instant::now(), self.model.is_proven());
-            let patience = self.wait_for(|breaker| is_due(breaker).then(|| 2 * breaker.max_silence())).await;
-            let sent = Instant::now();
+            self.wait_until(|breaker| breaker.wants_test(Instant::now(), self.model.is_proven())).await;
+
+            let patience = 2 * self.with_breaker(|breaker| breaker.max_silence());
+            let sent_at = Instant::now();
             let result = self.prober.test(&self.model, patience).await;
-            if result == breaker::Test::Passed {
+
+            if result == TestResult::Passed {
                 self.model.mark_proven();
             }
-            self.with(|breaker| breaker.record_test(sent, Instant::now(), result, self.model.is_proven()));
+            self.with_breaker(|breaker| breaker.record_test(sent_at, Instant::now(), result, self.model.is_proven()));
         }
     }
 }

@@ -1,10 +1,13 @@
-//! The requests that test a server. They have only a model, a prompt and a token limit, so no run can make them fail.
+//! Sends the *probes*, the requests that show whether a server works.
+//!
+//! A *ping* asks for a few tokens. A *test* asks for the solution of the [`EasyTask`]. Both have only a model, a prompt
+//! and a token limit, so the settings of a run cannot make them fail.
 
 use std::{
     hash::{BuildHasher as _, RandomState},
     sync::{
         Arc, Weak,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -13,29 +16,31 @@ use parking_lot::Mutex;
 use tokio::time::{sleep, timeout};
 
 use super::{
-    Model,
-    breaker::{Ping, Test},
+    ServedModel,
+    breaker::{PingResult, TestResult},
 };
 use crate::{
     budget::Usage,
-    dialect::Dialect,
+    dialect::RequestDialect,
     error::RequestError,
     http::Endpoint,
-    meter::Meter,
+    meter::UsageMeter,
     metrics::Metrics,
     protocol::{Reply, Request},
     settings::Api,
 };
 
-/// Some providers refuse a lower limit.
+/// The token limit of a ping. Some providers refuse a lower one.
 const PING_TOKENS: u64 = 16;
-/// A server that takes longer for a ping gets no work, until it does answer.
+/// A server that takes longer than this for a ping gets no work until it does answer.
 pub(super) const PING_PATIENCE: Duration = Duration::from_secs(15);
+/// After this time, a ping is given up.
 const MAX_PING_TIME: Duration = Duration::from_secs(180);
 
-/// The token limit of a test. It rises for a model that thinks, and falls for a small context.
-const TEST_TOKENS: [u64; 3] = [128, 1_024, 4_096];
-const USUAL_TEST: u64 = 1;
+/// The possible token limits of a test. A model that thinks needs the highest, and a small context needs the lowest.
+const TEST_LIMITS: [u64; 3] = [128, 1_024, 4_096];
+const USUAL_LIMIT_INDEX: usize = 1;
+/// The pause after a test that has met a rate limit.
 const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(2);
 /// How much of a wrong answer appears in messages.
 const MAX_SHOWN_CHARS: usize = 40;
@@ -49,27 +54,27 @@ pub struct EasyTask {
     pub is_solved: fn(Api, &Reply) -> bool,
 }
 
-/// What a server's list says about a model.
+/// What a server's list of models says about our model.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Listing {
-    /// It has the model, or has never had it.
+pub(super) enum ModelListing {
+    /// The list has the model, or has never had it.
     Unchanged,
-    /// It had the model, and now has these.
+    /// The list had the model, and now has only the names in this text.
     Replaced(String),
-    /// It had the model, and cannot be read now.
+    /// The list had the model, and cannot be read now.
     Unknown,
 }
 
-/// Sends the probes of one circuit.
+/// Sends the probes for one model to one server.
 #[derive(Debug)]
 pub(crate) struct Prober {
     endpoint: Endpoint,
-    /// The position in [`TEST_TOKENS`].
-    test_size: AtomicU64,
-    /// Whether the server has ever listed the model. Some answer under names that they never list.
+    /// The position in [`TEST_LIMITS`] that the next test uses.
+    limit_index: AtomicUsize,
+    /// Whether the server has ever listed the model. Some servers answer under names that they never list.
     has_listed_model: AtomicBool,
-    /// The client that has last needed a probe. Its run pays.
-    payer: Mutex<Weak<Meter>>,
+    /// The meter of the client that has last needed a probe. That client's run pays for the probes.
+    payer: Mutex<Weak<UsageMeter>>,
     /// Counts the probes that no run pays for.
     metrics: Metrics,
 }
@@ -78,7 +83,7 @@ impl Prober {
     pub fn new(endpoint: Endpoint, metrics: Metrics) -> Self {
         Self {
             endpoint,
-            test_size: USUAL_TEST.into(),
+            limit_index: USUAL_LIMIT_INDEX.into(),
             has_listed_model: false.into(),
             payer: Mutex::default(),
             metrics,
@@ -89,7 +94,8 @@ impl Prober {
         &self.endpoint.url
     }
 
-    pub fn charge_to(&self, meter: &Arc<Meter>) {
+    /// Lets the client with this meter pay for the next probes.
+    pub fn charge_to(&self, meter: &Arc<UsageMeter>) {
         *self.payer.lock() = Arc::downgrade(meter);
     }
 
@@ -98,103 +104,143 @@ impl Prober {
     }
 
     /// Finds out whether the server has stopped listing the model.
-    pub(super) async fn listing_of(&self, model: &Model) -> Listing {
-        let listed = self.endpoint.models().await.ok().flatten().unwrap_or_default();
-        let names = Vec::from_iter(listed.into_iter().map(|listed| listed.name));
+    pub(super) async fn listing_of(&self, model: &ServedModel) -> ModelListing {
+        let listed_models = self.endpoint.models().await.ok().flatten().unwrap_or_default();
+        let names: Vec<String> = listed_models.into_iter().map(|listed| listed.name).collect();
+
         let is_listed = names.contains(&model.name);
-        match self.has_listed_model.fetch_or(is_listed, Ordering::Relaxed) {
-            true if names.is_empty() => Listing::Unknown,
-            true if !is_listed => Listing::Replaced(self.endpoint.printable(&names.join(", "))),
-            _ => Listing::Unchanged,
+        let was_ever_listed = self.has_listed_model.fetch_or(is_listed, Ordering::Relaxed);
+        if is_listed || !was_ever_listed {
+            ModelListing::Unchanged
+        } else if names.is_empty() {
+            ModelListing::Unknown
+        } else {
+            ModelListing::Replaced(self.endpoint.printable(&names.join(", ")))
         }
     }
 
-    pub(super) async fn ping(&self, model: &Model) -> Ping {
+    pub(super) async fn ping(&self, model: &ServedModel) -> PingResult {
         let request = Request::plain(model.api, &model.name, &format!("Say yes. ({})", random_number()), PING_TOKENS);
         let Ok(result) = timeout(MAX_PING_TIME, self.send(model, &request, MAX_PING_TIME)).await else {
-            return Ping::Silent;
+            return PingResult::Silent;
         };
+
         let has_clients = self.payer.lock().strong_count() > 0;
-        match result {
-            Ok(reply) if reply.is_empty(&request) => Ping::Failed("it gives empty answers".into()),
-            // llama.cpp answers under any name.
-            Ok(_) if has_clients && let Listing::Replaced(listed) = self.listing_of(model).await => {
-                Ping::OtherModel(format!("it no longer lists the model {}, but {listed}", model.name))
-            }
-            Ok(_) => Ping::Answered,
-            Err(error) if error.is_about_body() || error.is_rate_limit() => Ping::Alive,
-            // The server may have another model for good. The next run that needs this one finds out.
-            Err(error) if error.may_be_about_model() && !has_clients => Ping::Alive,
-            Err(error) if error.is_about_account() => Ping::NoAccount(error.to_string()),
-            Err(error) => Ping::Failed(error.to_string()),
+        let reply = match result {
+            Ok(reply) => reply,
+            Err(error) => return ping_result_of_error(&error, has_clients),
+        };
+        if reply.is_empty(&request) {
+            return PingResult::Failed("it gives empty answers".into());
         }
+
+        // llama.cpp answers under any name, so an answer does not show that the server still has the model.
+        if has_clients && let ModelListing::Replaced(listed) = self.listing_of(model).await {
+            return PingResult::OtherModel(format!("it no longer lists the model {}, but {listed}", model.name));
+        }
+        PingResult::Answered
     }
 
-    pub(super) async fn test(&self, model: &Model, patience: Duration) -> Test {
-        let Some(task) = model.easy_task.get() else { return Test::Refused };
-        let mut has_resized = false;
+    /// Asks for the easy task. If the token limit turns out to be unsuitable, asks once more with the next one.
+    pub(super) async fn test(&self, model: &ServedModel, patience: Duration) -> TestResult {
+        let Some(task) = model.easy_task.get() else { return TestResult::Refused };
+
+        let mut has_changed_limit = false;
         loop {
-            let size = self.test_size.load(Ordering::Relaxed) as usize;
+            let index = self.limit_index.load(Ordering::Relaxed);
+            let can_raise_limit = !has_changed_limit && index + 1 < TEST_LIMITS.len();
+            let can_lower_limit = !has_changed_limit && index > 0;
+
             let prompt = (task.prompt)(model.api, random_number());
-            let request = Request::plain(model.api, &model.name, &prompt, TEST_TOKENS[size]);
-            let better_size = match self.send(model, &request, patience).await {
-                Ok(reply) if (task.is_solved)(model.api, &reply) => return Test::Passed,
-                Ok(reply) if reply.has_only_thoughts() && size + 1 < TEST_TOKENS.len() && !has_resized => size + 1,
-                Ok(reply) => {
-                    let start: String = self.endpoint.printable(&reply.text).chars().take(MAX_SHOWN_CHARS).collect();
-                    return Test::Failed(format!(
-                        "it answers with nonsense, even for a very simple function: {start:?}"
-                    ));
-                }
-                Err(error) if error.is_too_long && size > 0 && !has_resized => size - 1,
+            let request = Request::plain(model.api, &model.name, &prompt, TEST_LIMITS[index]);
+            let better_index = match self.send(model, &request, patience).await {
+                Ok(reply) if (task.is_solved)(model.api, &reply) => return TestResult::Passed,
+                Ok(reply) if reply.has_only_thoughts() && can_raise_limit => index + 1,
+                Ok(reply) => return TestResult::Failed(self.describe_nonsense(&reply)),
+                Err(error) if error.is_too_long && can_lower_limit => index - 1,
                 Err(error) if error.is_rate_limit() => {
                     sleep(RATE_LIMIT_PAUSE).await;
-                    return Test::Postponed;
+                    return TestResult::Postponed;
                 }
-                Err(error) if error.may_be_about_model() => return Test::Refused,
-                Err(error) if error.is_about_account() => return Test::NoAccount(error.to_string()),
-                Err(error) if error.is_unreachable => return Test::Unreachable(error.to_string()),
-                Err(error) => return Test::Failed(error.to_string()),
+                Err(error) => return test_result_of_error(&error),
             };
-            self.test_size.store(better_size as u64, Ordering::Relaxed);
-            has_resized = true;
+
+            self.limit_index.store(better_index, Ordering::Relaxed);
+            has_changed_limit = true;
         }
     }
 
-    /// The token limit has two names, and some servers take only one of them.
-    async fn send(&self, model: &Model, request: &Request, patience: Duration) -> Result<Reply, RequestError> {
+    fn describe_nonsense(&self, reply: &Reply) -> String {
+        let start: String = self.endpoint.printable(&reply.text).chars().take(MAX_SHOWN_CHARS).collect();
+        format!("it answers with nonsense, even for a very simple function: {start:?}")
+    }
+
+    /// Sends a probe. If the server refuses it, tries the other name of the token limit, because some servers take only
+    /// one of its two names.
+    async fn send(&self, model: &ServedModel, request: &Request, patience: Duration) -> Result<Reply, RequestError> {
         let dialect = self.endpoint.dialect();
-        let error = match self.send_in(&dialect, model, request, patience).await {
+        let refusal = match self.send_in_dialect(&dialect, model, request, patience).await {
             Err(error) if error.is_about_body() && !error.is_too_long => error,
             result => return result,
         };
-        let other = Dialect { renames_limit: !dialect.renames_limit, ..dialect };
-        let reply = self.send_in(&other, model, request, patience).await.map_err(|_| error)?;
-        self.endpoint.set_dialect(other);
+
+        let other_dialect = RequestDialect { renames_limit: !dialect.renames_limit, ..dialect };
+        let Ok(reply) = self.send_in_dialect(&other_dialect, model, request, patience).await else {
+            return Err(refusal);
+        };
+        self.endpoint.set_dialect(other_dialect);
         Ok(reply)
     }
 
-    async fn send_in(
+    async fn send_in_dialect(
         &self,
-        dialect: &Dialect,
-        model: &Model,
+        dialect: &RequestDialect,
+        model: &ServedModel,
         request: &Request,
         patience: Duration,
     ) -> Result<Reply, RequestError> {
         self.endpoint.wait_out_pause().await;
+
         let payer = self.payer.lock().clone();
-        let record = |usage: &Usage| match payer.upgrade() {
+        let record_usage = |usage: &Usage| match payer.upgrade() {
             Some(meter) => meter.record(self.url(), usage),
             None => self.metrics.record(&model.name, self.url(), usage),
         };
-        record(&Usage { calls: 1, ..Usage::default() });
-        let (reply, _) = self.endpoint.send(&dialect.apply(request, &[]), |_| patience).await?;
-        record(&reply.usage(None, || request.estimated_tokens()));
+
+        record_usage(&Usage { calls: 1, ..Usage::default() });
+        let (reply, _) = self.endpoint.send(&dialect.apply(request, &[]), |_usual_timeout| patience).await?;
+        record_usage(&reply.usage(None, || request.estimated_tokens()));
         Ok(reply)
     }
 }
 
-/// A gateway with a cache would answer the same prompt even while the server behind it fails.
+fn ping_result_of_error(error: &RequestError, has_clients: bool) -> PingResult {
+    // The server may have switched to another model for good. That is no fault until a run needs this model again.
+    let lacks_unused_model = error.may_be_about_model() && !has_clients;
+
+    if error.is_about_body() || error.is_rate_limit() || lacks_unused_model {
+        PingResult::Alive
+    } else if error.is_about_account() {
+        PingResult::NoAccount(error.to_string())
+    } else {
+        PingResult::Failed(error.to_string())
+    }
+}
+
+fn test_result_of_error(error: &RequestError) -> TestResult {
+    if error.may_be_about_model() {
+        TestResult::Refused
+    } else if error.is_about_account() {
+        TestResult::NoAccount(error.to_string())
+    } else if error.is_unreachable {
+        TestResult::Unreachable(error.to_string())
+    } else {
+        TestResult::Failed(error.to_string())
+    }
+}
+
+/// Each probe has a random number in its prompt. A gateway with a cache would answer a repeated prompt even while the
+/// server behind it fails.
 fn random_number() -> u64 {
     RandomState::new().hash_one(0) % 1_000_000
 }

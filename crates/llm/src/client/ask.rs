@@ -1,0 +1,100 @@
+//! The first step of a request: reuses a reply from the cache or from memory, or else gets a new reply and stores it.
+
+use std::time::Instant;
+
+use super::{CallError, Check, Client, Reply, Request, thinking::only_thoughts};
+use crate::{budget::Usage, cache::Cache};
+
+impl Client {
+    /// Returns the answer to a request, from the cache, from memory or from a server. After
+    /// [`Self::with_rising_limit`], a reply with nothing but thoughts is an error.
+    ///
+    /// # Errors
+    /// See [`CallError`].
+    pub async fn ask(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
+        let reply = self.reply_to(request, check, deadline).await?;
+        if self.lacks_answer(&reply) {
+            return Err(CallError::OnlyThoughts(only_thoughts("its")));
+        }
+        Ok(reply)
+    }
+
+    /// Like [`Self::ask`], but also returns a reply that has nothing but thoughts.
+    ///
+    /// # Errors
+    /// See [`CallError`].
+    pub async fn reply_to(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
+        let key_in_memory = self.key_in_memory(request);
+        let stored_reply = match &self.cache {
+            Some(cache) => self.cached_reply(cache, request, deadline).await?,
+            None => self.recent().get(&key_in_memory),
+        };
+        if let Some(reply) = stored_reply {
+            self.budget.spend(&Usage { cache_hits: 1, ..Usage::default() });
+            return Ok(reply);
+        }
+
+        let reply = match &self.easy_request {
+            Some(easy_request) => self.ask_with_rising_limit(request, easy_request, check, deadline).await?,
+            None => self.ask_servers(request, check, deadline).await?,
+        };
+        if self.lacks_answer(&reply) {
+            return Ok(reply);
+        }
+
+        if let Some(cache) = &self.cache {
+            cache.put(request, &reply).await;
+        } else if !self.may_come_from_broken_server(&reply, check) {
+            self.recent().put(key_in_memory, &reply);
+        }
+        Ok(reply)
+    }
+
+    /// Whether the cache has an answer to this request.
+    pub async fn is_cached(&self, request: &Request) -> bool {
+        match &self.cache {
+            Some(cache) => cache.get(request).await.is_some(),
+            None => false,
+        }
+    }
+
+    /// Looks a request up in the cache, and counts the hit or the miss.
+    async fn cached_reply(
+        &self,
+        cache: &Cache,
+        request: &Request,
+        deadline: Instant,
+    ) -> Result<Option<Reply>, CallError> {
+        let mut entry = cache.get(request).await;
+
+        // Earlier releases mistook thoughts without an opening tag for an answer, and stored them.
+        if let Some(reply) = &mut entry
+            && self.may_raise_limit()
+        {
+            self.tag_thoughts(reply, deadline).await?;
+        }
+        let reply = entry.filter(|reply| !self.lacks_answer(reply));
+
+        let outcome = if reply.is_some() { "hit" } else { "miss" };
+        self.metrics.cache.with_label_values(&[outcome]).inc();
+        Ok(reply)
+    }
+
+    /// The key of a request in [`Self::recent`], which several runs may share.
+    fn key_in_memory(&self, request: &Request) -> blake3::Hash {
+        match &self.account {
+            Some(account) => blake3::hash(&[account.as_bytes(), request.hash().as_bytes()].concat()),
+            None => request.hash(),
+        }
+    }
+
+    /// Whether a reply has nothing but thoughts, although the limit may rise. Such a reply is never stored. Under a
+    /// fixed limit, it counts as an ordinary answer that is cut off.
+    fn lacks_answer(&self, reply: &Reply) -> bool {
+        self.may_raise_limit() && reply.has_only_thoughts()
+    }
+
+    fn may_raise_limit(&self) -> bool {
+        self.easy_request.is_some()
+    }
+}

@@ -1,0 +1,364 @@
+//! Keeps track of whether one server works for one client.
+//!
+//! A server gets no requests of the client in three cases:
+//!
+//! - Its *circuit is open*: it has failed a probe, and no client uses it.
+//! - The client is *set back*: the server works, but not with this client's settings. The client pauses, and then tries
+//!   one request.
+//! - It is *excluded*: its context has no room for this client's `--max-tokens`.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, OnceLock, atomic::Ordering},
+    time::{Duration, Instant},
+};
+
+use parking_lot::Mutex;
+use records::fleet::ServerLoad;
+use tokio::sync::OnceCell;
+
+use crate::{
+    count_guard::CountGuard,
+    health::{Breaker, Circuit, Ejection},
+    http::Endpoint,
+    protocol::Request,
+    rate_limiter::Reservation,
+    servers::{ADJUST_INTERVAL, SharedServer, SlotClaim, SlotWaiters},
+};
+
+/// The pause of a client that is set back doubles from the first value to the second.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const MAX_PAUSE: Duration = Duration::from_secs(15);
+
+/// Settings count as wrong once a working server has refused them this many times in a row.
+const MAX_REFUSALS: u32 = 3;
+
+/// A server is too slow for a *step*, which is a kind of request, once it has failed on this many of them in a row.
+const MAX_STEP_FAILURES: u32 = 2;
+/// After this time, a server that was too slow for a step gets requests of that step again.
+const SLOW_STEP_PAUSE: Duration = Duration::from_secs(10 * 60);
+
+/// A request that the other servers cannot answer waits this long for a server that is down.
+const MAX_WAIT_FOR_RETURN: Duration = Duration::from_secs(5 * 60);
+
+const RATE_LIMITED: &str = "it limits the rate of requests";
+const REFUSES_ALL: &str = "it has refused every request for two minutes";
+
+/// One server, as one client sees it.
+#[derive(Debug)]
+pub(crate) struct PooledServer {
+    /// Each client has its own endpoint, because the fields that a server refuses depend on the client's requests.
+    pub endpoint: Endpoint,
+    pub circuit: Arc<Circuit>,
+    shared: Arc<SharedServer>,
+    claim: Arc<SlotClaim>,
+    history: Mutex<RequestHistory>,
+    /// After a request was too long, the client tries a very short one. This holds the error if that was too long as
+    /// well.
+    pub canary_too_long: OnceCell<Option<String>>,
+    /// Set if the server is excluded.
+    exclusion: OnceLock<ServerProblem>,
+}
+
+/// How the client's requests have fared on the server.
+#[derive(Debug, Default)]
+struct RequestHistory {
+    /// When the latest request that the server has answered was sent.
+    last_answered_sent_at: Option<Instant>,
+    has_answered_since_rate_limit: bool,
+    setback: Option<Setback>,
+    step_failures: HashMap<&'static str, StepFailures>,
+}
+
+/// The requests of one step on which the server has failed in a row.
+#[derive(Clone, Copy, Debug)]
+struct StepFailures {
+    count: u32,
+    last_at: Instant,
+}
+
+/// Why a server is of no use to the client, and since when.
+#[derive(Clone, Debug)]
+struct ServerProblem {
+    since: Instant,
+    description: String,
+}
+
+#[derive(Debug)]
+struct Setback {
+    problem: ServerProblem,
+    paused_until: Instant,
+    failures: u32,
+    /// How many of the last failures were refusals by a server that answered a ping.
+    refusals: u32,
+}
+
+/// The right to send one request to a server. Dropping it frees the server's slot.
+pub(crate) struct SlotLease<'a> {
+    pub server: &'a PooledServer,
+}
+
+impl Drop for SlotLease<'_> {
+    fn drop(&mut self) {
+        self.server.circuit.with_breaker(Breaker::end_request);
+        self.server.shared.free_slot(&self.server.claim);
+    }
+}
+
+/// Getting a turn on the server.
+impl PooledServer {
+    pub(super) fn new(
+        shared: &Arc<SharedServer>,
+        endpoint: Endpoint,
+        circuit: Arc<Circuit>,
+        waiters: &Arc<SlotWaiters>,
+    ) -> Self {
+        circuit.with_breaker(|breaker| breaker.hurry(Instant::now()));
+
+        Self {
+            endpoint,
+            circuit,
+            shared: Arc::clone(shared),
+            claim: shared.add_client(waiters),
+            history: Mutex::default(),
+            canary_too_long: OnceCell::new(),
+            exclusion: OnceLock::new(),
+        }
+    }
+
+    /// Returns the share of the server's slots that is in use, or `None` if the server can take no request now. Also
+    /// notes in the claim whether this client could use a slot that becomes free.
+    pub(super) fn poll_load(&self) -> Option<f64> {
+        // A client that is set back sends only one request at a time.
+        let awaits_trial = self.own_requests() > 0 && self.history.lock().setback.is_some();
+        let may_send = !self.is_resting() && !self.is_paused() && !awaits_trial;
+        self.claim.may_send.store(may_send, Ordering::SeqCst);
+
+        self.shared.with_slots(|slots| {
+            if !may_send || !slots.has_free_slot() {
+                return None;
+            }
+            Some(slots.in_flight as f64 / slots.limit.current as f64)
+        })
+    }
+
+    /// Takes a slot. Returns `None` if another request has taken the last one since [`Self::poll_load`].
+    pub(super) fn try_lease(&self) -> Option<SlotLease<'_>> {
+        if !self.shared.take_slot(&self.claim) {
+            return None;
+        }
+
+        self.circuit.with_breaker(|breaker| breaker.begin_request(Instant::now()));
+        Some(SlotLease { server: self })
+    }
+
+    /// Waits until the limits that the user has set allow a request.
+    pub async fn wait_for_rate_limiter(&self, request: &Request) -> Reservation<'_> {
+        let _throttled = CountGuard::new(&self.shared.throttled);
+        self.endpoint.rate_limiter.reserve(request).await
+    }
+
+    /// The number of slots that this client has on the server.
+    fn own_requests(&self) -> usize {
+        self.claim.in_flight.load(Ordering::SeqCst)
+    }
+}
+
+/// Recording how requests went.
+impl PooledServer {
+    /// Records an answer. It shows that the server works for this client, and so ends a setback.
+    pub fn record_answer(&self, sent_at: Instant) {
+        self.shared.with_slots(|slots| slots.limit.record_answer(sent_at.elapsed()));
+        self.circuit.with_breaker(|breaker| breaker.record_answer(Instant::now(), sent_at.elapsed()));
+
+        let mut history = self.history.lock();
+        history.last_answered_sent_at = history.last_answered_sent_at.max(Some(sent_at));
+        history.has_answered_since_rate_limit = true;
+        if history.setback.is_some() {
+            history.setback = None;
+            self.claim.may_send.store(true, Ordering::SeqCst);
+        }
+    }
+
+    /// Records that the server has answered a request of this step.
+    pub fn record_step_answer(&self, step: Option<&'static str>) {
+        if let Some(step) = step {
+            self.history.lock().step_failures.remove(step);
+        }
+    }
+
+    /// Records that a request of this step was given up, because the server kept timing out or failing on it.
+    pub fn record_step_failure(&self, step: Option<&'static str>) {
+        let Some(step) = step else { return };
+
+        let mut history = self.history.lock();
+        let earlier_count = history.step_failures.get(step).map_or(0, |failures| failures.count);
+        history.step_failures.insert(step, StepFailures { count: earlier_count + 1, last_at: Instant::now() });
+    }
+
+    /// Records that the server gets too many requests. All clients then send fewer, and keep the pause that it asks
+    /// for.
+    pub fn record_rate_limit(&self) {
+        let has_had_answer = std::mem::take(&mut self.history.lock().has_answered_since_rate_limit);
+
+        self.shared.with_slots(|slots| {
+            // A client that gets nothing but rate limits may ask for too much itself. It must not slow other clients
+            // down.
+            let is_only_client = slots.in_flight == self.own_requests();
+            if has_had_answer || is_only_client {
+                slots.limit.is_too_high = true;
+                slots.paused_until = slots.paused_until.max(Instant::now() + self.endpoint.pause_left());
+            }
+        });
+    }
+
+    /// Records that the server has failed. Its limit is lowered, because it may have got too many requests.
+    pub fn record_outage(&self) {
+        self.shared.with_slots(|slots| slots.limit.is_too_high = true);
+    }
+
+    /// Lets this client pause, because the server fails on its settings. `is_refusal` says that the server has refused
+    /// them on purpose.
+    pub fn set_back(&self, error: String, is_refusal: bool) {
+        let now = Instant::now();
+        let mut history = self.history.lock();
+        if history.setback.is_none() {
+            let endpoint = &self.endpoint.url;
+            tracing::warn!(endpoint, error, "an LLM server fails on the requests of a run; that run waits");
+        }
+
+        let setback = history.setback.get_or_insert_with(|| Setback {
+            problem: ServerProblem { since: now, description: String::new() },
+            paused_until: now,
+            failures: 0,
+            refusals: 0,
+        });
+        setback.problem.description = error;
+
+        // Failures within one pause count once, because their requests were sent together.
+        if now >= setback.paused_until {
+            let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(setback.failures)).min(MAX_PAUSE);
+            setback.paused_until = now + pause;
+            setback.failures += 1;
+            setback.refusals = if is_refusal { setback.refusals + 1 } else { 0 };
+        }
+    }
+
+    /// Excludes the server for good. Returns false if it was excluded already.
+    pub fn exclude(&self, problem: &str) -> bool {
+        self.exclusion.set(ServerProblem { since: Instant::now(), description: problem.to_owned() }).is_ok()
+    }
+
+    /// Waits until the server has answered a request of this client that was sent after `time`.
+    pub async fn wait_for_answer_to_request_after(&self, time: Instant) {
+        let has_answered = || self.history.lock().last_answered_sent_at.is_some_and(|sent_at| sent_at > time);
+        while !has_answered() {
+            tokio::time::sleep(ADJUST_INTERVAL).await;
+        }
+    }
+}
+
+/// Questions about the server's state.
+impl PooledServer {
+    /// Returns `None` if the server works for this client.
+    fn problem(&self) -> Option<ServerProblem> {
+        if let Some(exclusion) = self.exclusion.get() {
+            return Some(exclusion.clone());
+        }
+
+        let open_circuit = self.circuit.with_breaker(|breaker| {
+            let ejection = breaker.ejection()?;
+            Some(ServerProblem { since: ejection.since, description: ejection.problem.clone() })
+        });
+        if open_circuit.is_some() {
+            return open_circuit;
+        }
+
+        self.history.lock().setback.as_ref().map(|setback| setback.problem.clone())
+    }
+
+    pub(super) fn works(&self) -> bool {
+        self.problem().is_none()
+    }
+
+    pub fn is_excluded(&self) -> bool {
+        self.exclusion.get().is_some()
+    }
+
+    /// Whether the server gets no request of this client now, because it has failed.
+    pub fn is_resting(&self) -> bool {
+        let is_set_back =
+            self.history.lock().setback.as_ref().is_some_and(|setback| Instant::now() < setback.paused_until);
+        is_set_back || self.circuit.is_open() || self.is_excluded()
+    }
+
+    /// Whether the server has asked this client or all clients for a pause that still lasts.
+    fn is_paused(&self) -> bool {
+        !self.endpoint.pause_left().is_zero() || self.shared.is_paused()
+    }
+
+    /// Whether the server works, or has worked lately and may be back soon.
+    pub fn is_worth_waiting_for(&self) -> bool {
+        let Some(problem) = self.problem() else { return true };
+
+        let has_worked = self.circuit.with_breaker(|breaker| breaker.has_worked());
+        !self.is_excluded() && has_worked && problem.since.elapsed() < MAX_WAIT_FOR_RETURN
+    }
+
+    pub(super) fn is_too_slow_for(&self, step: Option<&str>) -> bool {
+        let Some(step) = step else { return false };
+        let Some(failures) = self.history.lock().step_failures.get(step).copied() else { return false };
+        failures.count >= MAX_STEP_FAILURES && failures.last_at.elapsed() < SLOW_STEP_PAUSE
+    }
+
+    /// Whether the server will not work for this client until a person repairs something.
+    pub(super) fn needs_repair(&self) -> bool {
+        let needs_new_account =
+            self.circuit.with_breaker(|breaker| breaker.ejection().is_some_and(Ejection::needs_new_account));
+        let refuses_everything = self.endpoint.traffic().lasting_refusal().is_some();
+        let refuses_settings =
+            self.history.lock().setback.as_ref().is_some_and(|setback| setback.refusals >= MAX_REFUSALS);
+
+        needs_new_account || self.is_excluded() || refuses_everything || refuses_settings
+    }
+
+    /// How long the server has been failing. `None` if it works, or may be tried again.
+    pub(super) fn downtime(&self) -> Option<Duration> {
+        let problem = self.problem()?;
+        if !self.is_resting() {
+            return None;
+        }
+        Some(problem.since.elapsed())
+    }
+
+    /// If the server fails, returns its address and the reason.
+    pub(super) fn failure_message(&self) -> Option<String> {
+        let problem = self.problem()?;
+        Some(format!("{}: {}", self.endpoint.url, problem.description))
+    }
+
+    /// Like [`Self::failure_message`], but also for a server that works and turns requests away.
+    pub(super) fn why_it_takes_no_requests(&self) -> Option<String> {
+        if let Some(message) = self.failure_message() {
+            return Some(message);
+        }
+
+        let url = &self.endpoint.url;
+        if let Some(error) = self.endpoint.traffic().lasting_refusal() {
+            return Some(format!("{url}: {REFUSES_ALL}: {error}"));
+        }
+        if self.is_paused() {
+            return Some(format!("{url}: {RATE_LIMITED}"));
+        }
+        None
+    }
+
+    /// How many requests the server can take at once. A failing server counts as taking one.
+    pub(super) fn limit(&self) -> usize {
+        if self.works() { self.shared.with_slots(|slots| slots.limit.current) } else { 1 }
+    }
+
+    pub(super) fn load_for_status(&self) -> ServerLoad {
+        self.shared.load()
+    }
+}

@@ -1,0 +1,136 @@
+//! Chooses the server for each request of one client: the least loaded one that works for that client.
+//!
+//! `member` keeps track of whether one server works for the client. A *step* is a kind of request, such as writing
+//! inputs. A server that times out on all requests of a step gets them only if no other server is left.
+
+mod member;
+
+use std::{sync::Arc, time::Duration};
+
+use records::fleet::ServerLoad;
+
+pub(crate) use self::member::{PooledServer, SlotLease};
+use crate::{
+    count_guard::CountGuard,
+    health::{Circuit, ServedModel},
+    http::Endpoint,
+    servers::{ADJUST_INTERVAL, Servers, SlotWaiters},
+};
+
+/// All servers that have the model, as one client sees them.
+#[derive(Debug)]
+pub(crate) struct ServerPool {
+    pub servers: Arc<Servers>,
+    members: Vec<PooledServer>,
+    waiters: Arc<SlotWaiters>,
+}
+
+impl ServerPool {
+    /// `endpoints` and `circuits` belong to `servers`, and have the same order.
+    pub fn new(servers: Arc<Servers>, endpoints: Vec<Endpoint>, circuits: Vec<Arc<Circuit>>) -> Self {
+        let waiters = Arc::new(SlotWaiters::default());
+
+        let mut members = Vec::new();
+        for ((shared, endpoint), circuit) in servers.all.iter().zip(endpoints).zip(circuits) {
+            members.push(PooledServer::new(shared, endpoint, circuit, &waiters));
+        }
+        Self { servers, members, waiters }
+    }
+
+    /// Waits until one of the allowed servers can take a request of this step, and takes a slot on the least loaded
+    /// one.
+    pub async fn lease(&self, step: Option<&str>, is_allowed: impl Fn(&PooledServer) -> bool) -> SlotLease<'_> {
+        let _waiter = CountGuard::new(&self.waiters.count);
+        let mut slot_freed = std::pin::pin!(self.waiters.slot_freed.notified());
+
+        loop {
+            if let Some(server) = self.least_loaded(step, &is_allowed)
+                && let Some(lease) = server.try_lease()
+            {
+                return lease;
+            }
+
+            // Nobody is notified when a limit rises or a pause ends, so the wait has a timeout. `slot_freed` is renewed
+            // only after it has fired. Thus it keeps its place in the queue, and no request waits much longer than
+            // others.
+            let has_fired = tokio::time::timeout(ADJUST_INTERVAL, slot_freed.as_mut()).await.is_ok();
+            if has_fired {
+                slot_freed.set(self.waiters.slot_freed.notified());
+            }
+        }
+    }
+
+    /// Returns `None` if no allowed server can take a request now.
+    fn least_loaded(&self, step: Option<&str>, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
+        let is_quick = |server: &PooledServer| !server.is_too_slow_for(step);
+        let allowed = || self.members().filter(|server| is_allowed(server));
+        let has_quick_server = allowed().any(|server| is_quick(server) && !server.is_resting());
+
+        let candidates = allowed().filter(|server| is_quick(server) || !has_quick_server);
+        let with_loads = candidates.filter_map(|server| Some((server, server.poll_load()?)));
+        let (server, _) = with_loads.min_by(|(_, load), (_, other_load)| load.total_cmp(other_load))?;
+        Some(server)
+    }
+
+    /// All servers, including those that fail.
+    pub fn members(&self) -> impl Iterator<Item = &PooledServer> {
+        self.members.iter()
+    }
+
+    /// The endpoints of all servers, including those that fail.
+    pub fn endpoints(&self) -> impl Iterator<Item = &Endpoint> {
+        self.members().map(|server| &server.endpoint)
+    }
+
+    /// The model, which all servers share. `None` if there is no server.
+    pub fn model(&self) -> Option<&ServedModel> {
+        Some(&self.members.first()?.circuit.model)
+    }
+
+    /// How many requests all servers together can take at once.
+    pub fn limit(&self) -> usize {
+        self.members().map(PooledServer::limit).sum()
+    }
+
+    pub fn loads(&self) -> Vec<ServerLoad> {
+        self.members().map(PooledServer::load_for_status).collect()
+    }
+
+    /// The servers that fail, each with the reason.
+    pub fn failing(&self) -> Vec<String> {
+        self.members().filter_map(PooledServer::failure_message).collect()
+    }
+
+    pub fn has_working_server(&self) -> bool {
+        self.members().any(PooledServer::works)
+    }
+
+    /// Whether some servers work, and all of those are too slow for a step.
+    pub fn is_too_slow_for(&self, step: &str) -> bool {
+        let mut working = self.members().filter(|server| server.works()).peekable();
+        working.peek().is_some() && working.all(|server| server.is_too_slow_for(Some(step)))
+    }
+
+    /// How long all servers have been failing. `None` if one of them works, or may be tried again.
+    pub fn downtime(&self) -> Option<Duration> {
+        // `None` is less than any `Some`, so one server without a downtime decides the result.
+        self.members().map(PooledServer::downtime).min().flatten()
+    }
+
+    /// If no server takes requests, returns the reasons.
+    pub fn outage(&self) -> Option<String> {
+        let mut problems = Vec::new();
+        for server in self.members() {
+            problems.push(server.why_it_takes_no_requests()?);
+        }
+        Some(format!("no LLM server works ({})", problems.join("; ")))
+    }
+
+    /// Like [`Self::outage`], but only if waiting for the servers is useless.
+    pub fn lasting_outage(&self) -> Option<String> {
+        if !self.members().all(PooledServer::needs_repair) {
+            return None;
+        }
+        self.outage()
+    }
+}
