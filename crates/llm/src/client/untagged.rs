@@ -49,7 +49,8 @@ impl Client {
             return Ok(());
         }
 
-        let find_out = || self.canary_gets_untagged_thoughts(deadline);
+        // The box keeps this rare request out of the future of every request, which is deeply nested already.
+        let find_out = || Box::pin(self.canary_gets_untagged_thoughts(deadline));
         let template_opens_thoughts = *self.thinking.template_opens_thoughts.get_or_try_init(find_out).await?;
         if template_opens_thoughts {
             *text = format!("{OPENING_TAG}\n{text}");
