@@ -1,7 +1,7 @@
 //! Splits an answer at fences, tags and end tokens. Such marks mean nothing inside strings and comments.
 
-use super::marks::{Mark, has_closing_mark, is_end, is_thought_tag, mark_at, without_last_tokens};
-use super::turns::after_tool;
+use super::marks::{Mark, has_closing_mark, is_end, is_thought_tag, mark_at, may_begin_mark, without_last_tokens};
+use super::turns::{after_tool, may_begin_tool_text};
 use crate::{code_blocks::PYTHON_LANGUAGES, normalize};
 
 const ANSWER_TAGS: [&str; 4] = ["answer", "final_answer", "final", "solution"];
@@ -85,6 +85,16 @@ fn split_turn(text: &str) -> (Splitter, Option<&str>) {
     let (mut splitter, mut at, mut line_start, mut is_blank) = (Splitter::default(), 0, 0, true);
     while let Some(first) = text[at..].chars().next() {
         let (line, rest) = (&text[line_start..at], &text[at..]);
+        // At the start of an answer, plain words can be marks too.
+        let plain = if splitter.is_at_start() { "" } else { plain_prefix(rest) };
+        if !plain.is_empty() {
+            splitter.current.text.push_str(plain);
+            splitter.note(plain);
+            at += plain.len();
+            is_blank = is_blank && plain.chars().all(char::is_whitespace);
+            continue;
+        }
+
         let is_code = splitter.current.kind == BlockKind::Code
             || ["  ", "\t", "def "].iter().any(|start| line.starts_with(start));
         later = after_tool(rest, splitter.is_reasoning);
@@ -119,7 +129,25 @@ fn split_turn(text: &str) -> (Splitter, Option<&str>) {
     (splitter, later)
 }
 
+/// Returns the start of `text` up to the first character that may mean something to the splitter.
+fn plain_prefix(text: &str) -> &str {
+    let bytes = text.as_bytes();
+    let may_mean_something = |at: &usize| {
+        let rest = &bytes[*at..];
+        matches!(rest[0], b'\n' | b'`' | b'~' | b'\'' | b'"' | b'#' | b'\\')
+            || rest.starts_with("\u{a0}".as_bytes())
+            || may_begin_mark(rest)
+            || may_begin_tool_text(rest)
+    };
+    &text[..(0..bytes.len()).find(may_mean_something).unwrap_or(bytes.len())]
+}
+
 impl Splitter {
+    /// Whether the model has neither thought nor said anything yet.
+    fn is_at_start(&self) -> bool {
+        !self.has_reasoned && self.parts.text.len() < MAX_TAG_CHARS && self.parts.text.trim().is_empty()
+    }
+
     fn note(&mut self, text: &str) {
         if self.is_reasoning { &mut self.parts.thoughts } else { &mut self.parts.text }.push_str(text);
     }
@@ -162,9 +190,7 @@ impl Splitter {
 
     /// Handles a tag or a special token at the start of `rest` and returns its length.
     fn tag(&mut self, rest: &str, starts_line: bool, is_code: bool) -> Option<usize> {
-        let is_at_start =
-            !self.has_reasoned && self.parts.text.len() < MAX_TAG_CHARS && self.parts.text.trim().is_empty();
-        let mark = mark_at(rest, is_at_start, self.is_reasoning);
+        let mark = mark_at(rest, self.is_at_start(), self.is_reasoning);
         let (tag, length) = match mark {
             Some((Mark::Open, length)) => ("think".to_owned(), length),
             Some((Mark::Close, length)) => ("/think".to_owned(), length),

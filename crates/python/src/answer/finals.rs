@@ -33,10 +33,14 @@ const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mist
 /// Bounds the places in a block at which a value or a call is looked for.
 const MAX_STARTS: usize = 16;
 
-/// Reads the last turn that holds an answer.
-fn last_answer(answer: &str, read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
-    let mut blocks = blocks(answer);
+/// Turns the LaTeX in the boxes of the blocks into Python.
+fn with_python_in_boxes(mut blocks: Vec<Block>) -> Vec<Block> {
     blocks.iter_mut().for_each(|block| block.text = with_plain_boxes(&block.text));
+    blocks
+}
+
+/// Reads the last turn that holds an answer.
+fn last_answer(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
     blocks.chunk_by(|a, b| a.turn == b.turn).rev().find_map(|turn| answer_in_turn(turn.to_vec(), &read))
 }
 
@@ -133,8 +137,9 @@ fn values_of(equation: &Equation) -> Vec<Arguments> {
 /// The value that an answer finally gives for the call that it was asked about, as the only argument of a call.
 pub fn final_value(asked: &Asked, answer: &str) -> Option<Arguments> {
     let is_claim = |it: &Equation| it.is_asked && !values_of(it).is_empty();
-    let has_claim = blocks(answer).iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
-    last_answer(answer, |text| {
+    let blocks = blocks(answer);
+    let has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
+    last_answer(&with_python_in_boxes(blocks), |text| {
         let all = equations(asked, text);
         let claim = all.iter().rfind(|it| is_claim(it));
         let object = last_object(text, "output").filter(|(at, _)| claim.is_none_or(|it| *at > it.line.start));
@@ -230,7 +235,8 @@ pub fn final_arguments(name: &str, answer: &str) -> Option<Arguments> {
         bare(if lead == BOX { text } else { &text[lead.len()..] })
             .filter(|it| it.call.iter().all(|(name, _)| name != "*"))
     };
-    last_answer(answer, |text| call(text).or_else(|| announced(text))).or_else(|| last_answer(answer, bare))
+    let blocks = with_python_in_boxes(blocks(answer));
+    last_answer(&blocks, |text| call(text).or_else(|| announced(text))).or_else(|| last_answer(&blocks, bare))
 }
 
 /// Removes Markdown and the full stop around a value.

@@ -48,13 +48,21 @@ fn function_name(piece: &Piece) -> Option<&str> {
 /// The functions of an answer, in the order of their last definitions.
 pub fn functions_in(answer: &str) -> Vec<WrittenFunction> {
     let Some((blocks, pieces)) = split(answer, &mut { MAX_PARSED_BYTES }) else { return Vec::new() };
+    all_functions(&blocks, &pieces)
+}
+
+fn all_functions(blocks: &[Block], pieces: &[Piece]) -> Vec<WrittenFunction> {
+    function_names(pieces).into_iter().filter_map(|name| written(name, blocks, pieces)).collect()
+}
+
+fn function_names(pieces: &[Piece]) -> Vec<&str> {
     let mut names: Vec<&str> = Vec::new();
     for name in pieces.iter().rev().filter_map(function_name) {
         if !names.contains(&name) && names.len() < MAX_FUNCTIONS {
             names.insert(0, name);
         }
     }
-    names.into_iter().filter_map(|name| written(name, &blocks, &pieces)).collect()
+    names
 }
 
 fn written(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<WrittenFunction> {
@@ -79,12 +87,24 @@ fn written(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<WrittenFunc
 
 /// The function `name` with what it needs. It may have a syntax error.
 pub fn program_in(answer: &str, name: &str) -> Option<String> {
-    functions_in(answer).into_iter().find(|it| it.name == name).map(|it| it.program)
+    let (blocks, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
+    program_among(name, &blocks, &pieces)
+}
+
+fn program_among(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<String> {
+    if !function_names(pieces).contains(&name) {
+        return None;
+    }
+    Some(written(name, blocks, pieces)?.program)
 }
 
 /// The literal that the answer last assigns to the variable `name`.
 pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
     let (_, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
+    value_among(name, &pieces)
+}
+
+fn value_among(name: &str, pieces: &[Piece]) -> Option<Literal> {
     let piece = pieces.iter().rfind(|piece| piece.binds.contains(name))?;
     with_module(&piece.source, |module| Literal::of(assignment(module.statements.first()?.node)?.1)).ok()?
 }
@@ -92,20 +112,22 @@ pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
 /// Source that defines `generate`, a generator of calls for the function `name`, with `generate_wide` and the sentence
 /// `INPUTS` if the answer has them. It may have a syntax error.
 pub fn generator_in(answer: &str, name: &str) -> Option<String> {
-    let mut functions = functions_in(answer);
-    functions.retain(|it| it.name != name);
+    let (blocks, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
+    let other_names = function_names(&pieces).into_iter().filter(|other| *other != name);
+    let functions: Vec<WrittenFunction> = other_names.filter_map(|other| written(other, &blocks, &pieces)).collect();
     let is_helper = |function: &WrittenFunction| functions.iter().any(|it| it.helpers.contains(&function.name));
     let looks_like_one =
         |it: &&WrittenFunction| (it.parameters == ["rng"] || it.name.contains("generat")) && !is_helper(it);
     if let Some(generator) = functions.iter().find(|it| it.name == "generate") {
         let wide = functions.iter().find(|it| it.name == "generate_wide");
         let wide = wide.map(|it| without_statements_of(&it.program, &generator.program)).unwrap_or_default();
-        let sentence = value_in(answer, "INPUTS").filter(|it| matches!(it, Literal::Str(_)));
+        let sentence = value_among("INPUTS", &pieces).filter(|it| matches!(it, Literal::Str(_)));
         let sentence = sentence.map(|it| format!("INPUTS = {}\n", it.source())).unwrap_or_default();
         return Some(tidy(&format!("{sentence}{}{wide}", generator.program)));
     }
     let other = functions.iter().rfind(looks_like_one).filter(|_| name != "generate")?;
-    let is_helper_of_rewrite = program_in(answer, name).is_some_and(|it| it.contains(&format!("def {}(", other.name)));
+    let is_helper_of_rewrite =
+        program_among(name, &blocks, &pieces).is_some_and(|it| it.contains(&format!("def {}(", other.name)));
     (!is_helper_of_rewrite)
         .then(|| format!("{}\n\ndef generate(rng):\n    return {}(rng)\n", other.program, other.name))
 }

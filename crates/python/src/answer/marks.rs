@@ -144,12 +144,29 @@ pub(super) fn is_thought_tag(name: &str) -> bool {
     THOUGHT_TAGS.contains(&name) || name.split([':', '_', '|']).any(|part| part == "think")
 }
 
+/// Tells quickly whether a mark or a tag such as `<answer>` may begin with these bytes. The marks that count only at the
+/// start of an answer are not covered.
+#[inline]
+pub(super) fn may_begin_mark(rest: &[u8]) -> bool {
+    match rest {
+        [b'<' | b'[', next, ..] => next.is_ascii_alphabetic() || b"/_:|".contains(next) || !next.is_ascii(),
+        [b'a', ..] => rest.starts_with(b"assistant"),
+        [b'H', ..] => rest.starts_with(b"Here"),
+        _ => rest.starts_with("◁".as_bytes()),
+    }
+}
+
 /// The mark at the start of `rest`, and its length. `is_at_start` says that the answer has no text before it.
 pub(super) fn mark_at(rest: &str, is_at_start: bool, is_in_thoughts: bool) -> Option<(Mark, usize)> {
-    // This runs for every character of an answer.
-    (is_at_start || rest.starts_with(['<', '[', '◁', 'H']) || rest.starts_with("assistant")).then_some(())?;
+    if !is_at_start && !may_begin_mark(rest.as_bytes()) {
+        return None;
+    }
+
     let counts = |place| place == Anywhere || place == AtStart && is_at_start || place == InThoughts && is_in_thoughts;
-    let known = MARKS.iter().find(|(text, _, place)| rest.starts_with(text) && counts(*place));
+    // Comparing the first byte alone is much faster, and rules out most marks.
+    let first_byte = rest.as_bytes().first();
+    let mut candidates = MARKS.iter().filter(|(text, ..)| text.as_bytes().first() == first_byte);
+    let known = candidates.find(|(text, _, place)| rest.starts_with(text) && counts(*place));
     let known = known.map(|(text, mark, _)| (*mark, text.len()));
     known.or_else(|| decoded_channel(rest).filter(|_| is_at_start)).or_else(|| Some((Control, token_length(rest)?)))
 }

@@ -26,9 +26,21 @@ const TOOL_CALL: (&str, &str) = ("<tool_call>", "</tool_call>");
 /// The same for Llama's outputs without special tokens.
 const DECODED_OUTPUT: (&str, &str) = ("ipython\n\n", "assistant\n\n");
 
+/// Tells quickly whether the call or the output of a tool may begin with these bytes.
+#[inline]
+pub(super) fn may_begin_tool_text(rest: &[u8]) -> bool {
+    match rest {
+        [b'<' | b'[', next, ..] => next.is_ascii_alphabetic() || *next == b'|' || !next.is_ascii(),
+        _ => rest.starts_with(DECODED_OUTPUT.0.as_bytes()),
+    }
+}
+
 /// If `rest` begins with something that is no part of an answer, the text after that. An output that is cut off takes all.
 pub(super) fn after_tool(rest: &str, is_in_thoughts: bool) -> Option<&str> {
-    rest.starts_with(['<', '[', 'i']).then_some(())?;
+    if !may_begin_tool_text(rest.as_bytes()) {
+        return None;
+    }
+
     let after = |(open, close): (&str, &str)| Some(rest.strip_prefix(open)?.split_once(close).map(|(_, after)| after));
     let after = match TOOL_OUTPUTS.into_iter().find_map(after) {
         Some(after) => after.unwrap_or_default(),

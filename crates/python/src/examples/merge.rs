@@ -27,6 +27,11 @@ pub fn follow_up_examples_block(completion: &str) -> Result<ExamplesBlock, Reaso
     }?;
 
     let blocks = closed_python_blocks(&normalize(completion));
+    if blocks.len() < 2 {
+        // There is no later block, so the only one need not be parsed again.
+        return Ok(first);
+    }
+
     let later_blocks = blocks.iter().filter(|block| gives_entries(block)).skip(1);
     let source = later_blocks.fold(first.source, |all, later| merged(&all, &without_usage(later)).unwrap_or(all));
     Ok(ExamplesBlock { source, ..first })
