@@ -1,33 +1,39 @@
-//! Splits an answer at fences, tags and end tokens. Such marks mean nothing inside strings and comments.
+//! Splits an answer into *blocks* at code fences, tags and marks, and sets the model's thoughts apart from what it says.
+//! A fence, tag or mark means nothing inside a string or a comment.
 
-use super::marks::{Mark, has_closing_mark, is_end, is_thought_tag, mark_at, may_begin_mark, without_last_tokens};
-use super::turns::{after_tool, may_begin_tool_text};
+use super::{
+    lexing::{comment_length, inline_code_length, starts_with_any, string_length},
+    marks::{
+        Mark, MarkContext, has_closing_mark, is_end, is_thought_tag, mark_at, may_begin_mark, without_last_tokens,
+    },
+    turns::{after_tool, may_begin_tool_text},
+};
 use crate::{code_blocks::PYTHON_LANGUAGES, normalize};
 
 const ANSWER_TAGS: [&str; 4] = ["answer", "final_answer", "final", "solution"];
 const CODE_TAGS: [&str; 3] = ["code", "python", "pre"];
-/// The words that a string can follow without a space. After others, a quote is an apostrophe.
-const BEFORE_STRING: [&str; 15] =
-    ["", "r", "b", "f", "u", "rb", "br", "rf", "fr", "return", "in", "if", "else", "and", "or"];
 const MAX_TAG_CHARS: usize = 60;
+/// After this much white space, a position no longer counts as the start of the answer.
+const MAX_LEADING_SPACE_BYTES: usize = 60;
+const NO_BREAK_SPACE: &str = "\u{a0}";
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum BlockKind {
     #[default]
     Prose,
-    /// Fenced or tagged as Python, or without a language.
+    /// The block is fenced or tagged as Python, or its fence names no language.
     Code,
     OtherLanguage,
 }
 
-/// The text between two marks.
+/// The text between two fences, tags or marks.
 #[derive(Clone, Default)]
 pub(super) struct Block {
     pub text: String,
     pub kind: BlockKind,
-    /// Whether it is inside a tag such as `<answer>`.
+    /// Whether the block is inside a tag such as `<answer>`.
     pub is_tagged: bool,
-    /// The number of the model's turn. The output of a tool ends one.
+    /// The number of the model's turn, from 0. The call or the output of a tool ends a turn.
     pub turn: usize,
 }
 
@@ -45,68 +51,157 @@ pub struct Parts {
 impl Parts {
     /// Splits an answer.
     pub fn of(answer: &str) -> Self {
-        let Splitter { parts, is_reasoning, .. } = split(answer);
-        Self { is_unfinished: is_reasoning, ..parts }
+        let Splitter { parts, is_in_thoughts, .. } = split(answer);
+        Self { is_unfinished: is_in_thoughts, ..parts }
     }
 }
 
-#[derive(Default)]
-struct Splitter {
-    parts: Parts,
-    blocks: Vec<Block>,
-    current: Block,
-    is_reasoning: bool,
-    has_reasoned: bool,
-    /// Whether the open fence is in a quotation, whose lines start with `>`.
-    is_quoted: bool,
-}
-
-/// The blocks of an answer, without its reasoning.
+/// Returns the blocks of an answer, without those of its thoughts.
 pub(super) fn blocks(answer: &str) -> Vec<Block> {
     split(answer).blocks
 }
 
+/// Splits each turn of the answer, and joins the results.
 fn split(answer: &str) -> Splitter {
     let text = normalize(without_last_tokens(answer));
-    let (mut all, mut rest) = split_turn(&text);
-    for turn in 1.. {
-        let Some((next, after)) = rest.map(split_turn) else { break };
-        all.blocks.extend(next.blocks.into_iter().map(|block| Block { turn, ..block }));
-        all.parts.thoughts += &next.parts.thoughts;
-        all.parts.text += &next.parts.text;
-        (all.is_reasoning, rest) = (next.is_reasoning, after);
+    let (mut whole, mut later_turns) = split_turn(&text);
+
+    let mut turn = 0;
+    while let Some(rest) = later_turns {
+        turn += 1;
+        let (next, after_next) = split_turn(rest);
+        whole.blocks.extend(next.blocks.into_iter().map(|block| Block { turn, ..block }));
+        whole.parts.thoughts += &next.parts.thoughts;
+        whole.parts.text += &next.parts.text;
+        whole.is_in_thoughts = next.is_in_thoughts;
+        later_turns = after_next;
     }
-    all
+    whole
 }
 
-/// Splits the first turn. Also returns the text of the later ones.
+/// Splits the first turn of `text`. Also returns the text of the later turns, if there are any.
 fn split_turn(text: &str) -> (Splitter, Option<&str>) {
-    let mut later = None;
-    let (mut splitter, mut at, mut line_start, mut is_blank) = (Splitter::default(), 0, 0, true);
-    while let Some(first) = text[at..].chars().next() {
-        let (line, rest) = (&text[line_start..at], &text[at..]);
-        // At the start of an answer, plain words can be marks too.
+    let mut splitter = Splitter::default();
+    let mut cursor = LineCursor { text, offset: 0, line_start: 0, is_line_blank: true };
+    let mut later_turns = None;
+
+    while !cursor.rest().is_empty() {
+        let rest = cursor.rest();
+
+        // Most of an answer is copied in runs. Only at its start can any word be a mark.
         let plain = if splitter.is_at_start() { "" } else { plain_prefix(rest) };
         if !plain.is_empty() {
-            splitter.current.text.push_str(plain);
-            splitter.note(plain);
-            at += plain.len();
-            is_blank = is_blank && plain.chars().all(char::is_whitespace);
+            splitter.add_text(plain);
+            cursor.skip_text(plain);
             continue;
         }
 
-        let is_code = splitter.current.kind == BlockKind::Code
-            || ["  ", "\t", "def "].iter().any(|start| line.starts_with(start));
-        later = after_tool(rest, splitter.is_reasoning);
-        if later.is_some() || is_end(text, rest) && !(splitter.blocks.is_empty() && splitter.current.text.is_empty()) {
+        later_turns = after_tool(rest, splitter.is_in_thoughts);
+        if later_turns.is_some() || (is_end(text, rest) && splitter.has_text()) {
             break;
         }
-        let fence = splitter.fence(line, rest).inspect(|length| splitter.note(&rest[..*length]));
-        if let Some(length) = fence.or_else(|| splitter.tag(rest, is_blank, is_code)) {
-            at += length;
-            (line_start, is_blank) = (at, true);
-            continue;
+        splitter.read_next(&mut cursor);
+    }
+
+    splitter.start_block(BlockKind::Prose);
+    (splitter, later_turns)
+}
+
+/// Returns the start of `text`, up to the first character that may mean something to the splitter.
+fn plain_prefix(text: &str) -> &str {
+    let bytes = text.as_bytes();
+    let may_mean_something = |offset: &usize| {
+        let rest = &bytes[*offset..];
+        matches!(rest[0], b'\n' | b'`' | b'~' | b'\'' | b'"' | b'#' | b'\\')
+            || rest.starts_with(NO_BREAK_SPACE.as_bytes())
+            || may_begin_mark(rest)
+            || may_begin_tool_text(rest)
+    };
+    let length = (0..bytes.len()).find(may_mean_something).unwrap_or(bytes.len());
+    &text[..length]
+}
+
+/// A position in a text. What follows a fence or a tag counts as a new line.
+struct LineCursor<'a> {
+    text: &'a str,
+    offset: usize,
+    line_start: usize,
+    /// Whether the line has only white space before the position.
+    is_line_blank: bool,
+}
+
+impl<'a> LineCursor<'a> {
+    fn rest(&self) -> &'a str {
+        &self.text[self.offset..]
+    }
+
+    fn line_so_far(&self) -> &'a str {
+        &self.text[self.line_start..self.offset]
+    }
+
+    /// Moves past `text`. A line break inside a string does not begin a new line.
+    fn skip_text(&mut self, text: &str) {
+        if text == "\n" {
+            self.skip_to_new_line(text.len());
+        } else {
+            self.offset += text.len();
+            self.is_line_blank = self.is_line_blank && text.chars().all(char::is_whitespace);
         }
+    }
+
+    fn skip_to_new_line(&mut self, length: usize) {
+        self.offset += length;
+        self.line_start = self.offset;
+        self.is_line_blank = true;
+    }
+}
+
+/// Collects the blocks and the [`Parts`] of one turn.
+#[derive(Default)]
+struct Splitter {
+    parts: Parts,
+    /// The finished blocks.
+    blocks: Vec<Block>,
+    current: Block,
+    is_in_thoughts: bool,
+    /// Whether a tag or mark has opened or closed thoughts before.
+    has_seen_thoughts: bool,
+    /// Whether the open fence is in a quotation, whose lines start with `>`.
+    is_quoted: bool,
+}
+
+impl Splitter {
+    /// Whether the model has neither thought nor said anything yet.
+    fn is_at_start(&self) -> bool {
+        let said = &self.parts.text;
+        !self.has_seen_thoughts && said.len() < MAX_LEADING_SPACE_BYTES && said.trim().is_empty()
+    }
+
+    fn has_text(&self) -> bool {
+        !self.blocks.is_empty() || !self.current.text.is_empty()
+    }
+
+    /// Reads one fence, tag, string, comment or other character, and moves the cursor past it.
+    fn read_next(&mut self, cursor: &mut LineCursor) {
+        let line = cursor.line_so_far();
+        let rest = cursor.rest();
+        let is_code = self.current.kind == BlockKind::Code || starts_with_any(line, &["  ", "\t", "def "]);
+
+        if let Some(length) = self.read_fence(line, rest) {
+            self.add_to_parts(&rest[..length]);
+            cursor.skip_to_new_line(length);
+        } else if let Some(length) = self.read_tag(rest, cursor.is_line_blank, is_code) {
+            cursor.skip_to_new_line(length);
+        } else {
+            let text = &rest[..self.unbroken_length(line, rest, is_code)];
+            self.add_text(if text == NO_BREAK_SPACE { " " } else { text });
+            cursor.skip_text(text);
+        }
+    }
+
+    /// Returns the length of the string, comment or inline code at the start of `rest`, or else of its first character.
+    fn unbroken_length(&self, line: &str, rest: &str, is_code: bool) -> usize {
+        let Some(first) = rest.chars().next() else { return 0 };
         let length = match first {
             '\'' | '"' => string_length(line, rest),
             '#' if is_code => Some(comment_length(rest)),
@@ -114,193 +209,176 @@ fn split_turn(text: &str) -> (Splitter, Option<&str>) {
             '\\' if rest[1..].starts_with(['\'', '"']) => Some(2),
             _ => None,
         };
-        let hides_mark = |length: &usize| splitter.is_reasoning && has_closing_mark(&rest[..*length]);
-        let length = length.filter(|it| !hides_mark(it)).unwrap_or(first.len_utf8());
-        let piece = if first == '\u{a0}' { " " } else { &rest[..length] };
-        splitter.current.text.push_str(piece);
-        splitter.note(piece);
-        at += length;
-        is_blank &= first.is_whitespace();
-        if first == '\n' {
-            (line_start, is_blank) = (at, true);
-        }
-    }
-    splitter.start(BlockKind::Prose);
-    (splitter, later)
-}
+        let Some(length) = length else { return first.len_utf8() };
 
-/// Returns the start of `text` up to the first character that may mean something to the splitter.
-fn plain_prefix(text: &str) -> &str {
-    let bytes = text.as_bytes();
-    let may_mean_something = |at: &usize| {
-        let rest = &bytes[*at..];
-        matches!(rest[0], b'\n' | b'`' | b'~' | b'\'' | b'"' | b'#' | b'\\')
-            || rest.starts_with("\u{a0}".as_bytes())
-            || may_begin_mark(rest)
-            || may_begin_tool_text(rest)
-    };
-    &text[..(0..bytes.len()).find(may_mean_something).unwrap_or(bytes.len())]
-}
-
-impl Splitter {
-    /// Whether the model has neither thought nor said anything yet.
-    fn is_at_start(&self) -> bool {
-        !self.has_reasoned && self.parts.text.len() < MAX_TAG_CHARS && self.parts.text.trim().is_empty()
+        // A stray quote or `#` in thoughts must not hide the mark that ends them.
+        let hides_end_of_thoughts = self.is_in_thoughts && has_closing_mark(&rest[..length]);
+        if hides_end_of_thoughts { first.len_utf8() } else { length }
     }
 
-    fn note(&mut self, text: &str) {
-        if self.is_reasoning { &mut self.parts.thoughts } else { &mut self.parts.text }.push_str(text);
+    fn add_text(&mut self, text: &str) {
+        self.current.text.push_str(text);
+        self.add_to_parts(text);
     }
 
-    /// Ends the current block and starts the next.
-    fn start(&mut self, kind: BlockKind) {
+    fn add_to_parts(&mut self, text: &str) {
+        let part = if self.is_in_thoughts { &mut self.parts.thoughts } else { &mut self.parts.text };
+        part.push_str(text);
+    }
+
+    /// Ends the current block and starts the next. A block is dropped if it is blank or belongs to thoughts.
+    fn start_block(&mut self, kind: BlockKind) {
         let next = Block { text: String::new(), kind, is_tagged: self.current.is_tagged, turn: 0 };
-        let mut block = std::mem::replace(&mut self.current, next);
-        if std::mem::take(&mut self.is_quoted) {
-            let lines = block.text.split_inclusive('\n');
-            block.text = lines.map(|line| line.trim_start().strip_prefix('>').unwrap_or(line)).collect();
+        let mut finished = std::mem::replace(&mut self.current, next);
+
+        if self.is_quoted {
+            let lines = finished.text.split_inclusive('\n');
+            finished.text = lines.map(|line| line.trim_start().strip_prefix('>').unwrap_or(line)).collect();
+            self.is_quoted = false;
         }
-        if !self.is_reasoning && !block.text.trim().is_empty() {
-            self.blocks.push(block);
+        if !self.is_in_thoughts && !finished.text.trim().is_empty() {
+            self.blocks.push(finished);
         }
     }
 
-    /// Handles a fence at the start of `rest` and returns its length. `line` is what precedes it on its line.
-    fn fence(&mut self, line: &str, rest: &str) -> Option<usize> {
-        if !(rest.starts_with("```") || rest.starts_with("~~~") && line.trim_end().is_empty()) {
+    /// If `rest` begins with a fence, starts the next block and returns the length of the fence with its language.
+    /// `line` is what precedes `rest` on its line.
+    fn read_fence(&mut self, line: &str, rest: &str) -> Option<usize> {
+        let is_fence = rest.starts_with("```") || (rest.starts_with("~~~") && line.trim_end().is_empty());
+        if !is_fence {
             return None;
         }
-        let after = rest.trim_start_matches(['`', '~']);
-        let label = after.trim_start_matches(' ');
-        let tail = label.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "+-".contains(c));
-        let language = label[..label.len() - tail.len()].to_ascii_lowercase();
-        let (kind, after) = if !language.is_empty() && PYTHON_LANGUAGES.contains(&language.as_str()) {
-            (BlockKind::Code, tail.trim_start_matches(' '))
-        } else if self.current.kind != BlockKind::Prose && !self.current.text.trim().is_empty() {
-            (BlockKind::Prose, after)
-        } else if language.starts_with(char::is_alphabetic) && tail.starts_with('\n') {
-            (BlockKind::OtherLanguage, tail)
+
+        let after_fence = rest.trim_start_matches(['`', '~']);
+        let after_spaces = after_fence.trim_start_matches(' ');
+        let after_language = after_spaces.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "+-".contains(c));
+        let language = after_spaces[..after_spaces.len() - after_language.len()].to_ascii_lowercase();
+
+        let opens_python = !language.is_empty() && PYTHON_LANGUAGES.contains(&language.as_str());
+        let closes_block = self.current.kind != BlockKind::Prose && !self.current.text.trim().is_empty();
+        let opens_other_language = language.starts_with(char::is_alphabetic) && after_language.starts_with('\n');
+        let (next_kind, next_text) = if opens_python {
+            (BlockKind::Code, after_language.trim_start_matches(' '))
+        } else if closes_block {
+            (BlockKind::Prose, after_fence)
+        } else if opens_other_language {
+            (BlockKind::OtherLanguage, after_language)
         } else {
-            (BlockKind::Code, label)
+            (BlockKind::Code, after_spaces)
         };
-        self.start(kind);
-        self.is_quoted = kind != BlockKind::Prose && line.trim() == ">";
-        Some(rest.len() - after.len())
+
+        self.start_block(next_kind);
+        self.is_quoted = next_kind != BlockKind::Prose && line.trim() == ">";
+        Some(rest.len() - next_text.len())
     }
 
-    /// Handles a tag or a special token at the start of `rest` and returns its length.
-    fn tag(&mut self, rest: &str, starts_line: bool, is_code: bool) -> Option<usize> {
-        let mark = mark_at(rest, self.is_at_start(), self.is_reasoning);
-        let (tag, length) = match mark {
-            Some((Mark::Open, length)) => ("think".to_owned(), length),
-            Some((Mark::Close, length)) => ("/think".to_owned(), length),
-            Some((Mark::Control, length)) => (String::new(), length),
-            None => tag_at(rest)?,
-        };
-        let (name, is_closing) = tag.strip_prefix('/').map_or((tag.as_str(), false), |name| (name, true));
-        let is_reasoning_tag = is_thought_tag(name);
-        let is_known = is_reasoning_tag || ANSWER_TAGS.contains(&name) || CODE_TAGS.contains(&name);
-        // `a<code>b` and `table[ANSWER]` are Python.
-        let is_tag = if mark.is_some() {
-            true
-        } else if rest.starts_with('[') {
-            is_known && (is_closing || !is_code && !rest[..length].contains(char::is_lowercase))
-        } else {
-            is_closing || starts_line || is_known && !is_code
-        };
-        let is_mention = is_reasoning_tag && !starts_line && self.current.text.ends_with(' ');
-        let next_words: &[&str] = if is_closing { &[" tag", " token", " marker"] } else { &[" "] };
-        if !is_tag || is_mention && !self.is_reasoning && next_words.iter().any(|it| rest[length..].starts_with(it)) {
+    /// If `rest` begins with a tag or a mark, starts the next block and returns the length of the tag or mark.
+    fn read_tag(&mut self, rest: &str, starts_line: bool, is_code: bool) -> Option<usize> {
+        let context = MarkContext { is_at_start: self.is_at_start(), is_in_thoughts: self.is_in_thoughts };
+        let tag = Tag::at_start_of(rest, context)?;
+        let after_tag = &rest[tag.text.len()..];
+        if !tag.is_markup(starts_line, is_code) || self.only_mentions(&tag, after_tag, starts_line) {
             return None;
         }
-        self.start(if CODE_TAGS.contains(&name) && !is_closing { BlockKind::Code } else { BlockKind::Prose });
-        if is_reasoning_tag {
-            // The prompt may have opened the reasoning.
-            if is_closing && !self.has_reasoned {
-                self.blocks.clear();
-                self.parts.thoughts = std::mem::take(&mut self.parts.text);
+
+        let opens_code = tag.is_among(&CODE_TAGS) && !tag.is_closing;
+        self.start_block(if opens_code { BlockKind::Code } else { BlockKind::Prose });
+
+        if tag.is_for_thoughts() {
+            self.open_or_close_thoughts(&tag);
+        } else if !tag.is_mark {
+            if tag.is_among(&ANSWER_TAGS) {
+                self.current.is_tagged = !tag.is_closing;
             }
-            (self.is_reasoning, self.has_reasoned, self.current.is_tagged) = (!is_closing, true, false);
-        } else if mark.is_none() {
-            self.current.is_tagged = if ANSWER_TAGS.contains(&name) { !is_closing } else { self.current.is_tagged };
-            self.note(&rest[..length]);
+            self.add_to_parts(tag.text);
         }
-        Some(length)
+        Some(tag.text.len())
+    }
+
+    /// Whether a sentence only speaks of a tag for thoughts, as in "I close the </think> tag".
+    fn only_mentions(&self, tag: &Tag, after_tag: &str, starts_line: bool) -> bool {
+        let follows_word = !starts_line && self.current.text.ends_with(' ');
+        let next_words: &[&str] = if tag.is_closing { &[" tag", " token", " marker"] } else { &[" "] };
+        !self.is_in_thoughts && follows_word && tag.is_for_thoughts() && starts_with_any(after_tag, next_words)
+    }
+
+    fn open_or_close_thoughts(&mut self, tag: &Tag) {
+        // If thoughts end that were never opened, the prompt has opened them. Then all text so far was thoughts.
+        if tag.is_closing && !self.has_seen_thoughts {
+            self.blocks.clear();
+            self.parts.thoughts = std::mem::take(&mut self.parts.text);
+        }
+
+        self.is_in_thoughts = !tag.is_closing;
+        self.has_seen_thoughts = true;
+        self.current.is_tagged = false;
     }
 }
 
-/// Name and length of the tag at the start of a text.
-fn tag_at(text: &str) -> Option<(String, usize)> {
-    if !text.starts_with(['<', '[']) {
-        return None;
-    }
-    let close = if text.starts_with('[') { ']' } else { '>' };
-    let (end, _) = text.char_indices().take(MAX_TAG_CHARS).take_while(|it| it.1 != '\n').find(|it| it.1 == close)?;
-    let inner = text.get(1..end)?;
-    let name = if inner.contains('=') { inner.split(' ').next()? } else { inner };
-    let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphabetic() || "/_:|".contains(c));
-    is_name.then(|| (name.to_ascii_lowercase(), end + 1))
+/// Something that looks like a tag, such as `<answer>` or `[/ANSWER]`, or a mark of a chat template.
+struct Tag<'a> {
+    /// The tag as it is written.
+    text: &'a str,
+    /// The name in lowercase. It is `think` for a mark that opens or closes thoughts, and empty for other marks.
+    name: String,
+    is_closing: bool,
+    is_mark: bool,
 }
 
-/// The length of the string that the quote at the start of `rest` opens, if it opens one.
-pub(super) fn string_length(before: &str, rest: &str) -> Option<usize> {
-    let word = &before[before.trim_end_matches(char::is_alphanumeric).len()..];
-    if !BEFORE_STRING.iter().any(|allowed| allowed.eq_ignore_ascii_case(word)) {
-        return None;
+impl<'a> Tag<'a> {
+    fn at_start_of(text: &'a str, context: MarkContext) -> Option<Self> {
+        let Some((mark, length)) = mark_at(text, context) else { return Self::in_brackets(text) };
+        let name = if mark == Mark::Control { "" } else { "think" };
+        Some(Self { text: &text[..length], name: name.to_owned(), is_closing: mark == Mark::Close, is_mark: true })
     }
-    let bytes = rest.as_bytes();
-    let is_triple = bytes.starts_with(&[bytes[0]; 3]);
-    let quote = &bytes[..if is_triple { 3 } else { 1 }];
-    let mut at = quote.len();
-    while !bytes.get(at..)?.starts_with(quote) {
-        at += match bytes.get(at)? {
-            b'\n' if !is_triple => return None,
-            b'\\' => 2,
-            _ => 1,
+
+    /// Reads a name in angle or square brackets at the start of `text`.
+    fn in_brackets(text: &'a str) -> Option<Self> {
+        let closing_bracket = match text.chars().next()? {
+            '<' => '>',
+            '[' => ']',
+            _ => return None,
         };
+        let mut line = text.char_indices().take(MAX_TAG_CHARS).take_while(|(_, c)| *c != '\n');
+        let (end, _) = line.find(|(_, c)| *c == closing_bracket)?;
+
+        let inside = text.get(1..end)?;
+        let has_attributes = inside.contains('=');
+        let name = if has_attributes { inside.split(' ').next()? } else { inside };
+        if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphabetic() || "/_:|".contains(c)) {
+            return None;
+        }
+
+        Some(Self {
+            text: &text[..=end],
+            name: name.strip_prefix('/').unwrap_or(name).to_ascii_lowercase(),
+            is_closing: name.starts_with('/'),
+            is_mark: false,
+        })
     }
-    // If a draft breaks off inside a string, the next quotes usually open the docstring of another function.
-    let last_line = rest[..at].trim_end().rsplit_once('\n').map_or("", |(_, line)| line);
-    (!(last_line.starts_with("def ") && last_line.ends_with(':'))).then_some(at + quote.len())
-}
 
-/// A comment ends with its line, or with a fence if no indented code follows.
-fn comment_length(text: &str) -> usize {
-    let end = text.find('\n').unwrap_or(text.len());
-    let fence = text[..end].rfind("```").filter(|at| matches!(text[at + 3..end].chars().next(), None | Some('<')));
-    fence.filter(|_| !["\n ", "\n\t", "\n```\n"].iter().any(|next| text[end..].starts_with(next))).unwrap_or(end)
-}
+    fn is_among(&self, names: &[&str]) -> bool {
+        names.contains(&self.name.as_str())
+    }
 
-fn inline_code_length(text: &str) -> Option<usize> {
-    let end = 1 + text[1..].find(['`', '\n'])?;
-    (text[end..].starts_with('`') && !text[end..].starts_with("``")).then_some(end + 1)
-}
+    fn is_for_thoughts(&self) -> bool {
+        is_thought_tag(&self.name)
+    }
 
-/// The parts of a text that stand between single backticks.
-pub(super) fn inline_code(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().flat_map(|line| line.split('`').skip(1).step_by(2))
-}
+    /// Whether this is meant as a tag. Python can look the same, as in `a<code>b` and `table[ANSWER]`.
+    fn is_markup(&self, starts_line: bool, is_code: bool) -> bool {
+        if self.is_mark {
+            return true;
+        }
 
-/// The characters outside of strings and comments, each with its offset and the number of brackets open after it.
-pub(super) fn code_chars(text: &str) -> impl Iterator<Item = (usize, char, usize)> {
-    let (mut at, mut depth) = (0, 0usize);
-    std::iter::from_fn(move || {
-        let (start, rest) = (at, &text[at..]);
-        let first = rest.chars().next()?;
-        at += match first {
-            '\'' | '"' => string_length(&text[..start], rest).unwrap_or(1),
-            '#' => rest.find('\n').unwrap_or(rest.len()),
-            '\\' if rest[1..].starts_with(['\n', '\'', '"']) => 2,
-            _ => first.len_utf8(),
-        };
-        depth = (depth + usize::from("([{".contains(first))).saturating_sub(usize::from(")]}".contains(first)));
-        Some((start, first, depth))
-    })
-}
-
-/// What is inside the bracket at the start of a text.
-pub(super) fn bracketed(text: &str) -> Option<&str> {
-    code_chars(text).find(|(.., depth)| *depth == 0).and_then(|(end, ..)| text.get(1..end))
+        let is_known = self.is_for_thoughts() || self.is_among(&ANSWER_TAGS) || self.is_among(&CODE_TAGS);
+        if self.text.starts_with('[') {
+            let is_uppercase_in_prose = !is_code && !self.text.contains(char::is_lowercase);
+            is_known && (self.is_closing || is_uppercase_in_prose)
+        } else {
+            self.is_closing || starts_line || (is_known && !is_code)
+        }
+    }
 }
 
 #[cfg(test)]

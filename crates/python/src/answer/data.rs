@@ -1,12 +1,13 @@
-//! Reads the arguments of a call, and tells data from code.
+//! Reads the arguments of a call, and tells data from code. *Data* is a value that is written out, such as `[1, 2]` or
+//! `Decimal('1.5')`.
 
 use records::Call;
-use ruff_python_ast::{Expr, Number, Operator, UnaryOp};
+use ruff_python_ast::{self as ast, Expr, Number, Operator, UnaryOp};
 use ruff_text_size::Ranged;
 
 use crate::{dict_of, with_module};
 
-/// The names that data may use, each with the import that it needs.
+/// The names that data may use. Each row has some names, separated by spaces, and the import that they need.
 const NAMES: [(&str, &str); 10] = [
     ("set frozenset dict list tuple range bytes bytearray float complex Ellipsis", ""),
     ("inf nan", "from math import inf, nan\n"),
@@ -23,49 +24,73 @@ const NAMES: [(&str, &str); 10] = [
 /// The arguments of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Arguments {
-    /// The arguments. Each source is in brackets.
+    /// The name and the source of each argument. The source of a keyword argument is in parentheses. All positional
+    /// arguments form one list with the name `*`.
     pub call: Call,
     /// The imports that the arguments need. `None` unless they are data.
     pub imports: Option<String>,
 }
 
+/// Whether data may contain operators, as `[0] * 3` does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Arithmetic {
+    Allowed,
+    Forbidden,
+}
+
 impl Arguments {
     /// Reads what stands between the parentheses of a call.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::read(text, true)
+        Self::read(text, Arithmetic::Allowed)
     }
 
-    /// The keyword arguments as they were written.
+    /// Returns the arguments without the parentheses that reading has put around the source of each keyword argument.
     pub fn without_brackets(self) -> Call {
-        let bare = |source: &str| Some(source.strip_prefix('(')?.strip_suffix(')')?.to_owned());
-        self.call.into_iter().map(|(name, source)| (name, bare(&source).unwrap_or(source))).collect()
+        let unwrapped = |source: &str| Some(source.strip_prefix('(')?.strip_suffix(')')?.to_owned());
+        self.call.into_iter().map(|(name, source)| (name, unwrapped(&source).unwrap_or(source))).collect()
     }
 
-    /// The arguments as an entry of the list `examples`.
+    /// Writes the arguments as an entry of the list `examples`.
     pub fn entry(&self) -> String {
         dict_of(&self.call)
     }
 
-    pub(super) fn read(text: &str, allows_arithmetic: bool) -> Option<Self> {
+    pub(super) fn is_data(&self) -> bool {
+        self.imports.is_some()
+    }
+
+    pub(super) fn read(text: &str, arithmetic: Arithmetic) -> Option<Self> {
         let source = format!("f({text}\n)");
         with_expression(&source, |expression| {
-            let arguments = &expression.as_call_expr().filter(|call| call.func.is_name_expr())?.arguments;
-            let mut items = Vec::new();
-            if !arguments.args.is_empty() {
-                let values: Vec<&str> = arguments.args.iter().map(|it| &source[it.range()]).collect();
-                items.push(("*".to_owned(), format!("[{}]", values.join(", "))));
-            }
-            for keyword in &arguments.keywords {
-                let name = keyword.arg.as_ref().map_or("**".to_owned(), ToString::to_string);
-                items.push((name, format!("({})", &source[keyword.value.range()])));
-            }
-            let mut check = DataCheck { source: &source, allows_arithmetic, imports: String::new() };
-            let is_data = check.all(arguments.args.iter().chain(arguments.keywords.iter().map(|it| &it.value)));
-            Some(Self { call: items, imports: is_data.then_some(check.imports) })
+            // A text such as `1)(2` makes the callee something other than `f`.
+            let call = expression.as_call_expr().filter(|call| call.func.is_name_expr())?;
+
+            let mut check = DataCheck { source: &source, arithmetic, imports: String::new() };
+            let is_data = check.are_data(argument_values(&call.arguments));
+            Some(Self { call: named_sources(&call.arguments, &source), imports: is_data.then_some(check.imports) })
         })
     }
 }
 
+/// Returns the arguments in the form of [`Arguments::call`].
+fn named_sources(arguments: &ast::Arguments, source: &str) -> Call {
+    let mut call = Vec::new();
+    if !arguments.args.is_empty() {
+        let values: Vec<&str> = arguments.args.iter().map(|value| &source[value.range()]).collect();
+        call.push(("*".to_owned(), format!("[{}]", values.join(", "))));
+    }
+    for keyword in &arguments.keywords {
+        let name = keyword.arg.as_ref().map_or("**".to_owned(), ToString::to_string);
+        call.push((name, format!("({})", &source[keyword.value.range()])));
+    }
+    call
+}
+
+fn argument_values(arguments: &ast::Arguments) -> impl Iterator<Item = &Expr> {
+    arguments.args.iter().chain(arguments.keywords.iter().map(|keyword| &keyword.value))
+}
+
+/// Parses `source` and passes it to `work`. Returns `None` unless the source is exactly one expression.
 pub(super) fn with_expression<R>(source: &str, work: impl FnOnce(&Expr) -> Option<R>) -> Option<R> {
     let found = with_module(source, |module| match &module.statements[..] {
         [only] => work(&only.node.as_expr_stmt()?.value),
@@ -74,42 +99,56 @@ pub(super) fn with_expression<R>(source: &str, work: impl FnOnce(&Expr) -> Optio
     found.ok()?
 }
 
+pub(super) fn is_expression(source: &str) -> bool {
+    with_expression(source, |_| Some(())).is_some()
+}
+
+/// Checks whether expressions are data, and collects the imports that they need on the way.
 struct DataCheck<'a> {
     source: &'a str,
-    allows_arithmetic: bool,
+    arithmetic: Arithmetic,
     imports: String,
 }
 
 impl DataCheck<'_> {
-    fn all<'e>(&mut self, expressions: impl IntoIterator<Item = &'e Expr>) -> bool {
-        expressions.into_iter().all(|it| self.is_data(it))
+    fn are_data<'e>(&mut self, expressions: impl IntoIterator<Item = &'e Expr>) -> bool {
+        expressions.into_iter().all(|expression| self.is_data(expression))
     }
 
     fn is_data(&mut self, expression: &Expr) -> bool {
+        let allows_arithmetic = self.arithmetic == Arithmetic::Allowed;
         match expression {
-            Expr::List(it) => self.all(&it.elts),
-            Expr::Tuple(it) => self.all(&it.elts),
-            Expr::Set(it) => self.all(&it.elts),
-            Expr::Dict(it) => self.all(it.items.iter().flat_map(|item| item.key.iter().chain([&item.value]))),
-            Expr::Starred(it) => self.allows_arithmetic && self.is_data(&it.value),
-            Expr::UnaryOp(it) => matches!(it.op, UnaryOp::USub | UnaryOp::UAdd) && self.is_data(&it.operand),
-            Expr::BinOp(it) => {
-                let is_complex = matches!(it.op, Operator::Add | Operator::Sub)
-                    && it.right.as_number_literal_expr().is_some_and(|it| matches!(it.value, Number::Complex { .. }));
-                (self.allows_arithmetic || is_complex) && self.all([&*it.left, &*it.right])
+            Expr::List(list) => self.are_data(&list.elts),
+            Expr::Tuple(tuple) => self.are_data(&tuple.elts),
+            Expr::Set(set) => self.are_data(&set.elts),
+            Expr::Dict(dict) => self.are_data(dict.items.iter().flat_map(|item| item.key.iter().chain([&item.value]))),
+            Expr::Starred(starred) => allows_arithmetic && self.is_data(&starred.value),
+            Expr::UnaryOp(unary) => matches!(unary.op, UnaryOp::USub | UnaryOp::UAdd) && self.is_data(&unary.operand),
+            Expr::BinOp(binary) => {
+                (allows_arithmetic || is_complex_number(binary)) && self.are_data([&*binary.left, &*binary.right])
             }
-            Expr::Call(it) => {
-                let keywords = it.arguments.keywords.iter().map(|keyword| &keyword.value);
-                self.is_data(&it.func) && self.all(it.arguments.args.iter().chain(keywords))
-            }
+            Expr::Call(call) => self.is_data(&call.func) && self.are_data(argument_values(&call.arguments)),
             Expr::Name(_) | Expr::Attribute(_) => {
-                let name = &self.source[expression.range()];
-                let known = NAMES.iter().find(|(names, _)| names.split(' ').any(|it| it == name));
-                let import = known.map(|(_, import)| *import).filter(|import| !self.imports.contains(import));
-                self.imports.extend(import);
-                known.is_some()
+                let Some(import) = import_for(&self.source[expression.range()]) else { return false };
+                if !self.imports.contains(import) {
+                    self.imports.push_str(import);
+                }
+                true
             }
             other => other.is_literal_expr(),
         }
     }
+}
+
+/// Whether the operation has the form in which Python writes a complex number: `1+2j`.
+fn is_complex_number(operation: &ast::ExprBinOp) -> bool {
+    let right = operation.right.as_number_literal_expr();
+    let is_right_imaginary = right.is_some_and(|number| matches!(number.value, Number::Complex { .. }));
+    matches!(operation.op, Operator::Add | Operator::Sub) && is_right_imaginary
+}
+
+/// Returns the import that a name needs, which is empty for a builtin. Returns `None` if data may not use the name.
+fn import_for(name: &str) -> Option<&'static str> {
+    let (_, import) = NAMES.iter().find(|(names, _)| names.split(' ').any(|known| known == name))?;
+    Some(import)
 }

@@ -1,25 +1,27 @@
-//! Finds what an answer says about calls of a function, as in `f(2) == 4` and `4 == f(2)`.
+//! Finds *equations*: what an answer says about calls of a function, as in `f(2) == 4` and `4 == f(2)`.
 
 use std::ops::Range;
 
+use ruff_python_ast::Expr;
 use ruff_text_size::Ranged;
 
 use super::{
-    blocks::{bracketed, code_chars},
     data::with_expression,
+    lexing::{bracketed, code_offsets, offsets_outside_brackets, starts_with_any},
 };
 use crate::literals::{Literal, repr::canonical};
 
-/// What stands between a call and its result.
+/// The signs and words that stand between a call and its result.
 const SIGNS: [&str; 8] = ["==", "=>", "->", "→", "=", "returns ", "gives ", "evaluates to "];
-/// An equation after the first words, or before the second, is not asserted.
-const DOUBTS: [&[&str]; 2] = [
-    &["if", "whether", "suppose", "not true that", "false that"],
-    &[" is false", " is wrong", " is not ", " would ", "?"],
-];
+/// A sentence does not assert an equation that comes directly after these words.
+const DOUBTS_BEFORE: [&str; 5] = ["if", "whether", "suppose", "not true that", "false that"];
+/// A sentence does not assert an equation whose clause goes on with these words.
+const DOUBTS_AFTER: [&str; 5] = [" is false", " is wrong", " is not ", " would ", "?"];
 const CLAUSE_ENDS: [&str; 7] = ["\n", ", ", "; ", ". ", " so ", " and ", " while "];
-/// Bounds the equations of a text that are read, and the sides of each.
-const MAX_READ: usize = 32;
+/// At most this many calls of a text are read, from its end.
+const MAX_CALLS: usize = 32;
+/// Bounds the number of sides that are read before a call, and after it.
+const MAX_SIDES: usize = 32;
 
 /// The call that a deduction asks about.
 pub struct Asked<'a> {
@@ -31,12 +33,14 @@ pub struct Asked<'a> {
     pub output: &'a str,
 }
 
+/// A call of the function, with what the text says that it equals.
 pub(super) struct Equation<'a> {
-    /// False if the call surely has other arguments, or if the sentence does not assert the equation.
+    /// Whether the equation may give the result of the asked call. It does not if the call surely has other arguments, if
+    /// the call is only an operand, or if the sentence does not assert the equation.
     pub is_asked: bool,
-    /// From the start of the call's line to the end of the last side.
+    /// The bytes from the start of the call's line to the end of the last side.
     pub line: Range<usize>,
-    /// The equation without the rest of its sentence.
+    /// The bytes of the equation without the rest of its sentence.
     pub clause: Range<usize>,
     /// The texts that may be the side before the call, the longest first.
     pub left: Vec<&'a str>,
@@ -44,116 +48,217 @@ pub(super) struct Equation<'a> {
     pub right: Vec<&'a str>,
 }
 
-/// The place and the arguments of each call that is not inside another.
-pub(super) fn calls_of<'a>(name: &str, text: &'a str) -> Vec<(Range<usize>, &'a str)> {
-    let (opening, mut calls, mut end) = (format!("{name}("), Vec::new(), 0);
-    for (at, ..) in code_chars(text).filter(|(at, ..)| text[*at..].starts_with(&opening)) {
-        let before = &text[..at];
-        if at >= end && !before.ends_with(|c: char| c.is_alphanumeric() || c == '_') && !before.ends_with("def ") {
-            let Some(inner) = bracketed(&text[at + name.len()..]) else { break };
-            end = at + opening.len() + inner.len() + 1;
-            calls.push((at..end, inner));
+/// A call of a function in a text.
+pub(super) struct CallInText<'a> {
+    /// The bytes from the name of the function to the closing parenthesis.
+    pub range: Range<usize>,
+    /// What stands between the parentheses.
+    pub arguments: &'a str,
+}
+
+/// Returns each call of the function `name` that is not inside another call of it.
+pub(super) fn calls_of<'a>(name: &str, text: &'a str) -> Vec<CallInText<'a>> {
+    let opening = format!("{name}(");
+    let mut calls = Vec::new();
+    let mut previous_end = 0;
+
+    for start in code_offsets(text).filter(|offset| text[*offset..].starts_with(&opening)) {
+        let before = &text[..start];
+        let is_nested = start < previous_end;
+        let is_end_of_longer_name = before.ends_with(|c: char| c.is_alphanumeric() || c == '_');
+        if is_nested || is_end_of_longer_name || before.ends_with("def ") {
+            continue;
         }
+
+        let Some(arguments) = bracketed(&text[start + name.len()..]) else { break };
+        let end = start + opening.len() + arguments.len() + ")".len();
+        calls.push(CallInText { range: start..end, arguments });
+        previous_end = end;
     }
     calls
 }
 
-/// The last equations of a text, in its order.
+/// Returns the last equations of a text, in the order of the text.
 pub(super) fn equations<'a>(asked: &Asked, text: &'a str) -> Vec<Equation<'a>> {
     let calls = calls_of(asked.name, text);
-    let equation = |(call, arguments): &(Range<usize>, &str)| {
-        let start = text[..call.start].rfind('\n').map_or(0, |at| at + 1);
-        let (before, after) = (&text[start..call.start], &text[call.end..]);
-        let is_asked = may_be_same(arguments, asked.input) && !arguments.contains(&format!("{}(", asked.name));
-        let is_operand = [" + ", " - ", " * ", " / ", " % "].iter().any(|it| after.starts_with(it));
-        // These signs are too weak to give a value, but they show that one belongs to something else.
-        let is_foreign = is_operand || !is_asked && [" is ", ")", "\n"].iter().any(|it| after.starts_with(it));
-        let (left, (right, length)) =
-            (left_sides(before), right_sides(after, before.trim_start().starts_with("assert ")));
-        let skipped = usize::from(before.starts_with(">>> ") && after.starts_with('\n'));
-        let mut ends = code_chars(&after[skipped..]).filter(|it| it.2 == 0).map(|it| it.0 + skipped);
-        let clause = ends.find(|at| CLAUSE_ENDS.iter().any(|it| after[*at..].starts_with(it))).unwrap_or(after.len());
-        let lead = format!(" {}", before.trim_end_matches(['`', '$', '*', ' ']).to_lowercase());
-        let words = || code_chars(&after[..clause]).map(|it| &after[it.0..]);
-        let is_doubted = DOUBTS[0].iter().any(|it| lead.ends_with(&format!(" {it}")))
-            || words().any(|rest| DOUBTS[1].iter().any(|it| rest.starts_with(it)));
-        let first = if left.is_empty() { call.start } else { start };
-        (is_foreign || !left.is_empty() || !right.is_empty()).then_some(Equation {
-            is_asked: is_asked && !is_operand && !is_doubted,
-            line: start..call.end + length,
-            clause: first..call.end + clause,
-            left,
-            right,
-        })
-    };
-    calls[calls.len().saturating_sub(MAX_READ)..].iter().filter_map(equation).collect()
+    let last_calls = &calls[calls.len().saturating_sub(MAX_CALLS)..];
+    last_calls.iter().filter_map(|call| equation_around(call, asked, text)).collect()
 }
 
-/// The ends of a line before `==` that follow a word, not an operator.
+/// Reads what the text says about one call. Returns `None` if it only mentions the call.
+fn equation_around<'a>(call: &CallInText, asked: &Asked, text: &'a str) -> Option<Equation<'a>> {
+    let line_start = text[..call.range.start].rfind('\n').map_or(0, |newline| newline + 1);
+    let before = &text[line_start..call.range.start];
+    let after = &text[call.range.end..];
+
+    let has_nested_call = call.arguments.contains(&format!("{}(", asked.name));
+    let may_be_asked_call = may_be_same(call.arguments, asked.input) && !has_nested_call;
+    let is_operand = starts_with_any(after, &[" + ", " - ", " * ", " / ", " % "]);
+    // These signs are too weak to give a value. But they show that a value nearby is not the asked result.
+    let has_weak_sign = starts_with_any(after, &[" is ", ")", "\n"]);
+    let is_about_other_value = is_operand || (!may_be_asked_call && has_weak_sign);
+
+    let left = left_sides(before);
+    let is_assertion = before.trim_start().starts_with("assert ");
+    let (right, right_length) = right_sides(after, is_assertion);
+    if left.is_empty() && right.is_empty() && !is_about_other_value {
+        return None;
+    }
+
+    let clause_length = clause_length(before, after);
+    let clause_start = if left.is_empty() { call.range.start } else { line_start };
+    Some(Equation {
+        is_asked: may_be_asked_call && !is_operand && !is_doubted(before, after, clause_length),
+        line: line_start..call.range.end + right_length,
+        clause: clause_start..call.range.end + clause_length,
+        left,
+        right,
+    })
+}
+
+/// Returns how many bytes of the text `after` a call belong to the call's clause. `before` is what precedes the call on its line.
+fn clause_length(before: &str, after: &str) -> usize {
+    // In an interactive session, the result stands on the next line, so the first line break does not end the clause.
+    let is_in_session = before.starts_with(">>> ") && after.starts_with('\n');
+    let skipped = if is_in_session { "\n".len() } else { 0 };
+
+    let mut offsets = offsets_outside_brackets(&after[skipped..]).map(|offset| offset + skipped);
+    let end = offsets.find(|offset| starts_with_any(&after[*offset..], &CLAUSE_ENDS));
+    end.unwrap_or(after.len())
+}
+
+/// Whether the words around a call show that the sentence does not assert the equation.
+fn is_doubted(before: &str, after: &str, clause_length: usize) -> bool {
+    let words_before = format!(" {}", before.trim_end_matches(['`', '$', '*', ' ']).to_lowercase());
+    if DOUBTS_BEFORE.iter().any(|doubt| words_before.ends_with(&format!(" {doubt}"))) {
+        return true;
+    }
+    code_offsets(&after[..clause_length]).any(|offset| starts_with_any(&after[offset..], &DOUBTS_AFTER))
+}
+
+/// If `line` ends with `==`, returns the texts that may be the left side of that sign. Such a text begins at the start of
+/// the line or after a word, but not after an operator. For `So 4 ==`, these are `So 4` and `4`.
 fn left_sides(line: &str) -> Vec<&str> {
-    let Some(side) = line.trim_end().strip_suffix("==") else { return Vec::new() };
-    let follows_word = |at: &usize| {
-        let before = side[..*at].trim_end_matches(['`', '$', ' ']);
-        let is_apart = before.len() < *at && !side[*at..].starts_with(['`', '$', ' ']);
-        *at == 0 || is_apart && (before.is_empty() || before.ends_with(|c: char| c.is_alphabetic() || ":.".contains(c)))
+    const GAP: [char; 3] = ['`', '$', ' '];
+    let Some(before_sign) = line.trim_end().strip_suffix("==") else { return Vec::new() };
+
+    let may_begin_side = |offset: &usize| {
+        let (before, side) = before_sign.split_at(*offset);
+        let follows_gap = before.ends_with(GAP) && !side.starts_with(GAP);
+        let words = before.trim_end_matches(GAP);
+        let follows_word = words.is_empty() || words.ends_with(|c: char| c.is_alphabetic() || ":.".contains(c));
+        before.is_empty() || (follows_gap && follows_word)
     };
-    code_chars(side).map(|it| it.0).filter(follows_word).take(MAX_READ).map(|at| &side[at..]).collect()
+    code_offsets(before_sign).filter(may_begin_side).take(MAX_SIDES).map(|offset| &before_sign[offset..]).collect()
 }
 
 /// Splits a text such as `= 1 + 2 = 3` at its equals signs, up to the end of the statement. Returns the sides and the
 /// number of bytes read. The message of an assertion is not read.
 fn right_sides(text: &str, is_assertion: bool) -> (Vec<&str>, usize) {
-    let signed = text.trim_start_matches(['`', '*', '$', ' ']);
-    let Some(rest) = SIGNS.iter().find_map(|sign| signed.strip_prefix(sign)) else { return (Vec::new(), 0) };
-    let (mut sides, mut start, mut end) = (Vec::new(), 0, rest.len());
-    for (at, char, _) in code_chars(rest).filter(|(.., depth)| *depth == 0) {
-        if char == '\n' || char == ',' && is_assertion || sides.len() == MAX_READ {
-            end = at;
+    let from_sign = text.trim_start_matches(['`', '*', '$', ' ']);
+    let Some(rest) = SIGNS.iter().find_map(|sign| from_sign.strip_prefix(sign)) else { return (Vec::new(), 0) };
+
+    let mut sides = Vec::new();
+    let mut side_start = 0;
+    let mut end = rest.len();
+    for offset in offsets_outside_brackets(rest) {
+        let (before, after) = rest.split_at(offset);
+        let begins_message = is_assertion && after.starts_with(',');
+        if after.starts_with('\n') || begins_message || sides.len() == MAX_SIDES {
+            end = offset;
             break;
-        } else if char == '=' && !rest[..at].ends_with(['!', '<', '>']) {
-            sides.extend(Some(&rest[start..at]).filter(|side| !side.is_empty()));
-            start = at + 1;
+        }
+
+        if after.starts_with('=') && !before.ends_with(['!', '<', '>']) {
+            // There is no side between the two characters of `==`.
+            if offset > side_start {
+                sides.push(&rest[side_start..offset]);
+            }
+            side_start = offset + 1;
         }
     }
-    sides.push(&rest[start..end]);
+
+    sides.push(&rest[side_start..end]);
     (sides, text.len() - rest.len() + end)
 }
 
-/// The sentences that are about other arguments, as in "for x=3".
+/// Returns the bytes of the sentences that are about other arguments than the asked ones, as in "for x=3".
 pub(super) fn other_sentences(asked: &Asked, text: &str) -> Vec<Range<usize>> {
-    let ends =
-        code_chars(text).filter(|(at, char, depth)| *depth == 0 && (*char == '\n' || text[*at..].starts_with(". ")));
+    let separators = offsets_outside_brackets(text).filter(|offset| starts_with_any(&text[*offset..], &["\n", ". "]));
+    let ends = separators.map(|offset| offset + 1).chain([text.len()]);
+
+    let mut sentences = Vec::new();
     let mut start = 0;
-    let sentences = ends.map(|it| it.0 + 1).chain([text.len()]).map(|end| std::mem::replace(&mut start, end)..end);
-    let is_other = |sentence: &Range<usize>| {
-        let sentence = text[sentence.clone()].replace(" = ", "=").replace('`', "");
-        let arguments =
-            sentence.split_once("or ").filter(|it| it.0.ends_with(['f', 'F'])).and_then(|it| it.1.split(' ').next());
-        let arguments = arguments.map(|it| it.trim_end().trim_end_matches([',', '.', ':']));
-        arguments.is_some_and(|it| {
-            it.split_once('=').is_some_and(|it| asked.input.starts_with(&format!("{}=", it.0)))
-                && !may_be_same(it, asked.input)
-        })
-    };
-    sentences.filter(is_other).collect()
+    for end in ends {
+        if is_about_other_arguments(&text[start..end], asked) {
+            sentences.push(start..end);
+        }
+        start = end;
+    }
+    sentences
 }
 
-/// False if both calls have a literal for the same parameter, and the two differ.
+/// Whether the sentence gives the first parameter of the asked call another value, as in "for x=3".
+fn is_about_other_arguments(sentence: &str, asked: &Asked) -> bool {
+    let sentence = sentence.replace(" = ", "=").replace('`', "");
+
+    // This finds both "for " and "For ".
+    let Some((before, after_for)) = sentence.split_once("or ") else { return false };
+    if !before.ends_with(['f', 'F']) {
+        return false;
+    }
+
+    let next_word = after_for.split(' ').next().unwrap_or_default();
+    let argument = next_word.trim_end().trim_end_matches([',', '.', ':']);
+    let Some((parameter, _)) = argument.split_once('=') else { return false };
+    asked.input.starts_with(&format!("{parameter}=")) && !may_be_same(argument, asked.input)
+}
+
+/// Whether two lists of arguments may be the same. They are not if both have a literal for the same parameter, and the
+/// two literals differ.
 pub(super) fn may_be_same(arguments: &str, asked: &str) -> bool {
-    let read = |text: &str| {
-        let source = format!("f({text}\n)");
-        with_expression(&source, |call| {
-            let arguments = &call.as_call_expr()?.arguments;
-            let keywords = arguments.keywords.iter().map(|it| (it.arg.as_ref().map(ToString::to_string), &it.value));
-            let all = arguments.args.iter().map(|it| (None, it)).chain(keywords);
-            Some(all.map(|(name, value)| (name, Literal::parse(&source[value.range()]))).collect::<Vec<_>>())
-        })
-    };
-    let (Some(arguments), Some(asked)) = (read(arguments), read(asked)) else { return true };
-    arguments.iter().enumerate().all(|(at, (name, value))| {
-        let by_name = asked.iter().find(|it| name.is_some() && it.0 == *name);
-        let other =
-            by_name.or(asked.get(at).filter(|it| name.is_none() || it.0.is_none())).and_then(|it| it.1.as_ref());
-        value.as_ref().zip(other).is_none_or(|(a, b)| canonical(&a.source()) == canonical(&b.source()))
+    let (Some(arguments), Some(asked)) = (literal_arguments(arguments), literal_arguments(asked)) else { return true };
+
+    arguments.iter().enumerate().all(|(position, argument)| {
+        let Some(asked_argument) = counterpart(argument, position, &asked) else { return true };
+        let (Some(value), Some(asked_value)) = (&argument.value, &asked_argument.value) else { return true };
+        canonical(&value.source()) == canonical(&asked_value.source())
     })
+}
+
+/// One argument of a call.
+struct LiteralArgument {
+    /// `None` for a positional argument.
+    keyword: Option<String>,
+    /// `None` if the argument is no literal.
+    value: Option<Literal>,
+}
+
+/// Reads what stands between the parentheses of a call.
+fn literal_arguments(text: &str) -> Option<Vec<LiteralArgument>> {
+    let source = format!("f({text}\n)");
+    let argument = |keyword, value: &Expr| LiteralArgument { keyword, value: Literal::parse(&source[value.range()]) };
+
+    with_expression(&source, |call| {
+        let arguments = &call.as_call_expr()?.arguments;
+        let positional = arguments.args.iter().map(|value| argument(None, value));
+        let keywords = arguments.keywords.iter();
+        let named = keywords.map(|keyword| argument(keyword.arg.as_ref().map(ToString::to_string), &keyword.value));
+        Some(positional.chain(named).collect())
+    })
+}
+
+/// Finds the argument among `others` that is for the same parameter. It has the same keyword. Or it has the same
+/// position, and one of the two has no keyword.
+fn counterpart<'a>(
+    argument: &LiteralArgument,
+    position: usize,
+    others: &'a [LiteralArgument],
+) -> Option<&'a LiteralArgument> {
+    if argument.keyword.is_none() {
+        return others.get(position);
+    }
+
+    let with_same_keyword = others.iter().find(|other| other.keyword == argument.keyword);
+    with_same_keyword.or(others.get(position).filter(|other| other.keyword.is_none()))
 }

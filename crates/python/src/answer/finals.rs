@@ -1,248 +1,234 @@
-//! Finds the value that answers a deduction, or the arguments that answer an abduction. Both must be data, not code.
+//! Finds the final answer to a deduction, which is the result of a call, or to an abduction, which is its arguments.
 
 use super::{
-    blocks::{Block, BlockKind, blocks, bracketed, code_chars, inline_code},
-    data::{Arguments, with_expression},
-    equations::{Asked, Equation, calls_of, equations, may_be_same, other_sentences},
-    notation::{BOX, field, last_object, with_plain_boxes, with_types_of},
+    blocks::{Block, BlockKind, blocks},
+    data::Arguments,
+    equations::{Asked, CallInText, Equation, calls_of, equations, may_be_same, other_sentences},
+    lexing::{code_offsets, contains_any},
+    notation::{BOX, boxed, field, last_object, with_plain_boxes, with_types_of},
+    values::{MAX_TRIES, RESULT_LEADS, last_value, result_in_sentence, undecorated, value, values_of},
 };
 use crate::literals::Literal;
 
-/// What precedes the value in a sentence or an equation.
-const LEADS: [&str; 8] = ["=", ":", "->", "=>", "→", " is ", " returns ", " be "];
-/// What precedes the result of a call in a sentence, which may go on after it.
-const RESULT_LEADS: [&str; 11] = [
-    "answer:",
-    "answer is",
-    "result:",
-    "result is",
-    "output:",
-    "output is",
-    "return value is",
-    "returns",
-    "outputs",
-    "will return",
-    "evaluates to",
-];
+/// With these words, prose announces the final answer.
+const ANNOUNCEMENTS: [&str; 4] = ["answer:", "answer is", "answer**", BOX];
 /// With these words, a sentence is about the result and not about a step.
 const SUMMARIES: [&str; 5] = ["answer", "result", "output", "it returns", "function returns"];
-/// "4 or 5" and "4 times 2" do not give the value 4.
-const CONTINUATIONS: [&str; 6] = ["or ", "times ", "plus ", "minus ", "divided ", "multiplied "];
 /// With these words, prose takes back an earlier block.
 const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mistake"];
-/// Bounds the places in a block at which a value or a call is looked for.
-const MAX_STARTS: usize = 16;
+
+/// Returns the value that an answer finally gives for the call that it was asked about. The value is returned as the only
+/// argument of a call.
+pub fn final_value(asked: &Asked, answer: &str) -> Option<Arguments> {
+    let blocks = blocks(answer);
+    let answer_has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
+    last_answer(&with_python_in_boxes(blocks), |text| value_in_text(asked, text, answer_has_claim))
+}
+
+/// Returns the arguments of the final call of `name` in an answer. Without a call, the answer may be the arguments alone.
+pub fn final_arguments(name: &str, answer: &str) -> Option<Arguments> {
+    let blocks = with_python_in_boxes(blocks(answer));
+    let called_or_announced = |text: &str| arguments_of_last_call(name, text).or_else(|| announced_arguments(text));
+    last_answer(&blocks, called_or_announced).or_else(|| last_answer(&blocks, bare_arguments))
+}
 
 /// Turns the LaTeX in the boxes of the blocks into Python.
 fn with_python_in_boxes(mut blocks: Vec<Block>) -> Vec<Block> {
-    blocks.iter_mut().for_each(|block| block.text = with_plain_boxes(&block.text));
+    for block in &mut blocks {
+        block.text = with_plain_boxes(&block.text);
+    }
     blocks
 }
 
-/// Reads the last turn that holds an answer.
+/// Returns the answer of the last turn that has one. `read` finds an answer in a text.
 fn last_answer(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
-    blocks.chunk_by(|a, b| a.turn == b.turn).rev().find_map(|turn| answer_in_turn(turn.to_vec(), &read))
+    let turns = blocks.chunk_by(|block, next| block.turn == next.turn);
+    turns.rev().find_map(|turn| answer_in_turn(turn, &read))
 }
 
-/// Reads the last block that holds an answer. Tagged blocks come first, then code and prose that announces an answer.
-fn answer_in_turn(mut blocks: Vec<Block>, read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
-    if blocks.iter().any(|block| block.is_tagged) {
-        blocks.retain(|block| block.is_tagged);
+/// Returns the answer of the last block that has one. If some blocks are inside a tag such as `<answer>`, only these are
+/// read. Code, and prose that announces an answer, are preferred to other prose.
+fn answer_in_turn(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
+    let has_tagged_block = blocks.iter().any(|block| block.is_tagged);
+    let candidates = || blocks.iter().rev().filter(|block| block.is_tagged || !has_tagged_block);
+
+    let preferred = candidates().find_map(|block| match block.kind {
+        BlockKind::Prose => read(announced_part(&block.text)?),
+        BlockKind::Code | BlockKind::OtherLanguage => read(&block.text),
+    });
+    preferred.or_else(|| candidates().find_map(|block| read(&block.text)))
+}
+
+/// Returns the part of prose that is marked as the answer. It begins at the last announcement or at the last JSON object,
+/// whichever comes later.
+fn announced_part(prose: &str) -> Option<&str> {
+    let announcement = start_of_announcement(prose);
+    let object = last_object(prose, "output").or_else(|| last_object(prose, "input"));
+    if let Some(object) = object
+        && announcement.is_none_or(|start| object.start > start)
+    {
+        return Some(&prose[object.start..]);
     }
-    let announced = |block: &Block| {
-        if block.kind != BlockKind::Prose {
-            return read(&block.text);
-        }
-        let lower = block.text.to_ascii_lowercase();
-        let start = ["answer:", "answer is", "answer**", BOX].iter().filter_map(|it| lower.rfind(it)).max();
-        let corrected = || {
-            let correction = CORRECTIONS.iter().filter_map(|word| lower.find(word)).min()?;
-            RESULT_LEADS.iter().filter_map(|lead| lower.rfind(lead)).max().filter(|start| *start > correction)
-        };
-        let start = start.or_else(corrected);
-        let object = ["output", "input"].iter().find_map(|key| last_object(&block.text, key));
-        if let Some((at, _)) = object.filter(|(at, _)| start.is_none_or(|start| *at > start)) {
-            return read(&block.text[at..]);
-        }
-        let start = start?;
-        // The words may be part of a string that is the answer.
-        code_chars(&block.text).find(|(at, ..)| *at == start)?;
-        read(block.text[start..].lines().next()?)
-    };
-    blocks.iter().rev().find_map(announced).or_else(|| blocks.iter().rev().find_map(|block| read(&block.text)))
+
+    // The words announce nothing if they are inside a string, which may itself be the answer.
+    let start = announcement?;
+    let is_outside_strings = code_offsets(prose).any(|offset| offset == start);
+    if is_outside_strings { prose[start..].lines().next() } else { None }
 }
 
-/// The text as the only argument of a call, if it is a value.
-fn value(text: &str) -> Option<Arguments> {
-    with_expression(text.trim(), |_| Some(()))?;
-    Arguments::read(&format!("({text}\n)"), false).filter(|it| it.imports.is_some())
-}
-
-/// The value after the last sign or word that leads to one.
-fn after_lead(text: &str) -> Option<Arguments> {
-    let outside = code_chars(text).filter(|(.., depth)| *depth == 0);
-    let rest =
-        |(at, ..): (usize, char, usize)| Some((at, LEADS.iter().rev().find_map(|it| text[at..].strip_prefix(it))?));
-    let (at, rest) = outside.filter_map(rest).last().unwrap_or((0, text));
-    // `!=` says what the value is not.
-    value(undecorated(rest)).filter(|_| !text[..at].ends_with(['!', '<', '>']))
-}
-
-/// In "it returns 4 for x=2", the last value is not the result.
-fn in_sentence(line: &str) -> Option<Arguments> {
-    let lower = line.to_ascii_lowercase();
-    let leads = code_chars(line)
-        .filter_map(|(at, ..)| Some(at + RESULT_LEADS.iter().find(|it| lower[at..].starts_with(**it))?.len()));
-    let leads: Vec<usize> = leads.collect();
-    // A reason comes after the result.
-    let reason = [" because ", " since "].iter().filter_map(|it| lower.find(it)).min();
-    let lead = leads.iter().rfind(|at| reason.is_some_and(|reason| **at < reason)).or(leads.last())?;
-    first_value(&line[*lead..])
-}
-
-/// The value at the start of a text that may go on with words.
-fn first_value(text: &str) -> Option<Arguments> {
-    let rest = undecorated(text);
-    let goes_on = |at: &usize| {
-        let after = rest[*at..].trim_start_matches(['`', '*', '$', ',', ';', '.']);
-        after.strip_prefix(' ').is_some_and(|it| it.starts_with(|c: char| c.is_alphabetic() || c == '('))
-    };
-    let end = code_chars(rest).filter(|(.., depth)| *depth == 0).map(|(at, ..)| at).find(goes_on);
-    let next = |at: &usize| rest[*at..].trim_start_matches(['`', '*', '$', ',', ' ']);
-    let end = end.filter(|at| !CONTINUATIONS.iter().any(|it| next(at).starts_with(it)));
-    value(rest).or_else(|| value(&rest[..end?]))
-}
-
-fn boxed(text: &str) -> Option<&str> {
-    bracketed(&text[text.rfind(BOX)? + BOX.len() - 1..])
-}
-
-/// The values that an equation gives its call. Steps of a calculation are left out, and words end it.
-fn values_of(equation: &Equation) -> Vec<Arguments> {
-    let mut values: Vec<Arguments> = equation.left.iter().find_map(|it| value(it)).into_iter().collect();
-    for side in &equation.right {
-        let side = boxed(side).unwrap_or(side);
-        if let Some(whole) = value(undecorated(side)) {
-            values.push(whole);
-        } else if let Some(first) = first_value(side) {
-            values.push(first);
-            break;
-        } else if with_expression(undecorated(side), |_| Some(())).is_none() {
-            break;
-        }
+/// Finds the last of the [`ANNOUNCEMENTS`]. If there is none, a result that follows one of the [`CORRECTIONS`] counts.
+fn start_of_announcement(prose: &str) -> Option<usize> {
+    let lowercase = prose.to_ascii_lowercase();
+    let start_of_last = |phrases: &[&str]| phrases.iter().filter_map(|phrase| lowercase.rfind(phrase)).max();
+    if let Some(start) = start_of_last(&ANNOUNCEMENTS) {
+        return Some(start);
     }
-    values
+
+    let first_correction = CORRECTIONS.iter().filter_map(|word| lowercase.find(word)).min()?;
+    start_of_last(&RESULT_LEADS).filter(|start| *start > first_correction)
 }
 
-/// The value that an answer finally gives for the call that it was asked about, as the only argument of a call.
-pub fn final_value(asked: &Asked, answer: &str) -> Option<Arguments> {
-    let is_claim = |it: &Equation| it.is_asked && !values_of(it).is_empty();
-    let blocks = blocks(answer);
-    let has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
-    last_answer(&with_python_in_boxes(blocks), |text| {
-        let all = equations(asked, text);
-        let claim = all.iter().rfind(|it| is_claim(it));
-        let object = last_object(text, "output").filter(|(at, _)| claim.is_none_or(|it| *at > it.line.start));
-        if let Some((_, object)) = object {
-            let is_asked = field(&object, "input").and_then(keywords).is_none_or(|it| may_be_same(&it, asked.input));
-            return value(&json_output(&object, asked.output).source()).filter(|_| is_asked);
-        }
-        if let Some(claim) = claim {
-            // What follows may sum up or correct it, but an explanation does not.
-            let is_remark = |line: &&str| {
-                ["==", "because", "since", &format!("{}(", asked.name)].iter().any(|it| line.contains(it))
-            };
-            let sums_up = |line: &str| SUMMARIES.iter().any(|it| line.to_ascii_lowercase().contains(it));
-            let mut later = text[claim.line.end..].lines().rev().take(MAX_STARTS).filter(|it| !is_remark(it));
-            let summary = later.find_map(|it| {
-                value(boxed(it).unwrap_or(undecorated(it))).or_else(|| in_sentence(it).filter(|_| sums_up(it)))
-            });
-            let mut values = values_of(claim);
-            values.dedup_by_key(|it| it.entry().replace([' ', '\n'], ""));
-            return summary.or_else(|| values.pop().filter(|_| values.is_empty()));
-        }
-        let mut rest = text.to_owned();
-        for other in
-            all.iter().filter(|it| !it.is_asked).map(|it| it.clause.clone()).chain(other_sentences(asked, text))
-        {
-            rest.replace_range(other.clone(), &" ".repeat(other.len()));
-        }
-        let has_comparison = code_chars(&rest).any(|(at, ..)| rest[at..].starts_with("=="));
-        if has_claim && has_comparison { None } else { last_value(&rest) }
-    })
+/// Whether the equation is a *claim*: it gives a value for the asked call.
+fn is_claim(equation: &Equation) -> bool {
+    equation.is_asked && !values_of(equation).is_empty()
 }
 
-/// Writes `{"x": 2}` as `x=2`. `None` unless it is a dict whose keys are texts.
-fn keywords(object: &Literal) -> Option<String> {
+/// Reads the result of the asked call from the last JSON object or claim of `text`, or else from its last value.
+fn value_in_text(asked: &Asked, text: &str, answer_has_claim: bool) -> Option<Arguments> {
+    let equations = equations(asked, text);
+    let last_claim = equations.iter().rfind(|equation| is_claim(equation));
+
+    if let Some(object) = last_object(text, "output")
+        && last_claim.is_none_or(|claim| object.start > claim.line.start)
+    {
+        return value_in_object(asked, &object.value);
+    }
+    if let Some(claim) = last_claim {
+        return later_summary(asked, &text[claim.line.end..]).or_else(|| only_value_of(claim));
+    }
+
+    // If the answer has a claim elsewhere, a comparison in this text does not replace it.
+    let rest = without_other_calls(asked, text, &equations);
+    if answer_has_claim && code_offsets(&rest).any(|offset| rest[offset..].starts_with("==")) {
+        return None;
+    }
+    last_value(&rest)
+}
+
+/// Reads the field `output` of a JSON object, unless its field `input` shows that it is about another call.
+fn value_in_object(asked: &Asked, object: &Literal) -> Option<Arguments> {
+    if let Some(input) = field(object, "input").and_then(as_keyword_arguments)
+        && !may_be_same(&input, asked.input)
+    {
+        return None;
+    }
+
+    // The function's own result may be a dict with the key `output`. Then the object may be that result itself.
+    let expected = Literal::parse(asked.output).unwrap_or(Literal::None);
+    let result = match field(object, "output") {
+        Some(output) if nested_outputs(object) > nested_outputs(&expected) => output,
+        _ => object,
+    };
+    value(&with_types_of(result, &expected).source())
+}
+
+/// Counts how often the field `output` can be followed from a value. That is twice for `{"output": {"output": 3}}`.
+fn nested_outputs(value: &Literal) -> usize {
+    std::iter::successors(field(value, "output"), |inner| field(inner, "output")).count()
+}
+
+/// Writes `{"x": 2}` as `x=2`. Returns `None` unless the value is a dict whose keys are strings.
+fn as_keyword_arguments(object: &Literal) -> Option<String> {
     let Literal::Dict(entries) = object else { return None };
-    let keyword = |(name, value): &(Literal, Literal)| match name {
-        Literal::Str(name) => Some(format!("{name}={}", value.source())),
-        _ => None,
-    };
-    Some(entries.iter().map(keyword).collect::<Option<Vec<_>>>()?.join(", "))
+
+    let mut arguments = Vec::new();
+    for (key, value) in entries {
+        let Literal::Str(name) = key else { return None };
+        arguments.push(format!("{name}={}", value.source()));
+    }
+    Some(arguments.join(", "))
 }
 
-/// What an object with the field `output` says. The function's own result may have that field too.
-fn json_output(object: &Literal, expected: &str) -> Literal {
-    let depth = |value: &Literal| std::iter::successors(Some(value), |it| field(it, "output")).count();
-    let expected = Literal::parse(expected).unwrap_or(Literal::None);
-    let output = field(object, "output").filter(|_| depth(object) > depth(&expected));
-    with_types_of(output.unwrap_or(object), &expected)
-}
-
-/// The last value of a block that has no equation about the call.
-fn last_value(text: &str) -> Option<Arguments> {
-    let in_line = |line: &str| {
-        let comment = code_chars(line).find(|(_, c, _)| *c == '#').map(|(at, ..)| line[at..].trim_start_matches('#'));
-        let marked = || boxed(line).or(comment).or_else(|| inline_code(line).last()).and_then(after_lead);
-        in_sentence(line).or_else(|| after_lead(line)).or_else(marked)
-    };
-    // A block that repeats the function is no answer.
-    let lines = text.trim().lines().rev().filter(|line| !line.starts_with("    "));
-    let starts = code_chars(text).filter(|(_, c, depth)| *c == '\n' && *depth == 0);
-    let last_start = starts.map(|(at, ..)| at + 1).take_while(|at| *at < text.trim_end().len()).last();
-    let last = Some(&text[last_start.unwrap_or(0)..]).filter(|last| !last.starts_with("    "));
-    value(text)
-        .or_else(|| in_sentence(last?.trim_end()))
-        .or_else(|| after_lead(last?))
-        .or_else(|| lines.take(MAX_STARTS).find_map(in_line))
-}
-
-/// The arguments of the final call of `name` in an answer. Without a call, the answer may be the arguments alone.
-pub fn final_arguments(name: &str, answer: &str) -> Option<Arguments> {
-    let call = |text: &str| {
-        let calls = calls_of(name, text);
-        let is_data = |it: &&(_, &str)| Arguments::parse(it.1).is_some_and(|it| it.imports.is_some());
-        let last_data = calls.iter().rev().take(MAX_STARTS).find(is_data);
-        let object = last_object(text, "input").filter(|(at, _)| last_data.is_none_or(|it| *at >= it.0.end));
-        match object.as_ref().and_then(|(_, object)| field(object, "input")) {
-            Some(object @ Literal::Dict(_)) => Arguments::parse(&keywords(object)?),
-            Some(only) => Arguments::parse(&only.source()),
-            None => calls.into_iter().rev().take(MAX_STARTS).find_map(|(_, arguments)| Arguments::parse(arguments)),
+/// Reads the last line after a claim that sums up or corrects the claim. Lines that only explain it are left out.
+fn later_summary(asked: &Asked, after_claim: &str) -> Option<Arguments> {
+    let call_opening = format!("{}(", asked.name);
+    for line in after_claim.lines().rev().take(MAX_TRIES) {
+        let is_explanation = contains_any(line, &["==", "because", "since", &call_opening]);
+        if is_explanation {
+            continue;
         }
-    };
-    let bare = |text: &str| {
-        let text = boxed(text).unwrap_or(undecorated(text));
-        let inner = text.strip_prefix("dict(").and_then(|rest| rest.strip_suffix(')'));
-        Arguments::parse(inner.unwrap_or(text))
-            .filter(|it| it.imports.is_some() && (inner.is_some() || !it.call.is_empty()))
-    };
-    // "Answer: x = 3" replaces a call that was only tried.
-    let announced = |text: &str| {
-        let lead = ["answer:", "answer is", BOX]
-            .into_iter()
-            .find(|it| text.get(..it.len()).is_some_and(|text| text.eq_ignore_ascii_case(it)))?;
-        bare(if lead == BOX { text } else { &text[lead.len()..] })
-            .filter(|it| it.call.iter().all(|(name, _)| name != "*"))
-    };
-    let blocks = with_python_in_boxes(blocks(answer));
-    last_answer(&blocks, |text| call(text).or_else(|| announced(text))).or_else(|| last_answer(&blocks, bare))
+
+        if let Some(lone_value) = value(boxed(line).unwrap_or(undecorated(line))) {
+            return Some(lone_value);
+        }
+        if contains_any(&line.to_ascii_lowercase(), &SUMMARIES)
+            && let Some(result) = result_in_sentence(line)
+        {
+            return Some(result);
+        }
+    }
+    None
 }
 
-/// Removes Markdown and the full stop around a value.
-fn undecorated(text: &str) -> &str {
-    let is_mark = |c: char| c.is_whitespace() || "`*$".contains(c);
-    text.trim_start_matches(is_mark).trim_end_matches(|c| is_mark(c) || c == '.')
+/// Returns the value of a claim, or `None` if it gives different values, as `f(2) == 5 == 4` does.
+fn only_value_of(claim: &Equation) -> Option<Arguments> {
+    let mut values = values_of(claim);
+    values.dedup_by_key(|value| value.entry().replace([' ', '\n'], ""));
+    if values.len() == 1 { values.pop() } else { None }
+}
+
+/// Overwrites the equations and sentences that are not about the asked call with spaces.
+fn without_other_calls(asked: &Asked, text: &str, equations: &[Equation]) -> String {
+    let other_equations = equations.iter().filter(|equation| !equation.is_asked);
+    let other_clauses = other_equations.map(|equation| equation.clause.clone());
+
+    let mut rest = text.to_owned();
+    for range in other_clauses.chain(other_sentences(asked, text)) {
+        let spaces = " ".repeat(range.len());
+        rest.replace_range(range, &spaces);
+    }
+    rest
+}
+
+/// Reads the arguments of the last call of `name`. A JSON object with the field `input` counts instead, unless a call
+/// whose arguments are data ends after the object's start.
+fn arguments_of_last_call(name: &str, text: &str) -> Option<Arguments> {
+    let calls = calls_of(name, text);
+    let last_calls = || calls.iter().rev().take(MAX_TRIES);
+    let has_data = |call: &&CallInText| Arguments::parse(call.arguments).is_some_and(|arguments| arguments.is_data());
+
+    if let Some(object) = last_object(text, "input")
+        && last_calls().find(has_data).is_none_or(|call| object.start >= call.range.end)
+        && let Some(input) = field(&object.value, "input")
+    {
+        return match input {
+            Literal::Dict(_) => Arguments::parse(&as_keyword_arguments(input)?),
+            only_argument => Arguments::parse(&only_argument.source()),
+        };
+    }
+    last_calls().find_map(|call| Arguments::parse(call.arguments))
+}
+
+/// Reads keyword arguments from a text that begins with an announcement. So "Answer: x = 3" replaces an earlier call that
+/// the model has only tried.
+fn announced_arguments(text: &str) -> Option<Arguments> {
+    let begins_text = |lead: &&str| text.get(..lead.len()).is_some_and(|start| start.eq_ignore_ascii_case(lead));
+    let lead = ["answer:", "answer is", BOX].into_iter().find(begins_text)?;
+
+    let arguments = bare_arguments(if lead == BOX { text } else { &text[lead.len()..] })?;
+    let has_positional = arguments.call.iter().any(|(name, _)| name == "*");
+    if has_positional { None } else { Some(arguments) }
+}
+
+/// Reads arguments that stand without a call of the function, such as `x=3` or `dict(x=3)`. They must be data.
+fn bare_arguments(text: &str) -> Option<Arguments> {
+    let text = boxed(text).unwrap_or(undecorated(text));
+    let inside_dict = text.strip_prefix("dict(").and_then(|rest| rest.strip_suffix(')'));
+    let arguments = Arguments::parse(inside_dict.unwrap_or(text))?;
+
+    // `dict()` stands for a call without arguments, but an empty text is no answer.
+    let is_empty_text = inside_dict.is_none() && arguments.call.is_empty();
+    if arguments.is_data() && !is_empty_text { Some(arguments) } else { None }
 }
 
 #[cfg(test)]

@@ -1,9 +1,8 @@
-//! Reads the functions that a model writes during a run. Each comes with what it needs from any block, and without tests
-//! and examples of use.
+//! Reads the functions that a model writes during a run. Each comes with what it needs from any block of the answer, and
+//! without tests and examples of use.
 
 use super::{
-    blocks::Block,
-    program::{MAX_PARSED_BYTES, needed_by, split},
+    program::ParsedAnswer,
     statements::{Piece, StatementKind},
 };
 use crate::{
@@ -19,7 +18,7 @@ use crate::{
 const TYPING_NAMES: &str =
     "Any Callable DefaultDict Deque Dict FrozenSet Iterable List Literal Mapping Optional Sequence Set Tuple Union";
 
-/// No answer has so many functions that deserve a look.
+/// Only the last functions of an answer are read. No answer has more than this many that deserve a look.
 const MAX_FUNCTIONS: usize = 40;
 
 /// A top-level function of an answer.
@@ -35,101 +34,135 @@ pub struct WrittenFunction {
     pub helpers: Vec<String>,
 }
 
-/// The name, if the piece is a function.
-fn function_name(piece: &Piece) -> Option<&str> {
-    let is_def = piece.source.starts_with("def ") || piece.source.starts_with('@');
-    let name = piece
-        .binds
-        .first()
-        .filter(|_| is_def && matches!(piece.role, StatementKind::Definition | StatementKind::Broken));
-    name.map(String::as_str)
-}
-
-/// The functions of an answer, in the order of their last definitions.
+/// Returns the functions of an answer, in the order of their last definitions.
 pub fn functions_in(answer: &str) -> Vec<WrittenFunction> {
-    let Some((blocks, pieces)) = split(answer, &mut { MAX_PARSED_BYTES }) else { return Vec::new() };
-    all_functions(&blocks, &pieces)
+    let Some(answer) = ParsedAnswer::of(answer) else { return Vec::new() };
+    function_names(&answer).into_iter().filter_map(|name| written_function(&answer, name)).collect()
 }
 
-fn all_functions(blocks: &[Block], pieces: &[Piece]) -> Vec<WrittenFunction> {
-    function_names(pieces).into_iter().filter_map(|name| written(name, blocks, pieces)).collect()
+/// Returns the function `name` with what it needs. It may have a syntax error.
+pub fn program_in(answer: &str, name: &str) -> Option<String> {
+    program_of(&ParsedAnswer::of(answer)?, name)
 }
 
-fn function_names(pieces: &[Piece]) -> Vec<&str> {
-    let mut names: Vec<&str> = Vec::new();
-    for name in pieces.iter().rev().filter_map(function_name) {
+/// Returns the literal that the answer last assigns to the variable `name`.
+pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
+    assigned_literal(&ParsedAnswer::of(answer)?, name)
+}
+
+/// Returns source that defines `generate`, a generator of calls for the function `name`. The source also has
+/// `generate_wide` and the sentence `INPUTS` if the answer has them. It may have a syntax error.
+pub fn generator_in(answer: &str, name: &str) -> Option<String> {
+    let answer = ParsedAnswer::of(answer)?;
+    let other_names = function_names(&answer).into_iter().filter(|other_name| *other_name != name);
+    let functions: Vec<_> = other_names.filter_map(|other_name| written_function(&answer, other_name)).collect();
+
+    match functions.iter().find(|function| function.name == "generate") {
+        Some(generator) => Some(complete_generator(&answer, generator, &functions)),
+        None => generator_with_other_name(&answer, name, &functions),
+    }
+}
+
+/// Joins the sentence `INPUTS`, the function `generate` and the function `generate_wide`.
+fn complete_generator(answer: &ParsedAnswer, generator: &WrittenFunction, functions: &[WrittenFunction]) -> String {
+    let mut source = String::new();
+    if let Some(sentence @ Literal::Str(_)) = assigned_literal(answer, "INPUTS") {
+        source += &format!("INPUTS = {}\n", sentence.source());
+    }
+
+    source += &generator.program;
+
+    if let Some(wide) = functions.iter().find(|function| function.name == "generate_wide") {
+        source += &without_statements_of(&wide.program, &generator.program);
+    }
+    tidy(&source)
+}
+
+/// Finds the last of the `functions` that looks like a generator, and adds a function `generate` that calls it.
+fn generator_with_other_name(answer: &ParsedAnswer, name: &str, functions: &[WrittenFunction]) -> Option<String> {
+    // The added function would replace the one for which the calls are generated.
+    if name == "generate" {
+        return None;
+    }
+
+    let generator = functions.iter().rfind(|function| {
+        let looks_like_generator = function.parameters == ["rng"] || function.name.contains("generat");
+        let is_helper = functions.iter().any(|other| other.helpers.contains(&function.name));
+        looks_like_generator && !is_helper
+    })?;
+
+    // The answer may also rewrite the function `name`. A helper of that rewrite is no generator.
+    let definition = format!("def {}(", generator.name);
+    if program_of(answer, name).is_some_and(|rewrite| rewrite.contains(&definition)) {
+        return None;
+    }
+    Some(format!("{}\n\ndef generate(rng):\n    return {}(rng)\n", generator.program, generator.name))
+}
+
+fn program_of(answer: &ParsedAnswer, name: &str) -> Option<String> {
+    if !function_names(answer).contains(&name) {
+        return None;
+    }
+    Some(written_function(answer, name)?.program)
+}
+
+fn assigned_literal(answer: &ParsedAnswer, name: &str) -> Option<Literal> {
+    let piece = answer.pieces.iter().rfind(|piece| piece.binds.contains(name))?;
+    let literal = with_module(&piece.source, |module| {
+        let (_, value) = assignment(module.statements.first()?.node)?;
+        Literal::of(value)
+    });
+    literal.ok()?
+}
+
+/// Returns the names of the functions, in the order of their last definitions.
+fn function_names(answer: &ParsedAnswer) -> Vec<&str> {
+    let mut names = Vec::new();
+    for name in answer.pieces.iter().rev().filter_map(function_name) {
         if !names.contains(&name) && names.len() < MAX_FUNCTIONS {
-            names.insert(0, name);
+            names.push(name);
         }
     }
+    names.reverse();
     names
 }
 
-fn written(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<WrittenFunction> {
-    let needed = needed_by(name, blocks, pieces)?;
-    let is_bound = |name: &str| needed.iter().any(|piece| piece.binds.contains(name));
-    let is_annotation = |name: &str| needed.iter().any(|piece| piece.annotations.contains(name));
-    let missing = TYPING_NAMES.split(' ').filter(|name| is_annotation(name) && !is_bound(name));
-    let mut program: String = missing.map(|name| format!("from typing import {name}\n")).collect();
+/// Returns the name of the function that a piece defines, if it defines one.
+fn function_name(piece: &Piece) -> Option<&str> {
+    let is_def = piece.source.starts_with("def ") || piece.source.starts_with('@');
+    let has_body = matches!(piece.kind, StatementKind::Definition | StatementKind::Broken);
+    if is_def && has_body { piece.binds.first().map(String::as_str) } else { None }
+}
+
+fn written_function(answer: &ParsedAnswer, name: &str) -> Option<WrittenFunction> {
+    let needed = answer.needed_by(name)?;
+    let mut program = missing_typing_imports(&needed);
     program.extend(needed.iter().flat_map(|piece| [piece.source.trim_end(), "\n"]));
-    let parameters = with_module(&program, |module| {
-        let parameters = function(module, name)?.parameters.iter_non_variadic_params();
-        Some(parameters.map(|it| it.name().to_string()).collect())
-    });
-    let helpers = needed.iter().filter_map(|piece| function_name(piece)).filter(|it| *it != name);
+
+    let helpers = needed.iter().filter_map(|piece| function_name(piece)).filter(|helper| *helper != name);
     Some(WrittenFunction {
         name: name.to_owned(),
-        parameters: parameters.ok().flatten().unwrap_or_default(),
+        parameters: parameter_names(&program, name).unwrap_or_default(),
         program: tidy(&program),
         helpers: helpers.map(str::to_owned).collect(),
     })
 }
 
-/// The function `name` with what it needs. It may have a syntax error.
-pub fn program_in(answer: &str, name: &str) -> Option<String> {
-    let (blocks, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
-    program_among(name, &blocks, &pieces)
+/// Writes an import for each of the [`TYPING_NAMES`] that the pieces use in annotations but do not define.
+fn missing_typing_imports(pieces: &[&Piece]) -> String {
+    let is_in_annotation = |name: &str| pieces.iter().any(|piece| piece.annotations.contains(name));
+    let is_bound = |name: &str| pieces.iter().any(|piece| piece.binds.contains(name));
+
+    let missing = TYPING_NAMES.split(' ').filter(|name| is_in_annotation(name) && !is_bound(name));
+    missing.map(|name| format!("from typing import {name}\n")).collect()
 }
 
-fn program_among(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<String> {
-    if !function_names(pieces).contains(&name) {
-        return None;
-    }
-    Some(written(name, blocks, pieces)?.program)
-}
-
-/// The literal that the answer last assigns to the variable `name`.
-pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
-    let (_, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
-    value_among(name, &pieces)
-}
-
-fn value_among(name: &str, pieces: &[Piece]) -> Option<Literal> {
-    let piece = pieces.iter().rfind(|piece| piece.binds.contains(name))?;
-    with_module(&piece.source, |module| Literal::of(assignment(module.statements.first()?.node)?.1)).ok()?
-}
-
-/// Source that defines `generate`, a generator of calls for the function `name`, with `generate_wide` and the sentence
-/// `INPUTS` if the answer has them. It may have a syntax error.
-pub fn generator_in(answer: &str, name: &str) -> Option<String> {
-    let (blocks, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
-    let other_names = function_names(&pieces).into_iter().filter(|other| *other != name);
-    let functions: Vec<WrittenFunction> = other_names.filter_map(|other| written(other, &blocks, &pieces)).collect();
-    let is_helper = |function: &WrittenFunction| functions.iter().any(|it| it.helpers.contains(&function.name));
-    let looks_like_one =
-        |it: &&WrittenFunction| (it.parameters == ["rng"] || it.name.contains("generat")) && !is_helper(it);
-    if let Some(generator) = functions.iter().find(|it| it.name == "generate") {
-        let wide = functions.iter().find(|it| it.name == "generate_wide");
-        let wide = wide.map(|it| without_statements_of(&it.program, &generator.program)).unwrap_or_default();
-        let sentence = value_among("INPUTS", &pieces).filter(|it| matches!(it, Literal::Str(_)));
-        let sentence = sentence.map(|it| format!("INPUTS = {}\n", it.source())).unwrap_or_default();
-        return Some(tidy(&format!("{sentence}{}{wide}", generator.program)));
-    }
-    let other = functions.iter().rfind(looks_like_one).filter(|_| name != "generate")?;
-    let is_helper_of_rewrite =
-        program_among(name, &blocks, &pieces).is_some_and(|it| it.contains(&format!("def {}(", other.name)));
-    (!is_helper_of_rewrite)
-        .then(|| format!("{}\n\ndef generate(rng):\n    return {}(rng)\n", other.program, other.name))
+fn parameter_names(program: &str, name: &str) -> Option<Vec<String>> {
+    let names = with_module(program, |module| {
+        let parameters = function(module, name)?.parameters.iter_non_variadic_params();
+        Some(parameters.map(|parameter| parameter.name().to_string()).collect())
+    });
+    names.ok()?
 }
 
 #[cfg(test)]

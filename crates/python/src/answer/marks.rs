@@ -1,4 +1,8 @@
-//! The marks with which chat templates set off a model's thoughts and its turns.
+//! Recognises *marks*: the special tokens and phrases with which chat templates set off a model's thoughts and its turns.
+
+use super::lexing::starts_with_any;
+use Mark::{Close, Control, Open};
+use MarkScope::{Anywhere, AtStart, InThoughts};
 
 /// What a mark means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,23 +15,38 @@ pub(super) enum Mark {
     Control,
 }
 
-/// Where a mark counts. Some are plain words, which an answer may have too.
+/// Where a mark counts. Some marks are plain words, which mean nothing special elsewhere in an answer.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum MarkScope {
     Anywhere,
     AtStart,
     InThoughts,
 }
 
-use Mark::{Close, Control, Open};
-use Place::{Anywhere, AtStart, InThoughts};
+/// Describes the position at which a mark is looked for. The default is a position in the middle of what the model says.
+#[derive(Clone, Copy, Default)]
+pub(super) struct MarkContext {
+    /// Whether the answer has no text before the position.
+    pub is_at_start: bool,
+    pub is_in_thoughts: bool,
+}
 
-/// Tags for thoughts, as in `<think>…</think>` or `[THINK]…[/THINK]`. So is any tag that has `think` as a part of its name,
-/// such as `<seed:think>`, `<mm:think>` and `<ifm|think_fast>`.
+impl MarkContext {
+    fn is_in(self, scope: MarkScope) -> bool {
+        match scope {
+            Anywhere => true,
+            AtStart => self.is_at_start,
+            InThoughts => self.is_in_thoughts,
+        }
+    }
+}
+
+/// The names of tags for thoughts, as in `<thinking>…</thinking>`. See also [`is_thought_tag`].
 const THOUGHT_TAGS: [&str; 5] = ["thinking", "thought", "reasoning", "scratchpad", "analysis"];
 
-/// Of two marks that begin alike, the longer one stands first. Any other `<|…|>` is a control token too.
-const MARKS: &[(&str, Mark, Place)] = &[
+/// The known marks. The first match counts, so a mark stands before any shorter one with which it begins.
+/// [`may_begin_mark`] must accept each mark whose scope is not `AtStart`.
+const MARKS: &[(&str, Mark, MarkScope)] = &[
     // gpt-oss, llm-jp
     ("<|start|>assistant to=self", Open, Anywhere),
     ("<|start|>assistant to=user", Close, Anywhere),
@@ -103,7 +122,8 @@ const MARKS: &[(&str, Mark, Place)] = &[
     ("<s>", Control, AtStart),
     ("</s>", Control, Anywhere),
 ];
-/// What a model writes after one of these belongs to another turn or another document.
+
+/// These tokens begin the user's next turn or another document. What a model writes after them is not its answer.
 const NEXT_TURNS: [&str; 8] = [
     "<|endoftext|>",
     "<|im_start|>user",
@@ -114,35 +134,9 @@ const NEXT_TURNS: [&str; 8] = [
     "<|turn>user",
     "<start_of_turn>user",
 ];
-/// Longest control token.
-const MAX_CHARS: usize = 60;
 
-/// Whether the answer ends before `rest`. A whole transcript begins with a role, and has its answer at the end.
-pub(super) fn is_end(answer: &str, rest: &str) -> bool {
-    let is_transcript = || {
-        let start: String = answer.chars().take(MAX_CHARS).collect::<String>().to_lowercase();
-        start.starts_with('<')
-            && ["system", "user"]
-                .iter()
-                .any(|role| start.contains(&format!(">{role}")) || start.contains(&format!("|{role}")))
-    };
-    rest.starts_with('<') && NEXT_TURNS.iter().any(|it| rest.starts_with(it)) && !is_transcript()
-}
-
-/// The mark at the end of a prompt with which its chat template has begun the model's thoughts.
-pub fn opening_of_thoughts(prompt: &str) -> Option<&str> {
-    let prompt = prompt.trim_end().trim_end_matches("<|message|>");
-    let mut ends = prompt.char_indices().rev().take(MAX_CHARS).map(|(at, _)| &prompt[at..]);
-    let is_opening_tag = |end: &str| {
-        let name = end.strip_prefix(['<', '[']).and_then(|it| it.strip_suffix(['>', ']'])).unwrap_or_default();
-        !name.contains(['/', '<', '>', ' ']) && is_thought_tag(&name.to_lowercase())
-    };
-    ends.find(|end| mark_at(end, false, false).map_or(is_opening_tag(end), |mark| mark == (Open, end.len())))
-}
-
-pub(super) fn is_thought_tag(name: &str) -> bool {
-    THOUGHT_TAGS.contains(&name) || name.split([':', '_', '|']).any(|part| part == "think")
-}
+/// The length of the longest control token.
+const MAX_TOKEN_CHARS: usize = 60;
 
 /// Tells quickly whether a mark or a tag such as `<answer>` may begin with these bytes. The marks that count only at the
 /// start of an answer are not covered.
@@ -156,62 +150,116 @@ pub(super) fn may_begin_mark(rest: &[u8]) -> bool {
     }
 }
 
-/// The mark at the start of `rest`, and its length. `is_at_start` says that the answer has no text before it.
-pub(super) fn mark_at(rest: &str, is_at_start: bool, is_in_thoughts: bool) -> Option<(Mark, usize)> {
-    if !is_at_start && !may_begin_mark(rest.as_bytes()) {
+/// Returns the meaning and the length of the mark at the start of `rest`.
+pub(super) fn mark_at(rest: &str, context: MarkContext) -> Option<(Mark, usize)> {
+    if !context.is_at_start && !may_begin_mark(rest.as_bytes()) {
         return None;
     }
 
-    let counts = |place| place == Anywhere || place == AtStart && is_at_start || place == InThoughts && is_in_thoughts;
-    // Comparing the first byte alone is much faster, and rules out most marks.
     let first_byte = rest.as_bytes().first();
-    let mut candidates = MARKS.iter().filter(|(text, ..)| text.as_bytes().first() == first_byte);
-    let known = candidates.find(|(text, _, place)| rest.starts_with(text) && counts(*place));
-    let known = known.map(|(text, mark, _)| (*mark, text.len()));
-    known.or_else(|| decoded_channel(rest).filter(|_| is_at_start)).or_else(|| Some((Control, token_length(rest)?)))
+    for (text, mark, scope) in MARKS {
+        // Comparing the first byte alone is much faster, and rules out most marks.
+        if text.as_bytes().first() == first_byte && rest.starts_with(text) && context.is_in(*scope) {
+            return Some((*mark, text.len()));
+        }
+    }
+
+    if context.is_at_start
+        && let Some(channel) = decoded_channel(rest)
+    {
+        return Some(channel);
+    }
+    Some((Control, special_token_length(rest)?))
 }
 
-/// Without special tokens, gpt-oss begins with the name of a channel, and no space follows it.
+/// Recognises the start of an answer of gpt-oss that was decoded without special tokens. Such an answer begins with the
+/// name of a channel, and the text follows without a space, as in `finalThe result is 4`.
 fn decoded_channel(text: &str) -> Option<(Mark, usize)> {
-    let (name, mark) = [("analysis", Open), ("final", Control)].into_iter().find(|it| text.starts_with(it.0))?;
+    let channels = [("analysis", Open), ("final", Control)];
+    let (name, mark) = channels.into_iter().find(|(name, _)| text.starts_with(name))?;
     let rest = &text[name.len()..];
-    let is_glued =
+
+    let is_glued_to_text =
         rest.starts_with(|c: char| c.is_uppercase() || c.is_ascii_digit() || c == '`') || rest.starts_with("def ");
-    (is_glued || mark == Open && rest.contains("assistantfinal")).then_some((mark, name.len()))
+    let is_channel = is_glued_to_text || (mark == Open && rest.contains("assistantfinal"));
+    is_channel.then_some((mark, name.len()))
 }
 
-/// The length of a token such as `<|im_end|>`.
-fn token_length(text: &str) -> Option<usize> {
-    ["<|", "<｜", "<SPECIAL_", "<unused"].iter().any(|it| text.starts_with(it)).then_some(())?;
-    let mut line = text.char_indices().take(MAX_CHARS).take_while(|it| it.1 != '\n');
-    line.find(|it| it.1 == '>').map(|(end, _)| end + 1)
+/// Returns the length of a token such as `<|im_end|>` at the start of `text`. The token need not be in [`MARKS`].
+fn special_token_length(text: &str) -> Option<usize> {
+    if !starts_with_any(text, &["<|", "<｜", "<SPECIAL_", "<unused"]) {
+        return None;
+    }
+
+    let mut line = text.char_indices().take(MAX_TOKEN_CHARS).take_while(|(_, c)| *c != '\n');
+    let (closing_bracket, _) = line.find(|(_, c)| *c == '>')?;
+    Some(closing_bracket + 1)
 }
 
-/// Whether a mark in this text ends thoughts. A stray quote or `#` in thoughts must not hide it.
+/// Whether a tag with this lowercase name encloses thoughts. Besides the [`THOUGHT_TAGS`], these are all tags that have
+/// `think` as a part of their name, such as `<think>`, `<seed:think>` and `<ifm|think_fast>`.
+pub(super) fn is_thought_tag(name: &str) -> bool {
+    THOUGHT_TAGS.contains(&name) || name.split([':', '_', '|']).any(|part| part == "think")
+}
+
+/// Whether `text` contains a mark that ends thoughts.
 pub(super) fn has_closing_mark(text: &str) -> bool {
     MARKS.iter().any(|(mark, meaning, _)| *meaning == Close && text.contains(mark))
 }
 
-/// The answer without the control tokens at its end, where even a comment may run into them.
+/// Whether `answer` ends where its remainder `rest` begins, because the user's next turn begins there. This does not
+/// apply to the transcript of a whole conversation, which has the model's answer at its end.
+pub(super) fn is_end(answer: &str, rest: &str) -> bool {
+    rest.starts_with('<') && starts_with_any(rest, &NEXT_TURNS) && !is_transcript(answer)
+}
+
+/// Whether the text begins with a turn of the system or the user.
+fn is_transcript(text: &str) -> bool {
+    let start = text.chars().take(MAX_TOKEN_CHARS).collect::<String>().to_lowercase();
+    let names_role = |role: &str| start.contains(&format!(">{role}")) || start.contains(&format!("|{role}"));
+    start.starts_with('<') && (names_role("system") || names_role("user"))
+}
+
+/// Returns the mark at the end of a prompt with which its chat template has begun the model's thoughts.
+pub fn opening_of_thoughts(prompt: &str) -> Option<&str> {
+    let prompt = prompt.trim_end().trim_end_matches("<|message|>");
+    short_suffixes(prompt).find(|suffix| match mark_at(suffix, MarkContext::default()) {
+        Some((mark, length)) => mark == Open && length == suffix.len(),
+        None => is_opening_thought_tag(suffix),
+    })
+}
+
+/// Whether the whole text is a tag such as `<think>` or `[THINK]`.
+fn is_opening_thought_tag(text: &str) -> bool {
+    let name = text.strip_prefix(['<', '[']).and_then(|rest| rest.strip_suffix(['>', ']'])).unwrap_or_default();
+    !name.contains(['/', '<', '>', ' ']) && is_thought_tag(&name.to_lowercase())
+}
+
+/// Removes the control tokens at the end of an answer. This happens before the answer is split, because a comment on
+/// its last line would otherwise include them.
 pub(super) fn without_last_tokens(mut text: &str) -> &str {
+    let is_control_token = |suffix: &&str| mark_at(suffix, MarkContext::default()) == Some((Control, suffix.len()));
     loop {
         let trimmed = text.trim_end();
-        let is_last = |at: &usize| mark_at(&trimmed[*at..], false, false) == Some((Control, trimmed.len() - at));
-        match trimmed.char_indices().rev().take(MAX_CHARS).map(|it| it.0).filter(is_last).last() {
-            Some(start) => text = &trimmed[..start],
-            None => return text,
-        }
+        let Some(longest_token) = short_suffixes(trimmed).filter(is_control_token).last() else { return text };
+        text = &trimmed[..trimmed.len() - longest_token.len()];
     }
+}
+
+/// Returns the ends of `text` that are short enough to be a token, the shortest first.
+fn short_suffixes(text: &str) -> impl Iterator<Item = &str> {
+    text.char_indices().rev().take(MAX_TOKEN_CHARS).map(|(start, _)| &text[start..])
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{AtStart, InThoughts, MARKS, mark_at};
+    use super::{AtStart, InThoughts, MARKS, MarkContext, mark_at};
 
     #[test]
     fn every_mark_is_found_in_its_place() {
-        for (text, mark, place) in MARKS {
-            assert_eq!(mark_at(text, *place == AtStart, *place == InThoughts), Some((*mark, text.len())), "{text}");
+        for (text, mark, scope) in MARKS {
+            let context = MarkContext { is_at_start: *scope == AtStart, is_in_thoughts: *scope == InThoughts };
+            assert_eq!(mark_at(text, context), Some((*mark, text.len())), "{text}");
         }
     }
 }

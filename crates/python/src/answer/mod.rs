@@ -1,21 +1,28 @@
 //! Reads a model's answer to a task.
 //!
-//! 1. The module `blocks` splits the text at code fences and tags, and sets the model's thoughts apart by their `marks`.
-//! 2. For induction, `statements` finds the Python in each block, and `program` chooses what runs.
-//! 3. For deduction and abduction, `finals` finds the last value or call that the model gives. It must be `data`, and may
-//!    stand in `equations` or in another `notation`.
-//! 4. `functions` reads in the same way what a model writes during a run: derived functions, rewrites and generators.
+//! The module `blocks` splits an answer at code fences and tags. It uses `marks` to set the model's thoughts apart, and
+//! `turns` to leave out the output of tools. What happens next depends on the task:
+//!
+//! - An *induction* asks for a program. `statements` finds the Python in each block, `selection` chooses the statements
+//!   that the final definition needs, and `program` joins them.
+//! - A *deduction* asks for the result of a call, and an *abduction* asks for its arguments. `finals` finds the last
+//!   ones that the model gives, with the help of `values`, `equations` and `notation`. `data` checks that they are no code.
+//! - During a run, a model also writes derived functions, rewrites and generators. `functions` reads these in the same
+//!   way as the program of an induction.
 
 mod blocks;
 mod data;
 mod equations;
 mod finals;
 mod functions;
+mod lexing;
 mod marks;
 mod notation;
 mod program;
+mod selection;
 mod statements;
 mod turns;
+mod values;
 
 pub use blocks::Parts;
 pub use data::Arguments;
@@ -26,17 +33,27 @@ pub use marks::opening_of_thoughts;
 pub use program::Program;
 pub use turns::BETWEEN_TURNS;
 
-/// What a model has said, without its thoughts and its control tokens.
+use crate::{code_blocks::python_blocks, with_module};
+
+/// Returns what a model has said, without its thoughts and its control tokens.
 pub fn without_reasoning(answer: &str) -> String {
     Parts::of(answer).text
 }
 
-/// Whether the last definition of the function stands in valid Python: in a closed fence, between tags, or alone.
+/// Whether the block with the last definition of the function `name` is valid Python. The block may stand in a closed
+/// fence, between tags, or alone. The result is also true if no block defines the function.
 pub fn compiles_as_written(name: &str, text: &str) -> bool {
     let definition = format!("def {name}(");
-    let code = match crate::code_blocks::python_blocks(text).into_iter().rfind(|it| it.source.contains(&definition)) {
-        Some(fenced) if fenced.source != text => Some(if fenced.closed { fenced.source } else { return false }),
-        _ => blocks::blocks(text).into_iter().map(|block| block.text).rfind(|it| it.contains(&definition)),
-    };
-    code.is_none_or(|code| crate::with_module(&code, |_| ()).is_ok())
+    let compiles = |code: &str| with_module(code, |_| ()).is_ok();
+
+    // For a text without fences, `python_blocks` returns the whole text.
+    let fenced = python_blocks(text).into_iter().rfind(|block| block.source.contains(&definition));
+    if let Some(fenced) = fenced
+        && fenced.source != text
+    {
+        return fenced.closed && compiles(&fenced.source);
+    }
+
+    let unfenced = blocks::blocks(text).into_iter().rfind(|block| block.text.contains(&definition));
+    unfenced.is_none_or(|block| compiles(&block.text))
 }

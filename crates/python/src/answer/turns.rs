@@ -1,9 +1,10 @@
-//! Finds where one turn of the model ends and the next begins, in a text that has a whole conversation.
+//! Finds where one turn of the model ends and the next begins, in a text that has a whole conversation. The call or the
+//! output of a tool stands between two turns.
 
 /// Stands between the model's turns where a list of messages is joined to one text.
 pub const BETWEEN_TURNS: &str = "\n<tool_response></tool_response>\n";
 
-/// What begins and what ends the output of a tool.
+/// The opening and the closing text around the output of a tool, for each family of models.
 const TOOL_OUTPUTS: [(&str, &str); 11] = [
     // Qwen and GLM. They keep these tags if they are decoded without special tokens.
     ("<tool_response>", "</tool_response>"),
@@ -21,9 +22,9 @@ const TOOL_OUTPUTS: [(&str, &str); 11] = [
     ("<|im_system|>tool", "<|im_end|>"),
 ];
 
-/// The same for what the model gives to a tool, such as a draft.
+/// The tags around what the model gives to a tool, such as a draft.
 const TOOL_CALL: (&str, &str) = ("<tool_call>", "</tool_call>");
-/// The same for Llama's outputs without special tokens.
+/// The words around the output of a tool, if Llama's text was decoded without special tokens.
 const DECODED_OUTPUT: (&str, &str) = ("ipython\n\n", "assistant\n\n");
 
 /// Tells quickly whether the call or the output of a tool may begin with these bytes.
@@ -35,20 +36,36 @@ pub(super) fn may_begin_tool_text(rest: &[u8]) -> bool {
     }
 }
 
-/// If `rest` begins with something that is no part of an answer, the text after that. An output that is cut off takes all.
+/// If `rest` begins with the call or the output of a tool, returns the text after that call or output.
 pub(super) fn after_tool(rest: &str, is_in_thoughts: bool) -> Option<&str> {
     if !may_begin_tool_text(rest.as_bytes()) {
         return None;
     }
 
-    let after = |(open, close): (&str, &str)| Some(rest.strip_prefix(open)?.split_once(close).map(|(_, after)| after));
-    let after = match TOOL_OUTPUTS.into_iter().find_map(after) {
-        Some(after) => after.unwrap_or_default(),
-        // Thoughts may speak of a call, and prose may have these words.
+    let after = match after_tool_output(rest) {
+        Some(after) => after,
+        // Thoughts may only speak of a call, or use the plain words of `DECODED_OUTPUT`.
         None if is_in_thoughts => return None,
-        None => after(TOOL_CALL).or_else(|| after(DECODED_OUTPUT))??,
+        None => after_call_or_decoded_output(rest)?,
     };
     Some(after.trim_start().strip_prefix("assistant\n").unwrap_or(after))
+}
+
+/// Skips one of the [`TOOL_OUTPUTS`]. An output that is never closed takes the whole rest of the text.
+fn after_tool_output(rest: &str) -> Option<&str> {
+    let (inside, closing) = after_opening(rest, &TOOL_OUTPUTS)?;
+    Some(inside.split_once(closing).map_or("", |(_, after)| after))
+}
+
+/// Skips a [`TOOL_CALL`] or a [`DECODED_OUTPUT`]. Prose may have their openings too, so they count only if they are closed.
+fn after_call_or_decoded_output(rest: &str) -> Option<&str> {
+    let (inside, closing) = after_opening(rest, &[TOOL_CALL, DECODED_OUTPUT])?;
+    inside.split_once(closing).map(|(_, after)| after)
+}
+
+/// If `rest` begins with the opening of one of the pairs, returns the text after the opening, and the pair's closing.
+fn after_opening<'a>(rest: &'a str, pairs: &[(&str, &'static str)]) -> Option<(&'a str, &'static str)> {
+    pairs.iter().find_map(|(opening, closing)| Some((rest.strip_prefix(opening)?, *closing)))
 }
 
 #[cfg(test)]
