@@ -275,7 +275,7 @@ impl Splitter {
     /// If `rest` begins with a tag or a mark, starts the next block and returns the length of the tag or mark.
     fn read_tag(&mut self, rest: &str, starts_line: bool, is_code: bool) -> Option<usize> {
         let context = MarkContext { is_at_start: self.is_at_start(), is_in_thoughts: self.is_in_thoughts };
-        let tag = Tag::at_start_of(rest, context)?;
+        let tag = MarkupTag::at_start_of(rest, context)?;
         let after_tag = &rest[tag.text.len()..];
         if !tag.is_markup(starts_line, is_code) || self.only_mentions(&tag, after_tag, starts_line) {
             return None;
@@ -296,13 +296,13 @@ impl Splitter {
     }
 
     /// Whether a sentence only speaks of a tag for thoughts, as in "I close the </think> tag".
-    fn only_mentions(&self, tag: &Tag, after_tag: &str, starts_line: bool) -> bool {
+    fn only_mentions(&self, tag: &MarkupTag, after_tag: &str, starts_line: bool) -> bool {
         let follows_word = !starts_line && self.current.text.ends_with(' ');
         let next_words: &[&str] = if tag.is_closing { &[" tag", " token", " marker"] } else { &[" "] };
         !self.is_in_thoughts && follows_word && tag.is_for_thoughts() && starts_with_any(after_tag, next_words)
     }
 
-    fn open_or_close_thoughts(&mut self, tag: &Tag) {
+    fn open_or_close_thoughts(&mut self, tag: &MarkupTag) {
         // If thoughts end that were never opened, the prompt has opened them. Then all text so far was thoughts.
         if tag.is_closing && !self.has_seen_thoughts {
             self.blocks.clear();
@@ -316,7 +316,7 @@ impl Splitter {
 }
 
 /// Something that looks like a tag, such as `<answer>` or `[/ANSWER]`, or a mark of a chat template.
-struct Tag<'a> {
+struct MarkupTag<'a> {
     /// The tag as it is written.
     text: &'a str,
     /// The name in lowercase. It is `think` for a mark that opens or closes thoughts, and empty for other marks.
@@ -325,7 +325,7 @@ struct Tag<'a> {
     is_mark: bool,
 }
 
-impl<'a> Tag<'a> {
+impl<'a> MarkupTag<'a> {
     fn at_start_of(text: &'a str, context: MarkContext) -> Option<Self> {
         let Some((mark, length)) = mark_at(text, context) else { return Self::in_brackets(text) };
         let name = if mark == Mark::Control { "" } else { "think" };

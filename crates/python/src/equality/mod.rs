@@ -1,20 +1,24 @@
 //! Decides whether a result equals the expected one, given the `repr` of both.
+//!
+//! What a function does on purpose must match, and accidents of its computation need not. `simplify` removes accidental
+//! types, `numbers` and `precision` allow for rounding, and `sorted_dicts` finds the dicts whose order is on purpose.
 
 mod numbers;
 mod precision;
+mod simplify;
 mod sorted_dicts;
 
-use self::{numbers::Numbers, precision::Precision, sorted_dicts::Place};
+use self::{numbers::NumberComparison, precision::Precision, simplify::Simplifier, sorted_dicts::ResultPath};
 use crate::{
     Module,
-    literals::repr::{MAX_DEPTH, canonical, next_token},
+    literals::repr::{canonical, next_token},
     presentation::syntax::{Nodes, last_name},
     with_module,
 };
 
 /// The relative difference that rounding may cause between two floats.
 pub const DEFAULT_TOLERANCE: f64 = 1e-9;
-/// The first parts of the names in the `repr` of builtin and library values.
+/// The names that occur in the `repr` of builtin and library values. Of a dotted name, only the first part is listed.
 const LIBRARY_NAMES: &str =
     "True False None b set inf nan range deque Decimal Fraction datetime np pd array UUID PosixPath PurePosixPath";
 
@@ -22,198 +26,107 @@ const LIBRARY_NAMES: &str =
 #[derive(Clone, Debug, Default)]
 pub struct Equality {
     tolerance: f64,
-    /// Where its result has a dict that it has sorted.
-    sorted_dicts: Vec<Place>,
-    /// Whether `min` or `max` decides between an int and an equal float.
+    /// The places where the function's results have a dict that it has sorted.
+    sorted_dicts: Vec<ResultPath>,
+    /// Whether `min` or `max` may choose between an int and an equal float. Then the type of a number is an accident.
     has_ties: bool,
-    /// The lowest precision that its code computes with.
+    /// The lowest precision that the function's code computes with.
     precision: Precision,
-    /// The size of the largest number in each field of its results.
+    /// The magnitude of the largest number in each field of the function's results.
     largest_results: Vec<f64>,
 }
 
 impl Equality {
-    /// For the function `name` of `code`, which may be empty. `results` has the `repr` of some of its results.
+    /// Prepares comparisons for the function `name` in `code`. The code may be empty. `results` has the `repr` of some of
+    /// the function's results.
     pub fn new<'a>(code: &str, name: &str, results: impl Iterator<Item = &'a str>, tolerance: f64) -> Self {
         let results: Vec<&str> = results.collect();
         Self {
             tolerance,
-            sorted_dicts: sorted_dicts::places(code, name),
+            sorted_dicts: sorted_dicts::paths(code, name),
             has_ties: results.iter().any(|result| numbers::has_float(result)) && calls_min_or_max(code),
             precision: Precision::of_program(code),
             largest_results: numbers::largest_by_field(&results),
         }
     }
 
-    /// Whether both texts stand for equal results of a call with the arguments `input`. `is_tuple` says for each which of
-    /// its classes are named tuples.
+    /// Whether two results of a call with the arguments `input` are equal.
+    ///
+    /// Both arrays are about the expected result first, and the actual result second. `is_tuple` tells from the name of a
+    /// class in that result whether it is a named tuple.
     pub fn holds(&self, reprs: [&str; 2], is_tuple: [&dyn Fn(&str) -> bool; 2], input: &str) -> bool {
-        if reprs[0] == reprs[1] {
+        let [expected, actual] = reprs;
+        if expected == actual {
             return true;
         }
-        let numbers = self.numbers_of_call(input, reprs[0]);
-        // As in Python, the order counts between two ordered dicts.
-        let keeps_order = reprs[0].matches("OrderedDict(").count() == reprs[1].matches("OrderedDict(").count();
-        let holds_with = |is_tuple: [&dyn Fn(&str) -> bool; 2]| {
-            let [a, b] = [0, 1].map(|side| Simplifier { is_tuple: is_tuple[side], keeps_order }.text(reprs[side]));
-            numbers.are_equal_in(&canonical(&a), &canonical(&b))
-                && self.sorted_dicts.iter().all(|place| sorted_dicts::keys(&a, place) == sorted_dicts::keys(&b, place))
+
+        let numbers = self.number_comparison(input, expected);
+        // As in Python, the order of an `OrderedDict` counts only if it is compared with another one.
+        let keeps_order = expected.matches("OrderedDict(").count() == actual.matches("OrderedDict(").count();
+        let holds_with = |[is_expected_tuple, is_actual_tuple]: [&dyn Fn(&str) -> bool; 2]| {
+            let expected = Simplifier { is_tuple: is_expected_tuple, keeps_order }.simplify(expected);
+            let actual = Simplifier { is_tuple: is_actual_tuple, keeps_order }.simplify(actual);
+            numbers.are_equal_in(&canonical(&expected), &canonical(&actual))
+                && self.are_sorted_alike(&expected, &actual)
         };
+
+        // Named tuples are first compared as they are written, and then as plain tuples.
         holds_with([&|_| false, &|_| false]) || holds_with(is_tuple)
     }
 
-    fn numbers_of_call(&self, input: &str, expected: &str) -> Numbers<'_> {
-        let precision = self.precision.max(Precision::of_values(input)).max(Precision::of_values(expected));
-        Numbers {
+    /// Whether each dict that the function sorts has the same order of keys in both results.
+    fn are_sorted_alike(&self, expected: &str, actual: &str) -> bool {
+        self.sorted_dicts.iter().all(|path| sorted_dicts::keys(expected, path) == sorted_dicts::keys(actual, path))
+    }
+
+    fn number_comparison(&self, input: &str, expected: &str) -> NumberComparison<'_> {
+        // A less exact precision is the greater one.
+        let lowest_precision = self.precision.max(Precision::of_values(input)).max(Precision::of_values(expected));
+        NumberComparison {
             tolerance: self.tolerance,
             scale: numbers::scale_of(input),
             largest_results: &self.largest_results,
             has_ties: self.has_ties,
-            precision: if self.tolerance > 0.0 { precision } else { Precision::Double },
+            precision: if self.tolerance > 0.0 { lowest_precision } else { Precision::Double },
         }
     }
 }
 
+/// Whether the code calls a function whose name ends with `min` or `max`.
 fn calls_min_or_max(code: &str) -> bool {
     let names = ["min", "max"];
+
+    // Most programs need not be parsed.
+    if !names.iter().any(|name| code.contains(name)) {
+        return false;
+    }
+
     let has_call = |module: &Module| {
         let mut calls = Nodes::of_module(module).expressions.into_iter().filter(|node| node.is_call_expr());
         calls.any(|call| names.iter().any(|name| last_name(call).ends_with(name)))
     };
-    // Most programs need not be parsed.
-    names.iter().any(|name| code.contains(name)) && with_module(code, has_call) == Ok(true)
+    with_module(code, has_call).unwrap_or(false)
 }
 
-/// Whether a `repr` names only builtin types and well-known ones of libraries.
+/// Whether a `repr` names only builtin types and well-known types of libraries.
 pub fn is_library_value(repr: &str) -> bool {
-    let text = Simplifier { is_tuple: &|_| false, keeps_order: false }.text(repr);
+    let text = Simplifier { is_tuple: &|_| false, keeps_order: false }.simplify(repr);
+    let is_library_name = |token: &str| LIBRARY_NAMES.split(' ').any(|name| token.split('.').next() == Some(name));
+
     let mut rest = text.as_str();
     while let Some(token) = next_token(rest) {
         rest = &rest[token.len()..];
-        let is_name = token.starts_with(|c: char| c.is_alphabetic() || "_<".contains(c)) && !rest.starts_with('=');
-        if is_name && !LIBRARY_NAMES.split(' ').any(|name| token.split('.').next() == Some(name)) {
+
+        // `<` begins the `repr` of an arbitrary object.
+        let is_name = token.starts_with(|c: char| c.is_alphabetic() || "_<".contains(c));
+        let is_keyword_of_argument = rest.starts_with('=');
+        if is_name && !is_keyword_of_argument && !is_library_name(token) {
             return false;
         }
     }
+
+    // Text is left over if a string does not end.
     rest.is_empty()
-}
-
-/// Rewrites a `repr` with builtin types: `Counter({'a': np.int64(1)})` becomes `{'a': 1}`.
-struct Simplifier<'a> {
-    is_tuple: &'a dyn Fn(&str) -> bool,
-    keeps_order: bool,
-}
-
-impl Simplifier<'_> {
-    fn text(&self, repr: &str) -> String {
-        let items = self.items(&mut { repr }, "", 0);
-        items.map_or_else(|| repr.to_owned(), |items| items.join(", "))
-    }
-
-    /// Reads the items up to the bracket `close`. `None` if quotes or brackets do not match.
-    fn items(&self, rest: &mut &str, close: &str, depth: usize) -> Option<Vec<String>> {
-        let (mut items, mut item) = (Vec::new(), String::new());
-        if depth > MAX_DEPTH {
-            return None;
-        }
-        loop {
-            let token = if rest.is_empty() { "" } else { next_token(rest)? };
-            *rest = &rest[token.len()..];
-            match token {
-                "," => items.push(std::mem::take(&mut item)),
-                " " if item.is_empty() => {}
-                "" | ")" | "]" | "}" => {
-                    items.push(item);
-                    return (token == close).then_some(items);
-                }
-                "(" => item += &format!("({})", self.items(rest, ")", depth + 1)?.join(", ")),
-                "[" => item += &format!("[{}]", self.items(rest, "]", depth + 1)?.join(", ")),
-                "{" => item += &format!("{{{}}}", self.items(rest, "}", depth + 1)?.join(", ")),
-                "np.True_" | "np.False_" | "np.inf" | "np.nan" | "np." => item += token[3..].trim_end_matches('_'),
-                // The types of empty columns are accidents.
-                ".astype" if item.contains(": []}") && rest.starts_with('(') => {
-                    *rest = &rest[1..];
-                    self.items(rest, ")", depth + 1)?;
-                }
-                name if rest.starts_with('(') && name.starts_with(|c: char| c.is_alphabetic() || c == '_') => {
-                    *rest = &rest[1..];
-                    let arguments = self.items(rest, ")", depth + 1)?;
-                    item += &self.call(name, &arguments).unwrap_or_else(|| format!("{name}({})", arguments.join(", ")));
-                }
-                _ => item += token,
-            }
-        }
-    }
-
-    /// The builtin value that equals a call, if there is one.
-    fn call(&self, name: &str, arguments: &[String]) -> Option<String> {
-        let last = arguments.last()?;
-        Some(match name.trim_end_matches(|c: char| name.starts_with("np.") && (c.is_ascii_digit() || c == '_')) {
-            "Counter" | "OrderedDict" if last.is_empty() => "{}".to_owned(),
-            "frozenset" if last.is_empty() => "set()".to_owned(),
-            "Counter" | "defaultdict" | "frozenset" if last.starts_with('{') => last.clone(),
-            "bytearray" | "np.int" | "np.uint" | "np.float" | "np.bool" | "np.str" | "np.bytes" | "np.complex" => {
-                last.clone()
-            }
-            "np.array" | "pd.Series" | "pd.Index" if arguments[0] == "[]" => {
-                let kept = arguments.iter().map(String::as_str).filter(|argument| !argument.starts_with("dtype="));
-                format!("{name}({})", Vec::from_iter(kept).join(", "))
-            }
-            "namespace" => {
-                let mut fields = arguments.to_vec();
-                fields.sort();
-                format!("{name}({})", fields.join(", "))
-            }
-            "float" => last.trim_matches('\'').to_owned(),
-            "Decimal" => format!("Decimal('{}')", plain_decimal(last.trim_matches('\''))?),
-            "OrderedDict" => {
-                let mut entries = split(last)?.into_iter().map(str::to_owned).collect::<Vec<_>>();
-                // Before Python 3.12, the entries are a list of pairs.
-                if last.starts_with('[') {
-                    entries = entries.iter().map(|pair| Some(split(pair)?.join(": "))).collect::<Option<_>>()?;
-                }
-                let entries = entries.join(", ");
-                if self.keeps_order { format!("{name}({entries})") } else { format!("{{{entries}}}") }
-            }
-            _ if !name.contains('.') && (self.is_tuple)(name) => {
-                let values = arguments.iter().map(|it| it[next_token(it)?.len()..].strip_prefix('='));
-                let values = values.collect::<Option<Vec<_>>>()?;
-                format!("({}{})", values.join(", "), if values.len() == 1 { ", " } else { "" })
-            }
-            _ => return None,
-        })
-    }
-}
-
-/// One spelling for all decimals of the same value: `1.50` becomes `15E-1`. `None` for infinities and NaN.
-fn plain_decimal(text: &str) -> Option<String> {
-    let (number, exponent) = text.split_once(['E', 'e']).unwrap_or((text, "0"));
-    let (sign, number) = number.strip_prefix('-').map_or(("", number), |rest| ("-", rest));
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let digits = Some(format!("{whole}{fraction}")).filter(|it| it.bytes().all(|it| it.is_ascii_digit()))?;
-    let zeros = digits.len() - digits.trim_end_matches('0').len();
-    let exponent = i128::from(exponent.parse::<i64>().ok()?) + zeros as i128 - fraction.len() as i128;
-    Some(match digits.trim_matches('0') {
-        "" => "0".to_owned(),
-        digits => format!("{sign}{digits}E{exponent}"),
-    })
-}
-
-/// The items between a pair of brackets.
-fn split(text: &str) -> Option<Vec<&str>> {
-    let inner = text.get(1..text.len().checked_sub(1)?)?;
-    let (mut items, mut start, mut at, mut depth) = (Vec::new(), 0, 0, 0);
-    while let Some(token) = next_token(&inner[at..]) {
-        at += token.len();
-        match token {
-            "(" | "[" | "{" => depth += 1,
-            ")" | "]" | "}" => depth -= 1,
-            "," if depth == 0 => items.push(inner[std::mem::replace(&mut start, at)..at - 1].trim()),
-            _ => {}
-        }
-    }
-    items.push(inner[start..].trim());
-    Some(items)
 }
 
 #[cfg(test)]

@@ -1,167 +1,222 @@
-//! Which differences between two numbers are accidents of the computation. A float that is rounded at a tie is not covered,
-//! so an equivalent formula can lose there.
+//! Decides which differences between two numbers are accidents of the computation.
+//!
+//! A *residue* is what rounding leaves of a sum that should be 0, such as the `5.6e-17` of `0.1 + 0.2 - 0.3`. It counts as 0.
+//!
+//! One accident is not covered: if a function rounds a float that lies at a tie, an equivalent formula may round it the
+//! other way. Its result then counts as different.
+
+use std::ops::Range;
 
 use super::{DEFAULT_TOLERANCE, precision::Precision};
 use crate::literals::repr::{canonical, is_near, next_token};
 
-/// What rounding leaves of a sum that should be 0, relative to the size of its terms.
-const RESIDUES: std::ops::Range<f64> = 1e-18..9e-16;
-/// The same for terms of unknown size, as in `0.1 + 0.2 - 0.3`.
-const PLAIN_RESIDUES: std::ops::Range<f64> = 1e-17..1e-15;
-/// The terms may be products of the arguments. Then a larger residue is known by its few significant bits.
-const MAX_RESIDUE: f64 = 1e-12;
+/// The magnitudes of residues, relative to the magnitude of the sum's terms.
+const RELATIVE_RESIDUES: Range<f64> = 1e-18..9e-16;
+/// The magnitudes that count as residues even if nothing is known about the terms.
+const ABSOLUTE_RESIDUES: Range<f64> = 1e-17..1e-15;
+/// The terms may be products of the arguments, which leave a larger residue. Such a residue is recognised by having at
+/// most [`MAX_RESIDUE_BITS`] significant bits. This is its limit, relative to the magnitude of the arguments.
+const MAX_RESIDUE_OF_PRODUCTS: f64 = 1e-12;
 const MAX_RESIDUE_BITS: u32 = 8;
 /// No larger number is a residue of ordinary floats, however large the arguments are.
-const MAX_RESIDUE_SIZE: f64 = 1e-6;
+const MAX_RESIDUE_MAGNITUDE: f64 = 1e-6;
 
-/// With a lower [`Precision`], larger sizes count as this one. So a large number cannot hide an error in a small one.
-const MAX_SIZE: f64 = 100.0;
+/// With a lower [`Precision`], the allowed error grows with the magnitude of nearby numbers, but only up to this magnitude.
+/// So a large number cannot hide an error in a small one.
+const MAX_COUNTED_MAGNITUDE: f64 = 100.0;
 
 /// Compares the numbers in the results of one call.
-pub(super) struct Numbers<'a> {
+pub(super) struct NumberComparison<'a> {
+    /// The allowed relative difference between two floats.
     pub tolerance: f64,
-    /// See [`scale_of`].
+    /// The magnitude of the call's arguments. See [`scale_of`].
     pub scale: f64,
-    /// See [`largest_by_field`].
+    /// The magnitudes in the function's other results. See [`largest_by_field`].
     pub largest_results: &'a [f64],
+    /// Whether an int equals a float of the same value.
     pub has_ties: bool,
     pub precision: Precision,
 }
 
-fn tokens(mut text: &str) -> impl Iterator<Item = &str> {
-    std::iter::from_fn(move || next_token(text).inspect(|token| text = &text[token.len()..]))
-}
+impl NumberComparison<'_> {
+    /// Whether both texts are the same, apart from accidents in their numbers.
+    pub fn are_equal_in(&self, mut expected: &str, mut actual: &str) -> bool {
+        let mut list_depth = 0;
+        let mut largest_neighbour = 0.0;
+        let mut fields = FieldCounter::default();
 
-fn number(token: &str) -> Option<f64> {
-    token.parse().ok().filter(|number: &f64| number.is_finite())
-}
+        while let (Some(expected_token), Some(actual_token)) = (next_token(expected), next_token(actual)) {
+            if list_depth == 0 && self.precision != Precision::Double {
+                largest_neighbour = largest_in_list(expected);
+            }
+            list_depth += list_depth_change(expected_token);
 
-fn is_float(token: &str) -> bool {
-    number(token).is_some() && token.contains(['.', 'e'])
-}
+            let field = fields.advance(expected_token);
+            let largest_result = self.largest_results.get(field).copied().unwrap_or_default();
+            if expected_token != actual_token
+                && !self.are_equal(expected_token, actual_token, largest_neighbour, largest_result)
+            {
+                return false;
+            }
 
-pub(super) fn has_float(repr: &str) -> bool {
-    tokens(repr).any(is_float)
-}
-
-/// The sizes of the numbers in a text.
-fn sizes_in(text: &str) -> impl Iterator<Item = f64> {
-    tokens(text).filter_map(number).map(f64::abs)
-}
-
-/// The sum of the sizes of the numbers in some arguments. It is 0 if none of them is a float.
-pub(super) fn scale_of(input: &str) -> f64 {
-    if has_float(input) { sizes_in(input).sum() } else { 0.0 }
-}
-
-/// Follows the tokens of a result through its fields. The entries of a tuple, a dict or an object are fields, such as a mean
-/// and a variance. Any other result is one field.
-#[derive(Default)]
-struct FieldCounter {
-    /// For each open bracket, whether it is one with fields.
-    open: Vec<bool>,
-    field: usize,
-}
-
-impl FieldCounter {
-    /// The number of the field to which the next token belongs.
-    fn field_of(&mut self, token: &str) -> usize {
-        match token {
-            "(" | "{" | "[" => self.open.push(token != "["),
-            ")" | "}" | "]" => _ = self.open.pop(),
-            "," if self.open == [true] => self.field += 1,
-            _ => {}
+            expected = &expected[expected_token.len()..];
+            actual = &actual[actual_token.len()..];
         }
-        self.field
+        expected == actual
+    }
+
+    /// Whether two tokens are numbers that differ only by accident.
+    ///
+    /// `largest_neighbour` is the largest magnitude in the same array. The entries of an array are often computed from each
+    /// other, so each is only as exact as that one. `largest_result` is the largest magnitude in the same field of other results.
+    fn are_equal(&self, expected: &str, actual: &str, largest_neighbour: f64, largest_result: f64) -> bool {
+        let imaginary_parts = expected.strip_suffix('j').zip(actual.strip_suffix('j'));
+        let (expected, actual) = imaginary_parts.unwrap_or((expected, actual));
+        let (Some(expected_value), Some(actual_value)) = (number(expected), number(actual)) else { return false };
+
+        if self.is_zero(expected_value, largest_result) && self.is_zero(actual_value, largest_result) {
+            return true;
+        }
+        if is_float(expected) != is_float(actual) {
+            return self.has_ties && expected_value == actual_value;
+        }
+
+        // A lower precision allows a larger difference.
+        let difference = (expected_value - actual_value).abs();
+        let relative_slack = self.precision.tolerance() * expected_value.abs();
+        let absolute_slack = self.precision.residue() * largest_neighbour.min(MAX_COUNTED_MAGNITUDE);
+        if is_float(expected) && difference <= relative_slack.max(absolute_slack) {
+            return true;
+        }
+
+        // For numbers below 1, `is_near` takes the tolerance as absolute. Only a tolerance above the default is meant so.
+        let allows_absolute_difference = self.tolerance > DEFAULT_TOLERANCE;
+        let is_relatively_near = difference <= self.tolerance * expected_value.abs().max(actual_value.abs());
+        is_near(expected, actual, self.tolerance) && (allows_absolute_difference || is_relatively_near)
+    }
+
+    /// Whether a number is 0 or a residue. Without a tolerance, there are no residues.
+    fn is_zero(&self, number: f64, largest_result: f64) -> bool {
+        let magnitude = number.abs();
+        if magnitude == 0.0 {
+            return true;
+        }
+
+        self.tolerance > 0.0
+            && (ABSOLUTE_RESIDUES.contains(&magnitude) || self.is_residue_of_arguments(magnitude, largest_result))
+    }
+
+    /// Whether a number is the residue of a sum whose terms are as large as the call's arguments.
+    ///
+    /// Being small beside the arguments is not enough, because a function may scale them down. A residue also has few
+    /// significant bits, or is tiny beside the same field of the function's other results.
+    fn is_residue_of_arguments(&self, magnitude: f64, largest_result: f64) -> bool {
+        let has_few_bits = magnitude.to_bits().trailing_zeros() >= f64::MANTISSA_DIGITS - MAX_RESIDUE_BITS;
+        let is_tiny = magnitude <= self.precision.residue().max(DEFAULT_TOLERANCE) * largest_result;
+        if !has_few_bits && !is_tiny {
+            return false;
+        }
+
+        let residues = if has_few_bits { RELATIVE_RESIDUES.start..MAX_RESIDUE_OF_PRODUCTS } else { RELATIVE_RESIDUES };
+        let fits_ordinary_floats = magnitude < MAX_RESIDUE_MAGNITUDE && residues.contains(&(magnitude / self.scale));
+        let fits_precision = magnitude <= self.precision.residue() * self.scale.min(MAX_COUNTED_MAGNITUDE);
+        fits_ordinary_floats || fits_precision
     }
 }
 
-/// For each field of some results, the size of its largest number.
+/// Returns the sum of the magnitudes of the numbers in some arguments. It is 0 if none of them is a float.
+pub(super) fn scale_of(input: &str) -> f64 {
+    if has_float(input) { tokens(input).filter_map(number).map(f64::abs).sum() } else { 0.0 }
+}
+
+/// Returns for each field of some results the magnitude of its largest number. [`FieldCounter`] explains fields.
 pub(super) fn largest_by_field(results: &[&str]) -> Vec<f64> {
     let mut largest = Vec::new();
     for result in results {
-        let (text, mut fields) = (canonical(result), FieldCounter::default());
-        for token in tokens(&text) {
-            let field = fields.field_of(token);
-            largest.resize(largest.len().max(field + 1), 0.0);
+        let mut fields = FieldCounter::default();
+        for token in tokens(&canonical(result)) {
+            let field = fields.advance(token);
+            if field >= largest.len() {
+                largest.resize(field + 1, 0.0);
+            }
             largest[field] = number(token).map_or(0.0, f64::abs).max(largest[field]);
         }
     }
     largest
 }
 
-/// The size of the largest float in the list with which a text begins.
-fn largest_in_list(text: &str) -> f64 {
-    let mut depth = 0;
-    let is_inside = |token: &&str| {
-        depth += i32::from(*token == "[") - i32::from(*token == "]");
-        depth > 0
-    };
-    let floats = tokens(text).take_while(is_inside).filter(|token| is_float(token));
-    floats.filter_map(number).map(f64::abs).fold(0.0, f64::max)
+/// Follows the tokens of a result through its *fields*. If the result is a tuple, a dict or an object, each of its entries
+/// is a field, such as a mean and a variance. Any other result is one field.
+#[derive(Default)]
+struct FieldCounter {
+    open_brackets: Vec<BracketContent>,
+    field: usize,
 }
 
-impl Numbers<'_> {
-    /// Whether both texts are the same, apart from accidents in their numbers.
-    pub fn are_equal_in(&self, mut expected: &str, mut found: &str) -> bool {
-        let (mut list_depth, mut largest_neighbour) = (0, 0.0);
-        let mut fields = FieldCounter::default();
+#[derive(PartialEq)]
+enum BracketContent {
+    Fields,
+    ListItems,
+}
 
-        while let (Some(x), Some(y)) = (next_token(expected), next_token(found)) {
-            if list_depth == 0 {
-                largest_neighbour = if self.precision == Precision::Double { 0.0 } else { largest_in_list(expected) };
-            }
-            list_depth += i32::from(x == "[") - i32::from(x == "]");
-
-            let largest_result = self.largest_results.get(fields.field_of(x)).copied().unwrap_or_default();
-            if x != y && !self.are_equal(x, y, largest_neighbour, largest_result) {
-                return false;
-            }
-            (expected, found) = (&expected[x.len()..], &found[y.len()..]);
+impl FieldCounter {
+    /// Takes the next token of the result, and returns the number of the field to which it belongs.
+    fn advance(&mut self, token: &str) -> usize {
+        match token {
+            "(" | "{" => self.open_brackets.push(BracketContent::Fields),
+            "[" => self.open_brackets.push(BracketContent::ListItems),
+            ")" | "}" | "]" => _ = self.open_brackets.pop(),
+            // Only a comma directly inside the outermost bracket begins a new field.
+            "," if self.open_brackets == [BracketContent::Fields] => self.field += 1,
+            _ => {}
         }
-        expected == found
+        self.field
     }
+}
 
-    /// The entries of an array are often computed from each other, so each is only as exact as its `largest_neighbour`.
-    fn are_equal(&self, a: &str, b: &str, largest_neighbour: f64, largest_result: f64) -> bool {
-        let (a, b) = a.strip_suffix('j').zip(b.strip_suffix('j')).unwrap_or((a, b));
-        let (Some(x), Some(y)) = (number(a), number(b)) else { return false };
-        if self.is_zero(x, largest_result) && self.is_zero(y, largest_result) {
-            return true;
+/// Returns the magnitude of the largest float in the list with which `text` begins, or 0 if it begins with no list.
+fn largest_in_list(text: &str) -> f64 {
+    let mut largest = 0.0;
+    let mut depth = 0;
+    for token in tokens(text) {
+        depth += list_depth_change(token);
+        if depth <= 0 {
+            break;
         }
-        if is_float(a) != is_float(b) {
-            return self.has_ties && x == y;
+        if is_float(token)
+            && let Some(value) = number(token)
+        {
+            largest = f64::max(largest, value.abs());
         }
-
-        let difference = (x - y).abs();
-        let relative_slack = self.precision.tolerance() * x.abs();
-        let absolute_slack = self.precision.residue() * largest_neighbour.min(MAX_SIZE);
-        if is_float(a) && difference <= relative_slack.max(absolute_slack) {
-            return true;
-        }
-
-        let is_relatively_near = difference <= self.tolerance * x.abs().max(y.abs());
-        is_near(a, b, self.tolerance) && (self.tolerance > DEFAULT_TOLERANCE || is_relatively_near)
     }
+    largest
+}
 
-    /// Whether a number is 0, or what rounding leaves of it.
-    fn is_zero(&self, number: f64, largest_result: f64) -> bool {
-        let size = number.abs();
-        size == 0.0
-            || self.tolerance > 0.0
-                && (PLAIN_RESIDUES.contains(&size) || self.is_residue_of_arguments(size, largest_result))
+fn list_depth_change(token: &str) -> i32 {
+    match token {
+        "[" => 1,
+        "]" => -1,
+        _ => 0,
     }
+}
 
-    /// Being small beside the arguments is not enough, because a function may scale them down. A residue also has few
-    /// significant bits, or is tiny beside the same field of the function's other results.
-    fn is_residue_of_arguments(&self, size: f64, largest_result: f64) -> bool {
-        let has_few_bits = size.to_bits().trailing_zeros() >= f64::MANTISSA_DIGITS - MAX_RESIDUE_BITS;
-        let is_tiny = size <= self.precision.residue().max(DEFAULT_TOLERANCE) * largest_result;
+pub(super) fn has_float(repr: &str) -> bool {
+    tokens(repr).any(is_float)
+}
 
-        let residues = if has_few_bits { RESIDUES.start..MAX_RESIDUE } else { RESIDUES };
-        let fits_ordinary_floats = size < MAX_RESIDUE_SIZE && residues.contains(&(size / self.scale));
-        let fits_precision = size <= self.precision.residue() * self.scale.min(MAX_SIZE);
+fn is_float(token: &str) -> bool {
+    number(token).is_some() && token.contains(['.', 'e'])
+}
 
-        (has_few_bits || is_tiny) && (fits_ordinary_floats || fits_precision)
-    }
+/// Returns the value of a token that is a finite number.
+fn number(token: &str) -> Option<f64> {
+    token.parse().ok().filter(|number: &f64| number.is_finite())
+}
+
+fn tokens(mut rest: &str) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        let token = next_token(rest)?;
+        rest = &rest[token.len()..];
+        Some(token)
+    })
 }

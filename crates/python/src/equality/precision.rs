@@ -1,4 +1,5 @@
-//! Finds out how exact the floats of a computation are. Only the syntax tree decides, so no comment or docstring does.
+//! Finds out how exact the floats of a computation are. Only the syntax tree decides, so a comment or a docstring that
+//! mentions `float32` has no effect.
 
 use ruff_python_ast::{Expr, ExprCall, Stmt};
 use ruff_text_size::{Ranged, TextRange};
@@ -11,7 +12,7 @@ use crate::{
     with_module,
 };
 
-/// The kinds of computations, from the most to the least exact.
+/// The kinds of computations, from the most to the least exact. So `max` returns the lower of two precisions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Precision {
     #[default]
@@ -21,6 +22,7 @@ pub(super) enum Precision {
     Half,
 }
 
+/// The names with which code asks for a lower precision.
 const NAMES: [(&str, Precision); 4] = [
     ("linalg", Precision::LinearAlgebra),
     ("float32", Precision::Single),
@@ -48,50 +50,59 @@ impl Precision {
         }
     }
 
-    /// The lowest precision that a program computes with.
+    /// Returns the lowest precision that a program computes with.
     pub fn of_program(code: &str) -> Self {
         Self::find_in(code, |module| {
             let nodes = Nodes::of_module(module);
-            let imported = nodes.statements.iter().flat_map(|statement| names_imported_by(statement)).map(Self::named);
+            let imports = || nodes.statements.iter().copied().filter(|statement| is_import(statement));
 
-            // `options.float16` is no type of numpy.
-            let imports = nodes.statements.iter().filter(|statement| is_import(statement));
-            let modules = Vec::from_iter(imports.flat_map(|import| defined_names(import)));
-            let is_foreign = |node: &&Expr| node.is_attribute_expr() && !modules.contains(&first_name(node));
-            let expressions = Vec::from_iter(nodes.expressions.iter().copied().filter(|node| !is_foreign(node)));
-            imported.fold(Self::used_in(&expressions), Self::max)
+            // An attribute counts only if it belongs to something imported. `options.float16` is no type of numpy.
+            let imported_names = Vec::from_iter(imports().flat_map(defined_names));
+            let is_attribute_of_variable =
+                |node: &Expr| node.is_attribute_expr() && !imported_names.contains(&first_name(node));
+            let mut expressions = nodes.expressions.clone();
+            expressions.retain(|node| !is_attribute_of_variable(node));
+
+            let lowest_in_expressions = Self::used_in(&expressions);
+            imports().flat_map(name_parts_in_import).map(Self::named).fold(lowest_in_expressions, Self::max)
         })
     }
 
-    /// The lowest precision among some values: the arguments of a call, or a result.
+    /// Returns the lowest precision among some values, which are the arguments of a call or a result.
     pub fn of_values(source: &str) -> Self {
         Self::find_in(&format!("f({source}\n)"), |module| {
-            // The first expression is the call around the values. Its keywords are parameters, and no options of numpy.
+            // The first expression is the call of `f` around the values. It is left out, because a keyword `dtype` of that
+            // call is a parameter of the function and no option of numpy.
             Self::used_in(Nodes::of_module(module).expressions.get(1..).unwrap_or_default())
         })
     }
 
+    /// Parses `source` and passes it to `find`. Most sources contain none of the [`NAMES`], and need not be parsed.
     fn find_in(source: &str, find: impl FnOnce(&Module) -> Self) -> Self {
-        // Most sources need not be parsed.
-        let may_name_one = NAMES.iter().any(|(name, _)| source.contains(name));
-        if may_name_one { with_module(source, find).unwrap_or_default() } else { Self::Double }
+        let may_have_lower_precision = NAMES.iter().any(|(name, _)| source.contains(name));
+        if may_have_lower_precision { with_module(source, find).unwrap_or_default() } else { Self::Double }
     }
 
     fn named(name: &str) -> Self {
         NAMES.iter().find(|(known, _)| *known == name).map_or(Self::Double, |(_, precision)| *precision)
     }
 
+    /// Returns the lowest precision that the expressions name outside of tests for a type.
     fn used_in(expressions: &[&Expr]) -> Self {
         let type_tests: Vec<TextRange> =
             expressions.iter().filter(|expression| is_type_test(expression)).map(|test| test.range()).collect();
-        let is_computed = |expression: &&&Expr| !type_tests.iter().any(|test| test.contains_range(expression.range()));
+        let is_in_type_test = |expression: &Expr| type_tests.iter().any(|test| test.contains_range(expression.range()));
 
-        let precision_of = |expression: &&Expr| match expression {
+        let computations = expressions.iter().copied().filter(|expression| !is_in_type_test(expression));
+        computations.map(Self::named_by).max().unwrap_or_default()
+    }
+
+    fn named_by(expression: &Expr) -> Self {
+        match expression {
             Expr::Attribute(attribute) => Self::named(&attribute.attr),
             Expr::Call(call) => dtype_texts(call).map(|text| Self::named(&text)).max().unwrap_or_default(),
             _ => Self::Double,
-        };
-        expressions.iter().filter(is_computed).map(precision_of).max().unwrap_or_default()
+        }
     }
 }
 
@@ -104,21 +115,25 @@ fn is_type_test(expression: &Expr) -> bool {
     }
 }
 
-/// The texts with which a call may name a type of numpy, as in `astype("float32")` or `dtype="float32"`.
+/// Returns the strings with which a call may name a type of numpy, as in `astype("float32")` or `dtype="float32"`.
 fn dtype_texts(call: &ExprCall) -> impl Iterator<Item = String> {
-    let skipped = match (first_name(&call.func), last_name(&call.func)) {
-        (_, "astype" | "dtype") => 0,
-        ("np" | "numpy", _) => 1,
-        _ => usize::MAX,
+    let positional = &call.arguments.args[..];
+    let by_position = if matches!(last_name(&call.func), "astype" | "dtype") {
+        positional
+    } else if matches!(first_name(&call.func), "np" | "numpy") {
+        // The first argument is the data or the shape, as in `np.zeros(3, 'float32')`.
+        positional.get(1..).unwrap_or_default()
+    } else {
+        &[]
     };
     let by_keyword = call.arguments.find_keyword("dtype").map(|keyword| &keyword.value);
 
-    let dtypes = call.arguments.args.iter().skip(skipped).chain(by_keyword);
+    let dtypes = by_position.iter().chain(by_keyword);
     dtypes.flat_map(|dtype| Nodes::of_expression(dtype).expressions).filter_map(text_of)
 }
 
-/// The parts of the dotted names in an import statement.
-fn names_imported_by(statement: &Stmt) -> Vec<&str> {
+/// Returns the parts of all dotted names in an import statement.
+fn name_parts_in_import(statement: &Stmt) -> Vec<&str> {
     let (module, aliases) = match statement {
         Stmt::Import(import) => (None, &import.names),
         Stmt::ImportFrom(import) => (import.module.as_deref(), &import.names),

@@ -1,89 +1,100 @@
-//! Reads the entries of `examples` from the source, without running it.
+//! Reads the entries of the list `examples` from the source, without running it.
 
 use records::Call;
-use ruff_python_ast::{Expr, Operator, Stmt, token::parenthesized_range};
+use ruff_python_ast::{Expr, ExprCall, ExprDict, Operator, Stmt, token::parenthesized_range};
 use ruff_text_size::{Ranged, TextRange};
 
-use crate::{Module, with_module};
+use crate::{Module, presentation::syntax::variable, with_module};
 
-/// The entries that `examples = […]`, `examples += […]`, `append` and `extend` put into the list.
+/// Returns the entries that `examples = […]`, `examples += […]`, `append` and `extend` put into the list.
 ///
-/// An entry is none unless it is written as `dict(name=…)` or as a dict literal with string keys. The result is none if
-/// other code may change the list.
+/// An entry is `None` unless it is written as `dict(name=…)` or as a dict literal with string keys. The whole result is
+/// `None` if the block does not parse, or if other code may change the list.
 pub fn entries(block: &str) -> Option<Vec<Option<Call>>> {
-    let found = with_module(block, |module| {
-        let mut entries = None;
-        for statement in &module.statements {
-            match ListChange::of(statement.node) {
-                Some(ListChange::Assign(value)) => entries = Some(list_entries(module, value)?),
-                Some(ListChange::Extend(value)) => entries.as_mut()?.extend(list_entries(module, value)?),
-                Some(ListChange::Append(entry)) => entries.as_mut()?.push(entry_of(module, entry)),
-                None if module.source[statement.node.range()].contains("examples") => return None,
-                None => {}
-            }
-        }
-        entries
-    });
-    found.ok().flatten()
+    with_module(block, entries_in_module).ok().flatten()
 }
 
+fn entries_in_module(module: &Module) -> Option<Vec<Option<Call>>> {
+    // This stays `None` until the list is assigned. Adding to the list before that ends the search.
+    let mut entries = None;
+    for statement in &module.statements {
+        match ListChange::of(statement.node) {
+            Some(ListChange::Assign(value)) => entries = Some(list_entries(module, value)?),
+            Some(ListChange::Extend(value)) => entries.as_mut()?.extend(list_entries(module, value)?),
+            Some(ListChange::Append(entry)) => entries.as_mut()?.push(entry_of(module, entry)),
+            None if module.source[statement.node.range()].contains("examples") => return None,
+            None => {}
+        }
+    }
+    entries
+}
+
+/// Reads the entries of a list or a tuple that is written out.
 fn list_entries(module: &Module, value: &Expr) -> Option<Vec<Option<Call>>> {
     let entries = match value {
         Expr::List(list) => &list.elts,
         Expr::Tuple(tuple) => &tuple.elts,
         _ => return None,
     };
+
     // `*items` has an unknown length.
-    let has_starred = entries.iter().any(Expr::is_starred_expr);
-    (!has_starred).then(|| entries.iter().map(|entry| entry_of(module, entry)).collect())
+    if entries.iter().any(Expr::is_starred_expr) {
+        return None;
+    }
+    Some(entries.iter().map(|entry| entry_of(module, entry)).collect())
 }
 
+/// Reads the name and the source of each argument in an entry. A source includes the parentheses around its value.
 pub(super) fn entry_of(module: &Module, entry: &Expr) -> Option<Call> {
     match entry {
-        Expr::Call(call) => {
-            let is_dict_call = matches!(&*call.func, Expr::Name(name) if name.id.as_str() == "dict");
-            if !is_dict_call || !call.arguments.args.is_empty() {
-                return None;
-            }
-            let keywords = call.arguments.keywords.iter();
-            keywords
-                .map(|keyword| {
-                    let name = keyword.arg.as_ref()?;
-                    // Includes parentheses around the value.
-                    let rest = &module.source[TextRange::new(name.end(), keyword.end())];
-                    Some((name.to_string(), rest.trim_start().strip_prefix('=')?.trim().to_owned()))
-                })
-                .collect()
-        }
-        Expr::Dict(dict) => {
-            let items = dict.items.iter();
-            items
-                .map(|item| {
-                    let Some(Expr::StringLiteral(key)) = &item.key else { return None };
-                    let without_parentheses = item.value.range();
-                    let value = parenthesized_range((&item.value).into(), dict.into(), module.tokens);
-                    Some((
-                        key.value.to_str().to_owned(),
-                        module.source[value.unwrap_or(without_parentheses)].to_owned(),
-                    ))
-                })
-                .collect()
-        }
+        Expr::Call(call) => entry_of_dict_call(module, call),
+        Expr::Dict(dict) => entry_of_dict_literal(module, dict),
         _ => None,
     }
 }
 
+/// Reads `dict(a=1, b=2)`.
+fn entry_of_dict_call(module: &Module, call: &ExprCall) -> Option<Call> {
+    if variable(&call.func) != Some("dict") || !call.arguments.args.is_empty() {
+        return None;
+    }
+
+    let mut arguments = Call::new();
+    for keyword in &call.arguments.keywords {
+        let name = keyword.arg.as_ref()?;
+        let after_name = &module.source[TextRange::new(name.end(), keyword.end())];
+        let source = after_name.trim_start().strip_prefix('=')?.trim();
+        arguments.push((name.to_string(), source.to_owned()));
+    }
+    Some(arguments)
+}
+
+/// Reads `{'a': 1, 'b': 2}`.
+fn entry_of_dict_literal(module: &Module, dict: &ExprDict) -> Option<Call> {
+    let mut arguments = Call::new();
+    for item in &dict.items {
+        let Some(Expr::StringLiteral(key)) = &item.key else { return None };
+        let with_parentheses = parenthesized_range((&item.value).into(), dict.into(), module.tokens);
+        let source = &module.source[with_parentheses.unwrap_or(item.value.range())];
+        arguments.push((key.value.to_str().to_owned(), source.to_owned()));
+    }
+    Some(arguments)
+}
+
 /// How a statement changes the list `examples`.
+#[derive(Clone, Copy)]
 pub(super) enum ListChange<'a> {
+    /// `examples = value`
     Assign(&'a Expr),
-    /// `+=` or `extend`.
+    /// `examples += value` or `examples.extend(value)`
     Extend(&'a Expr),
+    /// `examples.append(entry)`
     Append(&'a Expr),
 }
 
 impl<'a> ListChange<'a> {
     pub fn of(statement: &'a Stmt) -> Option<Self> {
-        let is_examples = |expression: &Expr| matches!(expression, Expr::Name(name) if name.id.as_str() == "examples");
+        let is_examples = |expression: &Expr| variable(expression) == Some("examples");
         match statement {
             Stmt::Assign(assign) if matches!(&assign.targets[..], [target] if is_examples(target)) => {
                 Some(Self::Assign(&assign.value))

@@ -1,59 +1,89 @@
-//! Writes a list of examples as data. Python loads that some thirty times as fast as it compiles the source.
+//! Writes the list `examples` as data, in the format of Python's module `marshal`. Python loads that some thirty times as
+//! fast as it compiles the source.
 
 use ruff_python_ast::{CmpOp, Expr};
 
 use crate::{
+    Module,
     literals::{Literal, plain},
     presentation::syntax::{Nodes, variable},
     with_module,
 };
 
-/// Whether a program may tell equal values apart. In source, equal constants are one object, and as data they are not.
+/// Whether a program may tell equal values apart by their identity. Marshalled examples could change what such a program
+/// does: equal constants in source become one object, but equal values in data do not.
 pub fn sees_identity(program: &str) -> bool {
-    let is_singleton = |it: &Expr| it.is_none_literal_expr() || it.is_boolean_literal_expr();
-    let sees = |expression: &&Expr| match expression {
-        Expr::Compare(it) => {
-            let mut pairs = it.ops.iter().zip(&it.comparators);
+    let has_identity_test = |module: &Module| Nodes::of_module(module).expressions.into_iter().any(tests_identity);
+    with_module(program, has_identity_test).unwrap_or(true)
+}
+
+fn tests_identity(expression: &Expr) -> bool {
+    let is_singleton = |value: &Expr| value.is_none_literal_expr() || value.is_boolean_literal_expr();
+    match expression {
+        Expr::Compare(comparison) => {
+            let mut pairs = comparison.ops.iter().zip(&comparison.comparators);
             pairs.any(|(operator, right)| matches!(operator, CmpOp::Is | CmpOp::IsNot) && !is_singleton(right))
         }
-        Expr::Attribute(it) => matches!(it.attr.as_str(), "is_" | "is_not"),
+        Expr::Attribute(attribute) => matches!(attribute.attr.as_str(), "is_" | "is_not"),
         other => matches!(variable(other), Some("id" | "is_" | "is_not")),
-    };
-    with_module(program, |module| Nodes::of_module(module).expressions.iter().any(sees)).unwrap_or(true)
+    }
 }
 
-/// The entries of a block that is one statement `examples = [{…}, …]` with nothing but literals.
+/// Returns the entries of a block that is one statement `examples = [{…}, …]` with nothing but literals.
 pub fn literal_examples(block: &str) -> Option<Vec<Literal>> {
-    let after_comment = block.strip_prefix('#').and_then(|it| it.split_once('\n')).map_or(block, |(_, rest)| rest);
-    let written = after_comment.trim_matches('\n').strip_prefix("examples = ").and_then(plain::parse);
-    let parsed = || {
-        with_module(block, |module| {
-            let [only] = &module.statements[..] else { return None };
-            let assignment = only.node.as_assign_stmt()?;
-            let [target] = &assignment.targets[..] else { return None };
-            target.as_name_expr().filter(|name| name.id == "examples").and_then(|_| Literal::of(&assignment.value))
-        })
-    };
-    if let Literal::List(entries) = written.or_else(|| parsed().ok()?)? { Some(entries) } else { None }
+    match value_without_parser(block).or_else(|| value_with_parser(block))? {
+        Literal::List(entries) => Some(entries),
+        _ => None,
+    }
 }
 
-/// Each of the [`literal_examples`] in the format of Python's module `marshal`. `None` unless all values are sure to
-/// arrive unchanged.
-pub fn marshalled_examples(block: &str) -> Option<Vec<Vec<u8>>> {
-    let marshalled = |entry: &Literal| {
-        let Literal::Dict(arguments) = entry else { return None };
-        let mut is_safe = arguments.iter().all(|(name, _)| matches!(name, Literal::Str(_)));
-        entry.walk(&mut |value| match value {
-            // The order in a set depends on how it was built, and our parser replaces lone surrogates.
-            Literal::Set(_) => is_safe = false,
-            Literal::Str(text) if text.contains(char::REPLACEMENT_CHARACTER) => is_safe = false,
-            _ => {}
-        });
-        let mut bytes = Vec::new();
-        entry.marshal(&mut bytes);
-        is_safe.then_some(bytes)
+/// Quickly reads the value of `examples` in the usual form of a block: at most one line of comment, and then simple literals.
+fn value_without_parser(block: &str) -> Option<Literal> {
+    let code = match block.split_once('\n') {
+        Some((first_line, rest)) if first_line.starts_with('#') => rest,
+        _ => block,
     };
-    literal_examples(block)?.iter().map(marshalled).collect()
+    plain::parse(code.trim_matches('\n').strip_prefix("examples = ")?)
+}
+
+fn value_with_parser(block: &str) -> Option<Literal> {
+    let value = with_module(block, |module| {
+        let [only] = &module.statements[..] else { return None };
+        let assignment = only.node.as_assign_stmt()?;
+        let [target] = &assignment.targets[..] else { return None };
+        if variable(target) == Some("examples") { Literal::of(&assignment.value) } else { None }
+    });
+    value.ok()?
+}
+
+/// Writes each of the [`literal_examples`] in the format of Python's module `marshal`. Returns `None` unless all values are
+/// sure to arrive unchanged.
+pub fn marshalled_examples(block: &str) -> Option<Vec<Vec<u8>>> {
+    literal_examples(block)?.iter().map(marshalled_entry).collect()
+}
+
+fn marshalled_entry(entry: &Literal) -> Option<Vec<u8>> {
+    let Literal::Dict(arguments) = entry else { return None };
+    let has_only_names_as_keys = arguments.iter().all(|(name, _)| matches!(name, Literal::Str(_)));
+    if !has_only_names_as_keys || may_arrive_changed(entry) {
+        return None;
+    }
+
+    let mut bytes = Vec::new();
+    entry.marshal(&mut bytes);
+    Some(bytes)
+}
+
+fn may_arrive_changed(entry: &Literal) -> bool {
+    let mut may_change = false;
+    entry.walk(&mut |value| match value {
+        // The order in a set depends on how the set was built.
+        Literal::Set(_) => may_change = true,
+        // Our parser puts this character in place of a lone surrogate.
+        Literal::Str(text) if text.contains(char::REPLACEMENT_CHARACTER) => may_change = true,
+        _ => {}
+    });
+    may_change
 }
 
 #[cfg(test)]

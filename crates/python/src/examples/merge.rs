@@ -1,54 +1,55 @@
-//! Merges the examples of several answers.
+//! Merges the lists `examples` of several blocks or answers.
 
 use std::collections::BTreeSet;
 
 use records::Call;
 use records::reason::Reason;
-use ruff_python_ast::Expr;
-use ruff_text_size::{Ranged, TextRange};
+use ruff_python_ast::{Expr, Stmt};
+use ruff_text_size::Ranged;
 
 use super::{
     block::{ExamplesBlock, examples_block, gives_entries},
     entries::{ListChange, entries, entry_of},
 };
-use crate::{closed_python_blocks, normalize, presentation::syntax::Nodes, scope::defined_names, with_module};
+use crate::{Module, closed_python_blocks, normalize, presentation::syntax::Nodes, scope::defined_names, with_module};
 
-/// Same as [`examples_block`], but the answer may only extend the list: `examples += […]`. The entries of its later blocks
-/// count too, because a model may go on there, or correct itself.
+/// Works like [`examples_block`], but also accepts an answer that only extends the list: `examples += […]`. The entries of
+/// later blocks count too, because a model may go on there, or correct itself.
 ///
 /// # Errors
 /// The same as for [`examples_block`].
 pub fn follow_up_examples_block(completion: &str) -> Result<ExamplesBlock, Reason> {
-    let first = match examples_block(completion) {
+    let mut result = match examples_block(completion) {
+        Ok(block) => block,
         Err(_) if completion.contains("examples +=") => {
-            examples_block(&completion.replacen("examples +=", "examples =", 1))
+            examples_block(&completion.replacen("examples +=", "examples =", 1))?
         }
-        block => block,
-    }?;
+        Err(reason) => return Err(reason),
+    };
 
     let blocks = closed_python_blocks(&normalize(completion));
     if blocks.len() < 2 {
         // There is no later block, so the only one need not be parsed again.
-        return Ok(first);
+        return Ok(result);
     }
 
-    let later_blocks = blocks.iter().filter(|block| gives_entries(block)).skip(1);
-    let source = later_blocks.fold(first.source, |all, later| merged(&all, &without_usage(later)).unwrap_or(all));
-    Ok(ExamplesBlock { source, ..first })
+    for later_block in blocks.iter().filter(|block| gives_entries(block)).skip(1) {
+        if let Some(source) = merged(&result.source, &without_usage(later_block)) {
+            result.source = source;
+        }
+    }
+    Ok(result)
 }
 
-/// The statements of a block that fill the list, and those that define what they need. The others show how to use the list,
-/// and may import the function from a module that does not exist.
+/// Keeps the statements of a block that fill the list, and those that define what they need. The other statements show how
+/// to use the list, and may import the function from a module that does not exist.
 fn without_usage(block: &str) -> String {
     let needed_statements = with_module(block, |module| {
         let mut kept = Vec::<&str>::new();
         for statement in module.statements.iter().rev() {
-            let source = &module.source[statement.node.range()];
-            let words = || kept.iter().flat_map(|later| later.split(|it: char| !it.is_alphanumeric() && it != '_'));
-            let is_needed = defined_names(statement.node).into_iter().any(|name| words().any(|word| word == name));
-            let inner_statements = Nodes::of([statement.node]).statements;
-            if is_needed || inner_statements.into_iter().any(|inner| ListChange::of(inner).is_some()) {
-                kept.push(source);
+            let is_used_later = |name: &str| kept.iter().any(|later| has_word(later, name));
+            if defined_names(statement.node).into_iter().any(is_used_later) || changes_list(statement.node) {
+                kept.push(&module.source[statement.node.range()]);
             }
         }
         kept.into_iter().rev().map(|source| format!("{source}\n")).collect()
@@ -56,42 +57,89 @@ fn without_usage(block: &str) -> String {
     needed_statements.unwrap_or_default()
 }
 
-/// Appends `next` to `first`, without entries that `first` already has. Returns none if that adds no entry.
-pub fn merged(first: &str, next: &str) -> Option<String> {
-    let mut known: BTreeSet<String> = entries(first).into_iter().flatten().flatten().map(key).collect();
-    let (mut text, mut added) = (format!("{}\n", first.trim_end()), 0);
-    let parsed = with_module(next, |module| {
-        let source_of = |range: TextRange| &module.source[range];
-        for statement in &module.statements {
-            match ListChange::of(statement.node) {
-                Some(ListChange::Assign(Expr::List(list)) | ListChange::Extend(Expr::List(list))) => {
-                    let key_of =
-                        |entry| entry_of(module, entry).map_or_else(|| source_of(entry.range()).to_owned(), key);
-                    let new_entries: Vec<_> = list.elts.iter().filter(|entry| known.insert(key_of(entry))).collect();
-                    if !new_entries.is_empty() {
-                        let lines = new_entries.iter().map(|entry| format!("    {},\n", source_of(entry.range())));
-                        text.push_str(&format!("examples += [\n{}]\n", lines.collect::<String>()));
-                        added += new_entries.len();
-                    }
-                }
-                // The entries are computed, so they cannot be compared. `examples = examples + […]` is copied as it is.
-                Some(ListChange::Assign(value) | ListChange::Extend(value))
-                    if !source_of(value.range()).starts_with("examples +") =>
-                {
-                    text.push_str(&format!("examples += {}\n", source_of(value.range())));
-                    added += 1;
-                }
-                other => {
-                    text.push_str(&format!("{}\n", source_of(statement.node.range())));
-                    added += usize::from(other.is_some());
-                }
-            }
-        }
-    });
-    (parsed.is_ok() && added > 0).then_some(text)
+fn has_word(source: &str, wanted: &str) -> bool {
+    source.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == wanted)
 }
 
-/// Equal entries have the same key, whatever the order of their arguments.
+/// Whether the statement, or one inside it, changes the list.
+fn changes_list(statement: &Stmt) -> bool {
+    Nodes::of([statement]).statements.into_iter().any(|inner| ListChange::of(inner).is_some())
+}
+
+/// Appends the block `next` to the block `first`, without the entries that `first` already has. Returns `None` if that adds
+/// no entry, or if `next` does not parse.
+pub fn merged(first: &str, next: &str) -> Option<String> {
+    let readable_entries = entries(first).unwrap_or_default().into_iter().flatten();
+    let mut list = MergedList {
+        source: format!("{}\n", first.trim_end()),
+        known_keys: readable_entries.map(key).collect(),
+        has_grown: false,
+    };
+
+    let parsed = with_module(next, |module| {
+        for statement in &module.statements {
+            list.add_statement(module, statement.node);
+        }
+    });
+    if parsed.is_ok() && list.has_grown { Some(list.source) } else { None }
+}
+
+/// The code that builds the list, while the statements of another block are added to it.
+struct MergedList {
+    source: String,
+    /// The [`key`] of each entry in the list.
+    known_keys: BTreeSet<String>,
+    /// Whether an added statement puts entries into the list.
+    has_grown: bool,
+}
+
+impl MergedList {
+    fn add_statement(&mut self, module: &Module, statement: &Stmt) {
+        let change = ListChange::of(statement);
+        let Some(ListChange::Assign(value) | ListChange::Extend(value)) = change else {
+            self.add_line(&module.source[statement.range()]);
+            self.has_grown |= matches!(change, Some(ListChange::Append(_)));
+            return;
+        };
+
+        if let Expr::List(list) = value {
+            self.add_new_entries(module, &list.elts);
+            return;
+        }
+
+        // The entries are computed, so they cannot be compared. `examples = examples + […]` already keeps the old ones.
+        let value_source = &module.source[value.range()];
+        if value_source.starts_with("examples +") {
+            self.add_line(&module.source[statement.range()]);
+        } else {
+            self.add_line(&format!("examples += {value_source}"));
+        }
+        self.has_grown = true;
+    }
+
+    fn add_new_entries(&mut self, module: &Module, entries: &[Expr]) {
+        let mut lines = String::new();
+        for entry in entries {
+            let source = &module.source[entry.range()];
+            let entry_key = entry_of(module, entry).map_or_else(|| source.to_owned(), key);
+            let is_new = self.known_keys.insert(entry_key);
+            if is_new {
+                lines += &format!("    {source},\n");
+            }
+        }
+
+        if !lines.is_empty() {
+            self.add_line(&format!("examples += [\n{lines}]"));
+            self.has_grown = true;
+        }
+    }
+
+    fn add_line(&mut self, code: &str) {
+        self.source.extend([code, "\n"]);
+    }
+}
+
+/// Returns a text that is the same for equal entries, whatever the order of their arguments.
 fn key(entry: Call) -> String {
     let mut arguments: Vec<String> = entry.iter().map(|(name, value)| format!("{name}={value}")).collect();
     arguments.sort();

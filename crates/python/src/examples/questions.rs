@@ -1,4 +1,4 @@
-//! Finds the calls that a blind reader asks about.
+//! Finds the calls that a *blind reader* asks about. That is a model which tries to solve a task from its prompt alone.
 
 use records::Call;
 use ruff_python_ast::Expr;
@@ -12,37 +12,54 @@ use crate::{
     with_module,
 };
 
-/// The entries of the last list `questions`, and the answer without such lists. An entry is a call, or a pair of a call and a
-/// similar one. A call is `dict(…)`, or calls the function `name` with these `parameters`.
+/// Returns the entries of the last list `questions` in an answer, and the answer without any such list.
+///
+/// An entry is a call, or a pair of a call and a similar one. A call is written as `dict(…)`, or as a call of the function
+/// `name`, which has these `parameters`.
 pub fn questions_in(answer: &str, name: &str, parameters: &[String]) -> (Vec<Vec<Call>>, String) {
-    let (mut questions, mut rest) = (Vec::new(), answer.to_owned());
+    let mut questions = Vec::new();
+    let mut rest_of_answer = answer.to_owned();
+
     for block in python_blocks(answer) {
+        // A block that does not parse has no questions.
         _ = with_module(&block.source, |module| {
-            for statement in module.statements.iter().map(|it| it.node) {
-                let Some(("questions", Expr::List(list))) = assignment(statement) else { continue };
-                let calls = |entry: &Expr| {
-                    let parts = entry.as_tuple_expr().map_or(std::slice::from_ref(entry), |pair| &pair.elts);
-                    parts.iter().map_while(|it| call_of(module, it, name, parameters)).collect::<Vec<_>>()
-                };
-                questions = list.elts.iter().map(calls).filter(|calls| !calls.is_empty()).collect();
-                rest = rest.replace(&block.source[statement.range()], "");
+            for statement in &module.statements {
+                let Some(("questions", Expr::List(list))) = assignment(statement.node) else { continue };
+                let entries = list.elts.iter().map(|entry| calls_of_entry(module, entry, name, parameters));
+                questions = entries.filter(|calls| !calls.is_empty()).collect();
+                rest_of_answer = rest_of_answer.replace(&block.source[statement.node.range()], "");
             }
         });
     }
-    (questions, rest)
+    (questions, rest_of_answer)
 }
 
-fn call_of(module: &Module, entry: &Expr, name: &str, parameters: &[String]) -> Option<Call> {
-    let Some(call) = entry.as_call_expr().filter(|call| variable(&call.func) == Some(name)) else {
-        return entry_of(module, entry);
+/// Reads the calls of one entry, up to the first that cannot be read.
+fn calls_of_entry(module: &Module, entry: &Expr, name: &str, parameters: &[String]) -> Vec<Call> {
+    let parts = match entry {
+        Expr::Tuple(pair) => &pair.elts[..],
+        single => std::slice::from_ref(single),
     };
-    let source = |value: &Expr| module.source[value.range()].to_owned();
-    let positional = call.arguments.args.iter().enumerate();
-    let positional =
-        positional.map(|(at, it)| Some((parameters.get(at).filter(|_| !it.is_starred_expr())?.clone(), source(it))));
-    positional
-        .chain(call.arguments.keywords.iter().map(|it| Some((it.arg.as_ref()?.to_string(), source(&it.value)))))
-        .collect()
+    parts.iter().map_while(|part| call_of(module, part, name, parameters)).collect()
+}
+
+fn call_of(module: &Module, expression: &Expr, name: &str, parameters: &[String]) -> Option<Call> {
+    let Some(call) = expression.as_call_expr().filter(|call| variable(&call.func) == Some(name)) else {
+        return entry_of(module, expression);
+    };
+    let source_of = |value: &Expr| module.source[value.range()].to_owned();
+
+    let mut arguments = Call::new();
+    for (position, value) in call.arguments.args.iter().enumerate() {
+        if value.is_starred_expr() {
+            return None;
+        }
+        arguments.push((parameters.get(position)?.clone(), source_of(value)));
+    }
+    for keyword in &call.arguments.keywords {
+        arguments.push((keyword.arg.as_ref()?.to_string(), source_of(&keyword.value)));
+    }
+    Some(arguments)
 }
 
 #[cfg(test)]

@@ -1,12 +1,13 @@
-//! Reads what Python prints for a value of JSON.
+//! Converts the text that Python prints for a JSON value back into JSON.
 
-use ruff_python_ast::{Expr, Number};
+use ruff_python_ast::{DictItem, Expr, Number};
 use serde_json::Value;
 
 use super::Literal;
 use crate::with_module;
 
-/// The value of a literal as JSON. Unlike [`Literal`], it takes unsigned integers of 64 bits, and `nan` for null.
+/// Returns the value of a Python literal as JSON. Unlike [`Literal`], this accepts unsigned integers of 64 bits, and reads
+/// `nan` as null.
 pub fn parse_as_json(source: &str) -> Option<Value> {
     let value = with_module(source.trim(), |module| match &module.statements[..] {
         [only] => value_of(&only.node.as_expr_stmt()?.value),
@@ -19,12 +20,15 @@ fn value_of(expression: &Expr) -> Option<Value> {
     match expression {
         Expr::List(list) => list.iter().map(value_of).collect(),
         Expr::Tuple(tuple) => tuple.iter().map(value_of).collect(),
-        Expr::Dict(dict) => {
-            let key = |key: &Option<Expr>| Some(key.as_ref()?.as_string_literal_expr()?.value.to_str().to_owned());
-            dict.iter().map(|item| Some((key(&item.key)?, value_of(&item.value)?))).collect()
-        }
+        Expr::Dict(dict) => dict.iter().map(field_of).collect(),
         Expr::NumberLiteral(literal) if let Number::Int(value) = &literal.value => value.as_u64().map(Value::from),
         Expr::Name(name) if name.id == "nan" => Some(Value::Null),
         other => Literal::of(other)?.to_json(),
     }
+}
+
+/// Converts an entry of a dict. Its key must be a string.
+fn field_of(item: &DictItem) -> Option<(String, Value)> {
+    let key = item.key.as_ref()?.as_string_literal_expr()?;
+    Some((key.value.to_str().to_owned(), value_of(&item.value)?))
 }

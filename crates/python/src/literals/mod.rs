@@ -1,8 +1,8 @@
 //! Reads and writes Python literals and the output of `repr`.
 //!
-//! - [`repr`]: reprs as text. Objects may have any text as their `repr`, so it is read token by token.
-//! - [`Literal`]: literals as values that can be changed and written again
-//! - [`strings`]: string literals
+//! - [`repr`] works on the output of `repr` as text. An object may have any text as its `repr`, so it is read token by token.
+//! - [`Literal`] is the value of a literal, which can be changed and written again.
+//! - [`strings`] reads and writes string literals.
 
 mod json;
 mod literal;

@@ -1,49 +1,67 @@
 //! Reads and writes quoted strings: Python string literals as `repr` writes them, and JSON strings.
 
-/// Length in bytes of the string literal at the start of the text. `None` if the literal does not end.
+use std::fmt::Write as _;
+
+/// Returns the length in bytes of the string literal at the start of the text, or `None` if the literal does not end.
 pub fn length(text: &str) -> Option<usize> {
     let bytes = text.as_bytes();
-    let (quote, mut at) = (*bytes.first()?, 1);
+    let quote = *bytes.first()?;
+
+    let mut offset = 1;
     loop {
-        at += memchr::memchr2(quote, b'\\', bytes.get(at..)?)?;
-        if bytes[at] == quote {
-            return Some(at + 1);
+        offset += memchr::memchr2(quote, b'\\', bytes.get(offset..)?)?;
+        if bytes[offset] == quote {
+            return Some(offset + 1);
         }
-        at += 2;
+
+        // A backslash hides the next byte.
+        offset += 2;
     }
 }
 
-/// The value of a string literal. `None` if the text is anything else, for example a literal with the prefix `b`.
+/// Returns the value of a string literal, or `None` if the text is anything else, such as a literal with the prefix `b`.
 pub fn value(literal: &str) -> Option<String> {
     let literal = literal.trim();
     if !literal.starts_with(['\'', '"']) || length(literal)? != literal.len() {
         return None;
     }
-    let (mut value, mut rest) = (String::new(), &literal[1..literal.len() - 1]);
+
+    let mut value = String::new();
+    let mut rest = &literal[1..literal.len() - 1];
     while let Some((before, escape)) = rest.split_once('\\') {
+        let (character, after_escape) = read_escape(escape)?;
         value.push_str(before);
-        let (kind, after) = escape.split_at_checked(1)?;
-        let from_hex = |digits: usize| char::from_u32(u32::from_str_radix(after.get(..digits)?, 16).ok()?);
-        let (character, digits) = match kind {
-            "n" => ('\n', 0),
-            "r" => ('\r', 0),
-            "t" => ('\t', 0),
-            "\\" | "'" | "\"" => (char::from(kind.as_bytes()[0]), 0),
-            "x" => (from_hex(2)?, 2),
-            "u" => (from_hex(4)?, 4),
-            "U" => (from_hex(8)?, 8),
-            _ => return None,
-        };
         value.push(character);
-        rest = &after[digits..];
+        rest = after_escape;
     }
     value.push_str(rest);
     Some(value)
 }
 
+/// Reads the text after a backslash. Returns the character that the escape stands for, and the text after the escape.
+fn read_escape(text: &str) -> Option<(char, &str)> {
+    let (kind, rest) = text.split_at_checked(1)?;
+    let read_hex = |digit_count: usize| {
+        let (digits, after_digits) = rest.split_at_checked(digit_count)?;
+        Some((char::from_u32(u32::from_str_radix(digits, 16).ok()?)?, after_digits))
+    };
+
+    match kind {
+        "n" => Some(('\n', rest)),
+        "r" => Some(('\r', rest)),
+        "t" => Some(('\t', rest)),
+        "\\" => Some(('\\', rest)),
+        "'" => Some(('\'', rest)),
+        "\"" => Some(('"', rest)),
+        "x" => read_hex(2),
+        "u" => read_hex(4),
+        "U" => read_hex(8),
+        _ => None,
+    }
+}
+
 /// Writes a JSON string as Python's `json.dumps` does, with all non-ASCII characters escaped.
 pub fn json_ascii(text: &str) -> String {
-    use std::fmt::Write as _;
     let mut json = String::with_capacity(text.len() + 2);
     json.push('"');
     for c in text.chars() {

@@ -1,77 +1,114 @@
-//! Reads the most common literals without building a syntax tree. It gives up on all
-//! else, such as escapes, sets and comments, and the caller then asks the parser.
+//! Reads the most common literals quickly, without building a syntax tree. It gives up on everything else, such as escapes,
+//! sets and comments. The caller then asks the parser.
 
 use super::Literal;
 use crate::literals::repr::next_token;
 
 const MAX_DEPTH: usize = 20;
 
-/// The value of a text that is one such literal.
+/// Returns the value of a text that is exactly one common literal.
 pub(crate) fn parse(text: &str) -> Option<Literal> {
-    let mut reader = Reader(text);
-    reader.value(0).filter(|_| reader.0.is_empty())
+    let mut reader = LiteralReader { rest: text };
+    let value = reader.value(0)?;
+    if reader.rest.is_empty() { Some(value) } else { None }
 }
 
-/// The text that is still to be read.
-struct Reader<'a>(&'a str);
+struct LiteralReader<'a> {
+    /// The text that is still to be read.
+    rest: &'a str,
+}
 
-impl Reader<'_> {
+/// What stands between a pair of brackets.
+struct BracketItems<T> {
+    items: Vec<T>,
+    has_trailing_comma: bool,
+}
+
+impl LiteralReader<'_> {
     fn value(&mut self, depth: usize) -> Option<Literal> {
-        let token = next_token(self.0).filter(|_| depth < MAX_DEPTH)?;
-        self.0 = &self.0[token.len()..];
-        Some(match token {
-            "None" => Literal::None,
-            "True" | "False" => Literal::Bool(token == "True"),
-            "[" => Literal::List(self.items(']', |it| it.value(depth + 1))?.0),
-            "(" => match self.items(')', |it| it.value(depth + 1))? {
-                (mut items, false) if items.len() == 1 => items.pop()?,
-                (items, _) => Literal::Tuple(items),
-            },
-            "{" => Literal::Dict(self.items('}', |it| it.pair(depth + 1))?.0),
-            _ if token.starts_with(['\'', '"']) => {
-                let is_plain = token.bytes().all(|byte| byte >= b' ' && byte != b'\\');
-                Literal::Str(is_plain.then(|| token[1..token.len() - 1].to_owned())?)
-            }
-            _ => number(token)?,
-        })
-    }
-
-    fn pair(&mut self, depth: usize) -> Option<(Literal, Literal)> {
-        let key = self.value(depth).filter(Literal::is_hashable)?;
-        self.takes(':').then(|| Some((key, self.value(depth)?)))?
-    }
-
-    /// The items up to the closing bracket, and whether a comma follows the last.
-    fn items<T>(&mut self, close: char, item: impl Fn(&mut Self) -> Option<T>) -> Option<(Vec<T>, bool)> {
-        let (mut items, mut has_comma) = (Vec::new(), true);
-        while !self.takes(close) {
-            items.push(has_comma.then(|| item(self))??);
-            has_comma = self.takes(',');
+        if depth >= MAX_DEPTH {
+            return None;
         }
-        Some((items, has_comma))
+
+        let token = next_token(self.rest)?;
+        self.rest = &self.rest[token.len()..];
+        match token {
+            "None" => Some(Literal::None),
+            "True" | "False" => Some(Literal::Bool(token == "True")),
+            "[" => Some(Literal::List(self.items(']', |reader| reader.value(depth + 1))?.items)),
+            "{" => Some(Literal::Dict(self.items('}', |reader| reader.dict_entry(depth + 1))?.items)),
+            "(" => {
+                let BracketItems { mut items, has_trailing_comma } =
+                    self.items(')', |reader| reader.value(depth + 1))?;
+                // `(1,)` is a tuple, but `(1)` is a number.
+                if items.len() == 1 && !has_trailing_comma { items.pop() } else { Some(Literal::Tuple(items)) }
+            }
+            _ if token.starts_with(['\'', '"']) => string(token),
+            _ => number(token),
+        }
+    }
+
+    fn dict_entry(&mut self, depth: usize) -> Option<(Literal, Literal)> {
+        let key = self.value(depth).filter(Literal::is_hashable)?;
+        if !self.skip(':') {
+            return None;
+        }
+
+        self.rest = self.rest.trim_start_matches(' ');
+        Some((key, self.value(depth)?))
+    }
+
+    /// Reads items that are separated by commas, and the `closing` bracket after them.
+    fn items<T>(&mut self, closing: char, read_item: impl Fn(&mut Self) -> Option<T>) -> Option<BracketItems<T>> {
+        let mut items = Vec::new();
+        let mut has_trailing_comma = false;
+        while !self.skip(closing) {
+            let lacks_comma = !items.is_empty() && !has_trailing_comma;
+            if lacks_comma {
+                return None;
+            }
+
+            items.push(read_item(self)?);
+            has_trailing_comma = self.skip(',');
+        }
+        Some(BracketItems { items, has_trailing_comma })
     }
 
     /// Skips white space. If `sign` comes next, skips it too and returns true.
-    fn takes(&mut self, sign: char) -> bool {
-        let rest = self.0.trim_start_matches([' ', '\n']);
-        let after = rest.strip_prefix(sign);
-        self.0 = after.map_or(rest, |after| if sign == ':' { after.trim_start_matches(' ') } else { after });
-        after.is_some()
+    fn skip(&mut self, sign: char) -> bool {
+        self.rest = self.rest.trim_start_matches([' ', '\n']);
+        let Some(after_sign) = self.rest.strip_prefix(sign) else { return false };
+        self.rest = after_sign;
+        true
     }
 }
 
-fn number(token: &str) -> Option<Literal> {
-    let digits = token.strip_prefix('-').unwrap_or(token);
-    let is_whole = |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-    match digits.split_once('.') {
-        Some((whole, rest)) if is_whole(whole) && is_whole(rest) => {
-            token.parse().ok().filter(|it: &f64| it.is_finite()).map(Literal::Float)
-        }
-        None if is_whole(digits) && (digits == "0" || !digits.starts_with('0')) => {
-            digits.parse().ok().map(|it: i64| Literal::Int(if digits == token { it } else { -it }))
-        }
-        _ => None,
+/// Reads a string without escapes and control characters.
+fn string(token: &str) -> Option<Literal> {
+    if token.bytes().any(|byte| byte < b' ' || byte == b'\\') {
+        return None;
     }
+    Some(Literal::Str(token[1..token.len() - 1].to_owned()))
+}
+
+/// Reads a decimal integer, or a float with digits on both sides of its point and no exponent.
+fn number(token: &str) -> Option<Literal> {
+    let unsigned = token.strip_prefix('-').unwrap_or(token);
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+
+    if let Some((whole, fraction)) = unsigned.split_once('.') {
+        if !is_digits(whole) || !is_digits(fraction) {
+            return None;
+        }
+        return token.parse().ok().filter(|value: &f64| value.is_finite()).map(Literal::Float);
+    }
+
+    let has_leading_zero = unsigned.starts_with('0') && unsigned != "0";
+    if !is_digits(unsigned) || has_leading_zero {
+        return None;
+    }
+    let magnitude: i64 = unsigned.parse().ok()?;
+    Some(Literal::Int(if token.starts_with('-') { -magnitude } else { magnitude }))
 }
 
 #[cfg(test)]
