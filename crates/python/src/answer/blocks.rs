@@ -1,5 +1,5 @@
-//! Splits an answer into *blocks* at code fences, tags and marks, and sets the model's thoughts apart from what it says.
-//! A fence, tag or mark means nothing inside a string or a comment.
+//! Splits an answer into *blocks* at code fences, tags and marks, and sets the model's thoughts apart from what it
+//! says. A fence, tag or mark means nothing inside a string or a comment.
 
 use super::{
     lexing::{comment_length, inline_code_length, starts_with_any, string_length},
@@ -412,7 +412,7 @@ mod tests {
         let (thoughts, text) = ("Try `x`. It's 5.", "def f(x):\n    return '<|im_end|></think>' # done");
         for form in forms {
             let at = |letter: char| {
-                form.match_indices(letter).map(|it| it.0).find(|at| {
+                form.match_indices(letter).map(|(at, _)| at).find(|at| {
                     let is_upper = |c: char| c.is_ascii_uppercase() || c == '_';
                     !form[..*at].ends_with(is_upper) && !form[at + 1..].starts_with(is_upper)
                 })

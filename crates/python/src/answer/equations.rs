@@ -35,8 +35,8 @@ pub struct Asked<'a> {
 
 /// A call of the function, with what the text says that it equals.
 pub(super) struct Equation<'a> {
-    /// Whether the equation may give the result of the asked call. It does not if the call surely has other arguments, if
-    /// the call is only an operand, or if the sentence does not assert the equation.
+    /// Whether the equation may give the result of the asked call. It does not if the call surely has other arguments,
+    /// if the call is only an operand, or if the sentence does not assert the equation.
     pub is_asked: bool,
     /// The bytes from the start of the call's line to the end of the last side.
     pub line: Range<usize>,
@@ -116,7 +116,8 @@ fn equation_around<'a>(call: &CallInText, asked: &Asked, text: &'a str) -> Optio
     })
 }
 
-/// Returns how many bytes of the text `after` a call belong to the call's clause. `before` is what precedes the call on its line.
+/// Returns how many bytes of the text `after` a call belong to the call's clause. `before` is what precedes the call on
+/// its line.
 fn clause_length(before: &str, after: &str) -> usize {
     // In an interactive session, the result stands on the next line, so the first line break does not end the clause.
     let is_in_session = before.starts_with(">>> ") && after.starts_with('\n');
@@ -136,8 +137,8 @@ fn is_doubted(before: &str, after: &str, clause_length: usize) -> bool {
     code_offsets(&after[..clause_length]).any(|offset| starts_with_any(&after[offset..], &DOUBTS_AFTER))
 }
 
-/// If `line` ends with `==`, returns the texts that may be the left side of that sign. Such a text begins at the start of
-/// the line or after a word, but not after an operator. For `So 4 ==`, these are `So 4` and `4`.
+/// If `line` ends with `==`, returns the texts that may be the left side of that sign. Such a text begins at the start
+/// of the line or after a word, but not after an operator. For `So 4 ==`, these are `So 4` and `4`.
 fn left_sides(line: &str) -> Vec<&str> {
     const GAP: [char; 3] = ['`', '$', ' '];
     let Some(before_sign) = line.trim_end().strip_suffix("==") else { return Vec::new() };

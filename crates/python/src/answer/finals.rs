@@ -17,15 +17,16 @@ const SUMMARIES: [&str; 5] = ["answer", "result", "output", "it returns", "funct
 /// With these words, prose takes back an earlier block.
 const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mistake"];
 
-/// Returns the value that an answer finally gives for the call that it was asked about. The value is returned as the only
-/// argument of a call.
+/// Returns the value that an answer finally gives for the call that it was asked about. The value is returned as the
+/// only argument of a call.
 pub fn final_value(asked: &Asked, answer: &str) -> Option<Arguments> {
     let blocks = blocks(answer);
     let answer_has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
     last_answer(&with_python_in_boxes(blocks), |text| value_in_text(asked, text, answer_has_claim))
 }
 
-/// Returns the arguments of the final call of `name` in an answer. Without a call, the answer may be the arguments alone.
+/// Returns the arguments of the final call of `name` in an answer. Without a call, the answer may be the arguments
+/// alone.
 pub fn final_arguments(name: &str, answer: &str) -> Option<Arguments> {
     let blocks = with_python_in_boxes(blocks(answer));
     let called_or_announced = |text: &str| arguments_of_last_call(name, text).or_else(|| announced_arguments(text));
@@ -46,8 +47,8 @@ fn last_answer(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Op
     turns.rev().find_map(|turn| answer_in_turn(turn, &read))
 }
 
-/// Returns the answer of the last block that has one. If some blocks are inside a tag such as `<answer>`, only these are
-/// read. Code, and prose that announces an answer, are preferred to other prose.
+/// Returns the answer of the last block that has one. If some blocks are inside a tag such as `<answer>`, only these
+/// are read. Code, and prose that announces an answer, are preferred to other prose.
 fn answer_in_turn(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
     let has_tagged_block = blocks.iter().any(|block| block.is_tagged);
     let candidates = || blocks.iter().rev().filter(|block| block.is_tagged || !has_tagged_block);
@@ -59,8 +60,8 @@ fn answer_in_turn(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) ->
     preferred.or_else(|| candidates().find_map(|block| read(&block.text)))
 }
 
-/// Returns the part of prose that is marked as the answer. It begins at the last announcement or at the last JSON object,
-/// whichever comes later.
+/// Returns the part of prose that is marked as the answer. It begins at the last announcement or at the last JSON
+/// object, whichever comes later.
 fn announced_part(prose: &str) -> Option<&str> {
     let announcement = start_of_announcement(prose);
     let object = last_object(prose, "output").or_else(|| last_object(prose, "input"));
@@ -209,8 +210,8 @@ fn arguments_of_last_call(name: &str, text: &str) -> Option<Arguments> {
     last_calls().find_map(|call| Arguments::parse(call.arguments))
 }
 
-/// Reads keyword arguments from a text that begins with an announcement. So "Answer: x = 3" replaces an earlier call that
-/// the model has only tried.
+/// Reads keyword arguments from a text that begins with an announcement. So "Answer: x = 3" replaces an earlier call
+/// that the model has only tried.
 fn announced_arguments(text: &str) -> Option<Arguments> {
     let begins_text = |lead: &&str| text.get(..lead.len()).is_some_and(|start| start.eq_ignore_ascii_case(lead));
     let lead = ["answer:", "answer is", BOX].into_iter().find(begins_text)?;
@@ -245,7 +246,7 @@ mod tests {
 
     /// `expected` is empty if the answer has no value.
     fn assert_values(cases: &[(&str, &str)]) {
-        let plain = |it: Option<Arguments>| it.map(|it| it.entry().replace([' ', '\n'], ""));
+        let plain = |found: Option<Arguments>| found.map(|value| value.entry().replace([' ', '\n'], ""));
         for (answer, expected) in cases {
             assert_eq!(plain(value_for(expected, answer)), plain(super::value(expected)), "{answer}");
         }

@@ -1,5 +1,5 @@
-//! Reads the functions that a model writes during a run. Each comes with what it needs from any block of the answer, and
-//! without tests and examples of use.
+//! Reads the functions that a model writes during a run. Each comes with what it needs from any block of the answer,
+//! and without tests and examples of use.
 
 use super::{
     program::ParsedAnswer,
@@ -184,7 +184,7 @@ mod tests {
         for needed in ["import deque", "from typing import Literal", "def g(", "def f(a: Literal['x'])"] {
             assert!(program.contains(needed), "{needed} in {program}");
         }
-        assert!(!["os", "print", "examples", "test_f"].iter().any(|it| program.contains(it)), "{program}");
+        assert!(!["os", "print", "examples", "test_f"].iter().any(|word| program.contains(word)), "{program}");
     }
 
     #[test]

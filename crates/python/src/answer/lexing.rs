@@ -84,8 +84,8 @@ pub(super) fn string_length(before: &str, rest: &str) -> Option<usize> {
     Some(end + quote.len())
 }
 
-/// Returns the length of the comment at the start of `text`. A comment ends with its line, or before a fence that closes
-/// the code block on the same line.
+/// Returns the length of the comment at the start of `text`. A comment ends with its line, or before a fence that
+/// closes the code block on the same line.
 pub(super) fn comment_length(text: &str) -> usize {
     let line_end = text.find('\n').unwrap_or(text.len());
     let (line, next_lines) = text.split_at(line_end);

@@ -1,4 +1,5 @@
-//! Recognises *marks*: the special tokens and phrases with which chat templates set off a model's thoughts and its turns.
+//! Recognises *marks*: the special tokens and phrases with which chat templates set off a model's thoughts and its
+//! turns.
 
 use super::lexing::starts_with_any;
 use Mark::{Close, Control, Open};
@@ -23,7 +24,8 @@ enum MarkScope {
     InThoughts,
 }
 
-/// Describes the position at which a mark is looked for. The default is a position in the middle of what the model says.
+/// Describes the position at which a mark is looked for. The default is a position in the middle of what the model
+/// says.
 #[derive(Clone, Copy, Default)]
 pub(super) struct MarkContext {
     /// Whether the answer has no text before the position.
@@ -138,8 +140,8 @@ const NEXT_TURNS: [&str; 8] = [
 /// The length of the longest control token.
 const MAX_TOKEN_CHARS: usize = 60;
 
-/// Tells quickly whether a mark or a tag such as `<answer>` may begin with these bytes. The marks that count only at the
-/// start of an answer are not covered.
+/// Tells quickly whether a mark or a tag such as `<answer>` may begin with these bytes. The marks that count only at
+/// the start of an answer are not covered.
 #[inline]
 pub(super) fn may_begin_mark(rest: &[u8]) -> bool {
     match rest {

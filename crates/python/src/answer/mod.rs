@@ -6,7 +6,8 @@
 //! - An *induction* asks for a program. `statements` finds the Python in each block, `selection` chooses the statements
 //!   that the final definition needs, and `program` joins them.
 //! - A *deduction* asks for the result of a call, and an *abduction* asks for its arguments. `finals` finds the last
-//!   ones that the model gives, with the help of `values`, `equations` and `notation`. `data` checks that they are no code.
+//!   ones that the model gives, with the help of `values`, `equations` and `notation`. `data` checks that they are no
+//!   code.
 //! - During a run, a model also writes derived functions, rewrites and generators. `functions` reads these in the same
 //!   way as the program of an induction.
 

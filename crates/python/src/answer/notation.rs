@@ -101,15 +101,16 @@ fn without_latex(text: &str, depth: usize) -> String {
     python + rest
 }
 
-/// Splits the text after a backslash behind the name of the command. A name is a run of letters, or one other character.
+/// Splits the text after a backslash behind the name of the command. A name is a run of letters, or one other
+/// character.
 fn split_command_name(text: &str) -> (&str, &str) {
     let letters = text.len() - text.trim_start_matches(|c: char| c.is_ascii_alphabetic()).len();
     let first_character = text.chars().next().map_or(0, char::len_utf8);
     text.split_at(letters.max(first_character))
 }
 
-/// Returns the Python for the command `name`, and what is left of `rest` after the command's arguments. Returns `None` if
-/// the command is unknown. It may then be an escape of Python, such as `\n`.
+/// Returns the Python for the command `name`, and what is left of `rest` after the command's arguments. Returns `None`
+/// if the command is unknown. It may then be an escape of Python, such as `\n`.
 fn command_as_python<'a>(name: &str, rest: &'a str, depth: usize) -> Option<(String, &'a str)> {
     let is_among = |names: &str| names.split(' ').any(|known| known == name);
     match name {
@@ -157,8 +158,8 @@ pub(super) fn last_object(text: &str, key: &str) -> Option<JsonObject> {
     None
 }
 
-/// Returns the offset and the source of each pair of braces that is not inside other brackets. Braces after `=` are left
-/// out, because they are a value in an equation.
+/// Returns the offset and the source of each pair of braces that is not inside other brackets. Braces after `=` are
+/// left out, because they are a value in an equation.
 fn outermost_braces(text: &str) -> Vec<(usize, &str)> {
     let mut found = Vec::new();
     let mut opening = None;

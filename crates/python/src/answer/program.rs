@@ -1,4 +1,5 @@
-//! Turns an answer into a program that can run. It consists of the final definition of the function, and what that needs.
+//! Turns an answer into a program that can run. It consists of the final definition of the function, and what that
+//! needs.
 
 use super::{
     blocks::{Block, BlockKind, blocks},
@@ -23,8 +24,8 @@ pub struct Program {
 }
 
 impl Program {
-    /// Finds the final definition of the function `name` in an answer. `given` is the code of the prompt, which runs before
-    /// the program. `inputs` is the code that builds the arguments, which runs after it.
+    /// Finds the final definition of the function `name` in an answer. `given` is the code of the prompt, which runs
+    /// before the program. `inputs` is the code that builds the arguments, which runs after it.
     pub fn defining(name: &str, answer: &str, given: &str, inputs: &str) -> Option<Self> {
         let mut budget_bytes = MAX_PARSED_BYTES;
         let answer = ParsedAnswer::within_budget(answer, &mut budget_bytes)?;

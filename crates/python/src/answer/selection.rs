@@ -1,8 +1,8 @@
-//! Chooses the statements of an answer that run: the final definition of the function, and what that needs. Drafts, tests
-//! and examples of use are left out.
+//! Chooses the statements of an answer that run: the final definition of the function, and what that needs. Drafts,
+//! tests and examples of use are left out.
 //!
-//! Each statement is a [`Piece`], and is identified by its index among all pieces of the answer. The *final block* is the
-//! block with the final definition.
+//! Each statement is a [`Piece`], and is identified by its index among all pieces of the answer. The *final block* is
+//! the block with the final definition.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -123,8 +123,8 @@ fn with_callers<'a>(name: &'a str, pieces: &'a [Piece]) -> BTreeSet<&'a str> {
     callers
 }
 
-/// Returns for each block the index of its first piece that calls one of the `callers`. In the final block, only the pieces
-/// after the `definition` count.
+/// Returns for each block the index of its first piece that calls one of the `callers`. In the final block, only the
+/// pieces after the `definition` count.
 fn first_calls(pieces: &[Piece], definition: usize, callers: &BTreeSet<&str>) -> BTreeMap<usize, usize> {
     let mut first_calls = BTreeMap::new();
     for (index, piece) in pieces.iter().enumerate() {
@@ -226,7 +226,8 @@ impl<'a> PieceSelector<'a> {
         self.binders.has(name) || self.given.has(name)
     }
 
-    /// Whether a piece belongs to an example of use. Such an example starts with the first call of the function in a block.
+    /// Whether a piece belongs to an example of use. Such an example starts with the first call of the function in a
+    /// block.
     fn is_usage(&self, index: usize) -> bool {
         let piece = &self.pieces[index];
         match piece.kind {
@@ -283,7 +284,8 @@ impl<'a> PieceSelector<'a> {
         needed
     }
 
-    /// Returns the pieces that give a name its value: its best binder, and those that bind or change it along with that one.
+    /// Returns the pieces that give a name its value: its best binder, and those that bind or change it along with that
+    /// one.
     fn providers(&self, name: &str) -> Vec<usize> {
         if name == self.function_name {
             return Vec::new();
@@ -302,8 +304,8 @@ impl<'a> PieceSelector<'a> {
         providers
     }
 
-    /// Whether the piece is allowed to provide `name`. A variable of an example must not replace a builtin, or a name that
-    /// the prompt gives.
+    /// Whether the piece is allowed to provide `name`. A variable of an example must not replace a builtin, or a name
+    /// that the prompt gives.
     fn may_provide(&self, index: usize, name: &str) -> bool {
         let piece = &self.pieces[index];
         let is_in_final_block = piece.block == self.final_block();
@@ -317,7 +319,8 @@ impl<'a> PieceSelector<'a> {
         }
     }
 
-    /// Returns the piece that most likely holds the intended value of `name`. Among equally likely pieces, the last wins.
+    /// Returns the piece that most likely holds the intended value of `name`. Among equally likely pieces, the last
+    /// wins.
     fn best_binder(&self, name: &str) -> Option<usize> {
         let final_block = self.final_block();
         let candidates = self.binders.get(name).filter(|index| self.may_provide(*index, name));
@@ -336,8 +339,8 @@ impl<'a> PieceSelector<'a> {
         })
     }
 
-    /// Returns the pieces that bind `name` and run along with its `best` binder. These are the binders in the same block,
-    /// the imports of submodules, and the earlier binders if the block builds on them, as `x = x + [1]` does.
+    /// Returns the pieces that bind `name` and run along with its `best` binder. These are the binders in the same
+    /// block, the imports of submodules, and the earlier binders if the block builds on them, as `x = x + [1]` does.
     fn binders_along_with(&self, best: usize, name: &str) -> Vec<usize> {
         let block = self.pieces[best].block;
         let first_in_block = self.binders.get(name).map(|index| &self.pieces[index]).find(|piece| piece.block == block);
@@ -357,8 +360,8 @@ impl<'a> PieceSelector<'a> {
         self.binders.get(name).filter(runs_along).collect()
     }
 
-    /// Returns the *setup*: the pieces that may prepare the function although it reads no name that they bind. Examples are
-    /// `fill_table()`, `sys.setrecursionlimit(…)` and `f = cache(f)`.
+    /// Returns the *setup*: the pieces that may prepare the function although it reads no name that they bind. Examples
+    /// are `fill_table()`, `sys.setrecursionlimit(…)` and `f = cache(f)`.
     fn setup(&self, required: &BTreeSet<usize>) -> Vec<usize> {
         let required_pieces = || required.iter().map(|index| &self.pieces[*index]);
         let without_imports = || required_pieces().filter(|piece| piece.kind != StatementKind::Import);
@@ -422,8 +425,8 @@ impl<'a> PieceSelector<'a> {
             || piece.reads.iter().any(|name| self.callers.contains(name.as_str()))
     }
 
-    /// Puts the pieces into the order in which they run. That is the order of the answer, unless a piece comes from a block
-    /// after the final one. Then the imports move to the front, and so does each such piece that can run there.
+    /// Puts the pieces into the order in which they run. That is the order of the answer, unless a piece comes from a
+    /// block after the final one. Then the imports move to the front, and so does each such piece that can run there.
     fn ordered(&self, kept: BTreeSet<usize>) -> Vec<usize> {
         let is_after_final_block = |index: &usize| self.pieces[*index].block > self.final_block();
         if !kept.iter().any(is_after_final_block) {

@@ -1,5 +1,5 @@
-//! Finds the top-level Python statements in a block, which may also hold prose and output. Each becomes a [`Piece`], which
-//! knows what kind of statement it is and which names it uses.
+//! Finds the top-level Python statements in a block, which may also hold prose and output. Each becomes a [`Piece`],
+//! which knows what kind of statement it is and which names it uses.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +46,8 @@ pub(super) struct Piece {
     pub changes: Names,
     /// The global names that it reads outside of annotations.
     pub reads: Names,
-    /// The names that it reads when the statement itself runs, and not only in the body of a function. Builtins are left out.
+    /// The names that it reads when the statement itself runs, and not only in the body of a function. Builtins are
+    /// left out.
     pub reads_now: Names,
     /// The functions that it calls when the statement itself runs. The names of methods start with a dot.
     pub calls: Names,

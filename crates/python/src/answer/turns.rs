@@ -57,7 +57,8 @@ fn after_tool_output(rest: &str) -> Option<&str> {
     Some(inside.split_once(closing).map_or("", |(_, after)| after))
 }
 
-/// Skips a [`TOOL_CALL`] or a [`DECODED_OUTPUT`]. Prose may have their openings too, so they count only if they are closed.
+/// Skips a [`TOOL_CALL`] or a [`DECODED_OUTPUT`]. Prose may have their openings too, so they count only if they are
+/// closed.
 fn after_call_or_decoded_output(rest: &str) -> Option<&str> {
     let (inside, closing) = after_opening(rest, &[TOOL_CALL, DECODED_OUTPUT])?;
     inside.split_once(closing).map(|(_, after)| after)
@@ -90,12 +91,13 @@ mod tests {
             let text = |first: &str, output: &str, last: &str| {
                 rollout.replace("FIRST", first).replace("OUTPUT", output).replace("LAST", last)
             };
-            let returned = |text: String| program_in(&text, "f").and_then(|it| it.trim_end().chars().last());
+            let returned = |text: String| program_in(&text, "f").and_then(|program| program.trim_end().chars().last());
             assert_eq!(returned(text(&tagged, &code(2), &code(3))), Some('3'), "{rollout}");
             assert_eq!(returned(text(&tagged, &code(2), "That is my answer.")), Some('1'), "{rollout}");
             assert_eq!(returned(text("Let me see.", &code(2), "I cannot tell.")), None, "{rollout}");
-            let value =
-                |text: String| final_value(&Asked { name: "f", input: "x=1", output: "3" }, &text).map(|it| it.entry());
+            let value = |text: String| {
+                final_value(&Asked { name: "f", input: "x=1", output: "3" }, &text).map(|found| found.entry())
+            };
             assert_eq!(value(text("<answer>1</answer>", "Answer: 2", "3")), value("3".into()), "{rollout}");
             assert_eq!(value(text("Let me see.", "Answer: 2\n", "I cannot tell.")), None, "{rollout}");
         }

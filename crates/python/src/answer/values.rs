@@ -137,7 +137,8 @@ fn first_value(text: &str) -> Option<Arguments> {
     value(&text[..end])
 }
 
-/// Returns the values that an equation gives its call. The steps of a calculation are left out, and words end the equation.
+/// Returns the values that an equation gives its call. The steps of a calculation are left out, and words end the
+/// equation.
 pub(super) fn values_of(equation: &Equation) -> Vec<Arguments> {
     let left_value = equation.left.iter().find_map(|side| value(side));
     let mut values = Vec::from_iter(left_value);

@@ -37,8 +37,8 @@ pub struct Equality {
 }
 
 impl Equality {
-    /// Prepares comparisons for the function `name` in `code`. The code may be empty. `results` has the `repr` of some of
-    /// the function's results.
+    /// Prepares comparisons for the function `name` in `code`. The code may be empty. `results` has the `repr` of some
+    /// of the function's results.
     pub fn new<'a>(code: &str, name: &str, results: impl Iterator<Item = &'a str>, tolerance: f64) -> Self {
         let results: Vec<&str> = results.collect();
         Self {
@@ -52,8 +52,8 @@ impl Equality {
 
     /// Whether two results of a call with the arguments `input` are equal.
     ///
-    /// Both arrays are about the expected result first, and the actual result second. `is_tuple` tells from the name of a
-    /// class in that result whether it is a named tuple.
+    /// Both arrays are about the expected result first, and the actual result second. `is_tuple` tells from the name of
+    /// a class in that result whether it is a named tuple.
     pub fn holds(&self, reprs: [&str; 2], is_tuple: [&dyn Fn(&str) -> bool; 2], input: &str) -> bool {
         let [expected, actual] = reprs;
         if expected == actual {

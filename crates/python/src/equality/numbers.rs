@@ -1,6 +1,7 @@
 //! Decides which differences between two numbers are accidents of the computation.
 //!
-//! A *residue* is what rounding leaves of a sum that should be 0, such as the `5.6e-17` of `0.1 + 0.2 - 0.3`. It counts as 0.
+//! A *residue* is what rounding leaves of a sum that should be 0, such as the `5.6e-17` of `0.1 + 0.2 - 0.3`. It counts
+//! as 0.
 //!
 //! One accident is not covered: if a function rounds a float that lies at a tie, an equivalent formula may round it the
 //! other way. Its result then counts as different.
@@ -21,8 +22,8 @@ const MAX_RESIDUE_BITS: u32 = 8;
 /// No larger number is a residue of ordinary floats, however large the arguments are.
 const MAX_RESIDUE_MAGNITUDE: f64 = 1e-6;
 
-/// With a lower [`Precision`], the allowed error grows with the magnitude of nearby numbers, but only up to this magnitude.
-/// So a large number cannot hide an error in a small one.
+/// With a lower [`Precision`], the allowed error grows with the magnitude of nearby numbers, but only up to this
+/// magnitude. So a large number cannot hide an error in a small one.
 const MAX_COUNTED_MAGNITUDE: f64 = 100.0;
 
 /// Compares the numbers in the results of one call.
@@ -67,8 +68,9 @@ impl NumberComparison<'_> {
 
     /// Whether two tokens are numbers that differ only by accident.
     ///
-    /// `largest_neighbour` is the largest magnitude in the same array. The entries of an array are often computed from each
-    /// other, so each is only as exact as that one. `largest_result` is the largest magnitude in the same field of other results.
+    /// `largest_neighbour` is the largest magnitude in the same array. The entries of an array are often computed from
+    /// each other, so each is only as exact as that one. `largest_result` is the largest magnitude in the same field of
+    /// other results.
     fn are_equal(&self, expected: &str, actual: &str, largest_neighbour: f64, largest_result: f64) -> bool {
         let imaginary_parts = expected.strip_suffix('j').zip(actual.strip_suffix('j'));
         let (expected, actual) = imaginary_parts.unwrap_or((expected, actual));
@@ -89,7 +91,8 @@ impl NumberComparison<'_> {
             return true;
         }
 
-        // For numbers below 1, `is_near` takes the tolerance as absolute. Only a tolerance above the default is meant so.
+        // For numbers below 1, `is_near` takes the tolerance as absolute. Only a tolerance above the default is meant
+        // so.
         let allows_absolute_difference = self.tolerance > DEFAULT_TOLERANCE;
         let is_relatively_near = difference <= self.tolerance * expected_value.abs().max(actual_value.abs());
         is_near(expected, actual, self.tolerance) && (allows_absolute_difference || is_relatively_near)
@@ -145,8 +148,8 @@ pub(super) fn largest_by_field(results: &[&str]) -> Vec<f64> {
     largest
 }
 
-/// Follows the tokens of a result through its *fields*. If the result is a tuple, a dict or an object, each of its entries
-/// is a field, such as a mean and a variance. Any other result is one field.
+/// Follows the tokens of a result through its *fields*. If the result is a tuple, a dict or an object, each of its
+/// entries is a field, such as a mean and a variance. Any other result is one field.
 #[derive(Default)]
 struct FieldCounter {
     open_brackets: Vec<BracketContent>,

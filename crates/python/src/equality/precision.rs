@@ -71,8 +71,8 @@ impl Precision {
     /// Returns the lowest precision among some values, which are the arguments of a call or a result.
     pub fn of_values(source: &str) -> Self {
         Self::find_in(&format!("f({source}\n)"), |module| {
-            // The first expression is the call of `f` around the values. It is left out, because a keyword `dtype` of that
-            // call is a parameter of the function and no option of numpy.
+            // The first expression is the call of `f` around the values. It is left out, because a keyword `dtype` of
+            // that call is a parameter of the function and no option of numpy.
             Self::used_in(Nodes::of_module(module).expressions.get(1..).unwrap_or_default())
         })
     }

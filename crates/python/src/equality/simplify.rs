@@ -20,8 +20,8 @@ impl Simplifier<'_> {
         }
     }
 
-    /// Reads items that are separated by commas, and moves `rest` past the `closing` bracket. An empty `closing` stands for
-    /// the end of the text. Returns `None` if quotes or brackets do not match, or are nested too deeply.
+    /// Reads items that are separated by commas, and moves `rest` past the `closing` bracket. An empty `closing` stands
+    /// for the end of the text. Returns `None` if quotes or brackets do not match, or are nested too deeply.
     fn read_items(&self, rest: &mut &str, closing: &str, depth: usize) -> Option<Vec<String>> {
         if depth > MAX_DEPTH {
             return None;
@@ -73,7 +73,8 @@ impl Simplifier<'_> {
         self.read_items(rest, ")", depth + 1)
     }
 
-    /// Returns a simpler text for the value of a call, if there is one. A call without arguments has one empty argument.
+    /// Returns a simpler text for the value of a call, if there is one. A call without arguments has one empty
+    /// argument.
     fn simpler_call(&self, name: &str, arguments: &[String]) -> Option<String> {
         let last = arguments.last()?;
         match without_numpy_suffix(name) {
@@ -140,7 +141,8 @@ fn plain_tuple(fields: &[String]) -> Option<String> {
     Some(format!("({}{trailing_comma})", values.join(", ")))
 }
 
-/// Returns one spelling for all decimals of the same value: `1.50` becomes `15E-1`. Returns `None` for infinities and NaN.
+/// Returns one spelling for all decimals of the same value: `1.50` becomes `15E-1`. Returns `None` for infinities and
+/// NaN.
 fn plain_decimal(text: &str) -> Option<String> {
     let (signed, exponent) = text.split_once(['E', 'e']).unwrap_or((text, "0"));
     let (sign, unsigned) = signed.strip_prefix('-').map_or(("", signed), |rest| ("-", rest));

@@ -24,8 +24,8 @@ pub(super) enum PathStep {
 /// At most this many variables and brackets are followed.
 const MAX_DEPTH: usize = 6;
 
-/// Returns the paths at which every result of the function `name` has a sorted dict. Results that are written as literals,
-/// as in `return {}`, are left out.
+/// Returns the paths at which every result of the function `name` has a sorted dict. Results that are written as
+/// literals, as in `return {}`, are left out.
 pub(super) fn paths(code: &str, name: &str) -> Vec<ResultPath> {
     // Most programs need not be parsed.
     if !code.contains("sort") && !code.contains("most_common") {
@@ -157,7 +157,8 @@ impl<'a> FunctionBody<'a> {
     }
 }
 
-/// Follows `path` into a `repr`, and returns the keys of the dict there in their order. Returns `None` if there is no dict.
+/// Follows `path` into a `repr`, and returns the keys of the dict there in their order. Returns `None` if there is no
+/// dict.
 pub(super) fn keys<'a>(repr: &'a str, path: &[PathStep]) -> Option<Vec<&'a str>> {
     let items = split_items(repr)?;
     match path {

@@ -28,8 +28,9 @@ pub struct ExamplesBlock {
     pub closed: bool,
 }
 
-/// Finds the block that builds the list. That is the first fenced code block that does, or the whole answer if it has no
-/// fences. A sketch with `...` in place of entries does not count. A truncated block is cut after its last complete entry.
+/// Finds the block that builds the list. That is the first fenced code block that does, or the whole answer if it has
+/// no fences. A sketch with `...` in place of entries does not count. A truncated block is cut after its last complete
+/// entry.
 ///
 /// # Errors
 /// [`Reason::EmptyCompletion`], [`Reason::UnparsableCompletion`], or [`Reason::NoExamples`] if the code builds no list.

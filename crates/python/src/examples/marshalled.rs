@@ -1,5 +1,5 @@
-//! Writes the list `examples` as data, in the format of Python's module `marshal`. Python loads that some thirty times as
-//! fast as it compiles the source.
+//! Writes the list `examples` as data, in the format of Python's module `marshal`. Python loads that some thirty times
+//! as fast as it compiles the source.
 
 use ruff_python_ast::{CmpOp, Expr};
 
@@ -10,8 +10,8 @@ use crate::{
     with_module,
 };
 
-/// Whether a program may tell equal values apart by their identity. Marshalled examples could change what such a program
-/// does: equal constants in source become one object, but equal values in data do not.
+/// Whether a program may tell equal values apart by their identity. Marshalled examples could change what such a
+/// program does: equal constants in source become one object, but equal values in data do not.
 pub fn sees_identity(program: &str) -> bool {
     let has_identity_test = |module: &Module| Nodes::of_module(module).expressions.into_iter().any(tests_identity);
     with_module(program, has_identity_test).unwrap_or(true)
@@ -37,7 +37,8 @@ pub fn literal_examples(block: &str) -> Option<Vec<Literal>> {
     }
 }
 
-/// Quickly reads the value of `examples` in the usual form of a block: at most one line of comment, and then simple literals.
+/// Quickly reads the value of `examples` in the usual form of a block: at most one line of comment, and then simple
+/// literals.
 fn value_without_parser(block: &str) -> Option<Literal> {
     let code = match block.split_once('\n') {
         Some((first_line, rest)) if first_line.starts_with('#') => rest,
@@ -56,8 +57,8 @@ fn value_with_parser(block: &str) -> Option<Literal> {
     value.ok()?
 }
 
-/// Writes each of the [`literal_examples`] in the format of Python's module `marshal`. Returns `None` unless all values are
-/// sure to arrive unchanged.
+/// Writes each of the [`literal_examples`] in the format of Python's module `marshal`. Returns `None` unless all values
+/// are sure to arrive unchanged.
 pub fn marshalled_examples(block: &str) -> Option<Vec<Vec<u8>>> {
     literal_examples(block)?.iter().map(marshalled_entry).collect()
 }

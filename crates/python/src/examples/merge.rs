@@ -13,8 +13,8 @@ use super::{
 };
 use crate::{Module, closed_python_blocks, normalize, presentation::syntax::Nodes, scope::defined_names, with_module};
 
-/// Works like [`examples_block`], but also accepts an answer that only extends the list: `examples += […]`. The entries of
-/// later blocks count too, because a model may go on there, or correct itself.
+/// Works like [`examples_block`], but also accepts an answer that only extends the list: `examples += […]`. The entries
+/// of later blocks count too, because a model may go on there, or correct itself.
 ///
 /// # Errors
 /// The same as for [`examples_block`].
@@ -41,8 +41,8 @@ pub fn follow_up_examples_block(completion: &str) -> Result<ExamplesBlock, Reaso
     Ok(result)
 }
 
-/// Keeps the statements of a block that fill the list, and those that define what they need. The other statements show how
-/// to use the list, and may import the function from a module that does not exist.
+/// Keeps the statements of a block that fill the list, and those that define what they need. The other statements show
+/// how to use the list, and may import the function from a module that does not exist.
 fn without_usage(block: &str) -> String {
     let needed_statements = with_module(block, |module| {
         let mut kept = Vec::<&str>::new();
@@ -66,8 +66,8 @@ fn changes_list(statement: &Stmt) -> bool {
     Nodes::of([statement]).statements.into_iter().any(|inner| ListChange::of(inner).is_some())
 }
 
-/// Appends the block `next` to the block `first`, without the entries that `first` already has. Returns `None` if that adds
-/// no entry, or if `next` does not parse.
+/// Appends the block `next` to the block `first`, without the entries that `first` already has. Returns `None` if that
+/// adds no entry, or if `next` does not parse.
 pub fn merged(first: &str, next: &str) -> Option<String> {
     let readable_entries = entries(first).unwrap_or_default().into_iter().flatten();
     let mut list = MergedList {

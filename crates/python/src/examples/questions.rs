@@ -14,8 +14,8 @@ use crate::{
 
 /// Returns the entries of the last list `questions` in an answer, and the answer without any such list.
 ///
-/// An entry is a call, or a pair of a call and a similar one. A call is written as `dict(…)`, or as a call of the function
-/// `name`, which has these `parameters`.
+/// An entry is a call, or a pair of a call and a similar one. A call is written as `dict(…)`, or as a call of the
+/// function `name`, which has these `parameters`.
 pub fn questions_in(answer: &str, name: &str, parameters: &[String]) -> (Vec<Vec<Call>>, String) {
     let mut questions = Vec::new();
     let mut rest_of_answer = answer.to_owned();
@@ -73,7 +73,7 @@ mod tests {
             "```python\ndef f(a, b): pass\nquestions = [(f(1, b='x'), dict(a=2)), {'a': 3}, 4, f(1, 2, 3)]\n```";
         let (questions, rest) = questions_in(answer, "f", &["a".into(), "b".into()]);
         let texts: Vec<Vec<_>> =
-            questions.iter().map(|it| it.iter().map(|it| keyword_arguments(it)).collect()).collect();
+            questions.iter().map(|calls| calls.iter().map(|call| keyword_arguments(call)).collect()).collect();
         assert_eq!(texts, [vec!["a=1, b='x'", "a=2"], vec!["a=3"]]);
         assert_eq!(rest, "```python\ndef f(a, b): pass\n\n```");
     }

@@ -10,7 +10,8 @@ pub fn examples_code(entries: impl IntoIterator<Item = impl Display>) -> String 
     format!("examples = [\n{lines}]\n")
 }
 
-/// Writes a [`records::Call`] as a dict: `{'a': 1, 'b': 'x'}`. An argument with the name `**` is unpacked into the dict.
+/// Writes a [`records::Call`] as a dict: `{'a': 1, 'b': 'x'}`. An argument with the name `**` is unpacked into the
+/// dict.
 pub fn dict_of(call: &[(String, String)]) -> String {
     let item = |(name, source): &(String, String)| match name.as_str() {
         "**" => format!("**{source}"),
@@ -19,8 +20,8 @@ pub fn dict_of(call: &[(String, String)]) -> String {
     format!("{{{}}}", call.iter().map(item).collect::<Vec<_>>().join(", "))
 }
 
-/// Writes a [`records::Call`] as it stands between parentheses: `a=1, b='x'`. An argument with the name `*` is the list of
-/// the positional arguments, and is written without its name and its brackets.
+/// Writes a [`records::Call`] as it stands between parentheses: `a=1, b='x'`. An argument with the name `*` is the list
+/// of the positional arguments, and is written without its name and its brackets.
 pub fn keyword_arguments(call: &[(String, String)]) -> String {
     let capacity = call.iter().map(|(name, source)| name.len() + "=".len() + source.len() + ", ".len()).sum();
     let mut text = String::with_capacity(capacity);

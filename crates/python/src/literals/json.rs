@@ -6,8 +6,8 @@ use serde_json::Value;
 use super::Literal;
 use crate::with_module;
 
-/// Returns the value of a Python literal as JSON. Unlike [`Literal`], this accepts unsigned integers of 64 bits, and reads
-/// `nan` as null.
+/// Returns the value of a Python literal as JSON. Unlike [`Literal`], this accepts unsigned integers of 64 bits, and
+/// reads `nan` as null.
 pub fn parse_as_json(source: &str) -> Option<Value> {
     let value = with_module(source.trim(), |module| match &module.statements[..] {
         [only] => value_of(&only.node.as_expr_stmt()?.value),

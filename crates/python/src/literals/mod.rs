@@ -1,6 +1,7 @@
 //! Reads and writes Python literals and the output of `repr`.
 //!
-//! - [`repr`] works on the output of `repr` as text. An object may have any text as its `repr`, so it is read token by token.
+//! - [`repr`] works on the output of `repr` as text. An object may have any text as its `repr`, so it is read token by
+//!   token.
 //! - [`Literal`] is the value of a literal, which can be changed and written again.
 //! - [`strings`] reads and writes string literals.
 

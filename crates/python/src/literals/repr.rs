@@ -1,5 +1,5 @@
-//! Compares Python values by their `repr`. An object may have any text as its `repr`, so the text is not parsed. The module
-//! `tokens` reads it token by token, and `rewrite` gives equal values the same text.
+//! Compares Python values by their `repr`. An object may have any text as its `repr`, so the text is not parsed. The
+//! module `tokens` reads it token by token, and `rewrite` gives equal values the same text.
 
 mod rewrite;
 mod tokens;
@@ -50,7 +50,8 @@ impl Value {
         left == right
     }
 
-    /// Whether the value contains a memory address, as in `<object object at 0x7f…>`. An address in a string does not count.
+    /// Whether the value contains a memory address, as in `<object object at 0x7f…>`. An address in a string does not
+    /// count.
     pub fn has_address(&self) -> bool {
         let mut rest = self.canonical_repr();
         while let Some(token) = next_token(rest) {
@@ -65,8 +66,8 @@ impl Value {
     }
 }
 
-/// Whether both tokens are floats that differ at most by the tolerance. It is relative to the larger number, or absolute if
-/// both are below 1.
+/// Whether both tokens are floats that differ at most by the tolerance. It is relative to the larger number, or
+/// absolute if both are below 1.
 pub(crate) fn is_near(left: &str, right: &str, tolerance: f64) -> bool {
     let (Some(left), Some(right)) = (finite_float(left), finite_float(right)) else { return false };
     (left - right).abs() <= tolerance * left.abs().max(right.abs()).max(1.0)

@@ -19,7 +19,8 @@ pub fn length(text: &str) -> Option<usize> {
     }
 }
 
-/// Returns the value of a string literal, or `None` if the text is anything else, such as a literal with the prefix `b`.
+/// Returns the value of a string literal, or `None` if the text is anything else, such as a literal with the prefix
+/// `b`.
 pub fn value(literal: &str) -> Option<String> {
     let literal = literal.trim();
     if !literal.starts_with(['\'', '"']) || length(literal)? != literal.len() {

@@ -3,9 +3,8 @@
 use std::ops::Range;
 
 use ruff_python_ast::{Expr, Stmt};
-use ruff_text_size::Ranged;
 
-use super::syntax::{Nodes, first_name, function, last_name, variable};
+use super::syntax::{Nodes, byte_range, first_name, function, last_name, variable};
 use crate::with_module;
 
 /// The methods with which builtin collections change.
@@ -17,46 +16,69 @@ pub(crate) const CHANGING_METHODS: &[&str] = &[
 /// The functions of the standard library that change their first argument.
 pub(crate) const CHANGING_FUNCTIONS: &[&str] = &["heapify", "heappop", "heappush", "insort", "setattr", "shuffle"];
 
-/// How much work goes into printing: one for each call of `print`, and one for each operation in its arguments.
+/// Measures how much work goes into printing. Each call of `print` counts one, and so does each operation in its
+/// arguments.
 pub fn printing_work(program: &str) -> usize {
     let work = with_module(program, |module| {
-        let is_print = |it: &&Expr| match it.as_call_expr().map(|call| &*call.func) {
-            Some(Expr::Attribute(method)) => last_name(&method.value) == "stdout",
-            called => called.and_then(variable) == Some("print"),
-        };
-        let is_operation = |it: &&Expr| {
-            matches!(it, Expr::Call(_) | Expr::BinOp(_) | Expr::Subscript(_) | Expr::If(_) | Expr::FString(_))
-        };
-        let prints = Nodes::of_module(module).expressions.into_iter().filter(is_print);
-        prints.flat_map(|it| Nodes::of_expression(it).expressions).filter(is_operation).count()
+        let prints = Nodes::of_module(module).expressions.into_iter().filter(|expression| is_print(expression));
+        let parts = prints.flat_map(|print| Nodes::of_expression(print).expressions);
+        parts.filter(|part| is_operation(part)).count()
     });
     work.unwrap_or(0)
 }
 
-/// The bytes of the function's statements that change the value of one of these parameters in place.
+/// Whether the expression calls `print` or a method of `stdout`.
+fn is_print(expression: &Expr) -> bool {
+    let Expr::Call(call) = expression else { return false };
+    match &*call.func {
+        Expr::Attribute(method) => last_name(&method.value) == "stdout",
+        callee => variable(callee) == Some("print"),
+    }
+}
+
+fn is_operation(expression: &Expr) -> bool {
+    matches!(expression, Expr::Call(_) | Expr::BinOp(_) | Expr::Subscript(_) | Expr::If(_) | Expr::FString(_))
+}
+
+/// Returns the bytes of the function's statements that change the value of one of these parameters in place.
 pub fn changing_statements(program: &str, name: &str, parameters: &[&str]) -> Vec<Range<u32>> {
-    let is_parameter = |it: &Expr| parameters.contains(&first_name(it));
-    let is_part = |target: &Expr| match target {
-        Expr::Tuple(targets) => targets.elts.iter().any(|it| !it.is_name_expr() && is_parameter(it)),
-        _ => !target.is_name_expr() && is_parameter(target),
-    };
-    let is_changing_call = |it: &Expr| {
-        let is_one_of = |names: &[&str]| names.contains(&last_name(it));
-        it.as_call_expr().is_some_and(|call| {
-            is_one_of(CHANGING_METHODS) && is_parameter(&call.func)
-                || is_one_of(CHANGING_FUNCTIONS) && call.arguments.args.first().is_some_and(is_parameter)
-        })
-    };
-    let changes = |statement: &&Stmt| match statement {
-        Stmt::Assign(it) => it.targets.iter().any(is_part) || is_changing_call(&it.value),
-        Stmt::AugAssign(it) => is_parameter(&it.target),
-        Stmt::Delete(it) => it.targets.iter().any(is_part),
-        Stmt::Expr(it) => is_changing_call(&it.value),
-        _ => false,
-    };
-    let found = with_module(program, |module| {
-        let statements = Nodes::of(function(module, name)?.body.iter()).statements.into_iter().filter(changes);
-        Some(statements.map(|it| it.start().into()..it.end().into()).collect())
+    let ranges = with_module(program, |module| {
+        let statements = Nodes::of(&function(module, name)?.body).statements;
+        let changing = statements.into_iter().filter(|statement| changes_parameter(statement, parameters));
+        Some(changing.map(byte_range).collect())
     });
-    found.ok().flatten().unwrap_or_default()
+    ranges.ok().flatten().unwrap_or_default()
+}
+
+fn changes_parameter(statement: &Stmt, parameters: &[&str]) -> bool {
+    let changes_any = |targets: &[Expr]| targets.iter().any(|target| is_changing_target(target, parameters));
+    match statement {
+        Stmt::Assign(assign) => changes_any(&assign.targets) || is_changing_call(&assign.value, parameters),
+        Stmt::AugAssign(assign) => parameters.contains(&first_name(&assign.target)),
+        Stmt::Delete(delete) => changes_any(&delete.targets),
+        Stmt::Expr(expression) => is_changing_call(&expression.value, parameters),
+        _ => false,
+    }
+}
+
+/// Whether the target of an assignment or of `del` has an item or an attribute of a parameter, as in
+/// `a[0], b = b, a[0]`.
+fn is_changing_target(target: &Expr, parameters: &[&str]) -> bool {
+    let is_part_of_parameter = |target: &Expr| !target.is_name_expr() && parameters.contains(&first_name(target));
+    match target {
+        Expr::Tuple(targets) => targets.elts.iter().any(is_part_of_parameter),
+        single => is_part_of_parameter(single),
+    }
+}
+
+/// Whether the expression is a call such as `a.append(1)` or `heappush(a, 1)`, where `a` is one of the parameters.
+fn is_changing_call(expression: &Expr, parameters: &[&str]) -> bool {
+    let Expr::Call(call) = expression else { return false };
+    let callee = last_name(expression);
+    let starts_with_parameter = |operand: &Expr| parameters.contains(&first_name(operand));
+
+    let changes_receiver = CHANGING_METHODS.contains(&callee) && starts_with_parameter(&call.func);
+    let changes_argument =
+        CHANGING_FUNCTIONS.contains(&callee) && call.arguments.args.first().is_some_and(starts_with_parameter);
+    changes_receiver || changes_argument
 }

@@ -4,42 +4,55 @@ use ruff_python_ast::Expr;
 use ruff_text_size::{Ranged, TextRange};
 
 use super::syntax::{Nodes, first_name, last_name, variable};
-use crate::{AllowedImports, imports_of, with_module};
+use crate::{AllowedImports, Module, imports_of, with_module};
 
-const OF_SYS: [&str; 8] =
+/// The attributes of the module `sys` that differ between interpreters.
+const SYS_DETAILS: [&str; 8] =
     ["version", "version_info", "hexversion", "implementation", "executable", "prefix", "base_prefix", "getsizeof"];
 
-/// The first expression whose value depends on the interpreter, unless it is only compared.
+/// Returns the source of the first expression whose value depends on the interpreter. An expression inside a comparison
+/// does not count.
 pub fn interpreter_detail(program: &str) -> Option<String> {
-    let found = with_module(program, |module| {
+    let detail = with_module(program, |module| {
         let expressions = Nodes::of_module(module).expressions;
-        let is_builtin = |name: &str, place: TextRange| {
-            let statement = module.statements.iter().find(|it| it.node.range().contains_range(place));
-            statement.is_some_and(|it| it.facts().builtins.contains(name)) && !module.binds(name)
-        };
-        let is_detail = |expression: &Expr| match expression {
-            Expr::Call(call) => {
-                variable(&call.func).is_some_and(|name| matches!(name, "id" | "dir") && is_builtin(name, call.range()))
-            }
-            _ => first_name(expression).trim_start_matches('_') == "sys" && OF_SYS.contains(&last_name(expression)),
-        };
         let is_compared = |inner: &Expr| {
-            expressions.iter().any(|it| it.is_compare_expr() && it.range().contains_range(inner.range()))
+            expressions.iter().any(|outer| outer.is_compare_expr() && outer.range().contains_range(inner.range()))
         };
-        expressions.iter().find(|it| is_detail(it) && !is_compared(it)).map(|it| program[it.range()].to_owned())
+
+        let detail = expressions
+            .iter()
+            .find(|expression| depends_on_interpreter(module, expression) && !is_compared(expression))?;
+        Some(program[detail.range()].to_owned())
     });
-    found.ok().flatten()
+    detail.ok().flatten()
 }
 
-/// The module with which a program scrambles its results, if any: `random` or `hashlib`.
+fn depends_on_interpreter(module: &Module, expression: &Expr) -> bool {
+    match expression {
+        Expr::Call(call) => match variable(&call.func) {
+            Some(name @ ("id" | "dir")) => means_builtin(module, name, call.range()),
+            _ => false,
+        },
+        _ => first_name(expression).trim_start_matches('_') == "sys" && SYS_DETAILS.contains(&last_name(expression)),
+    }
+}
+
+/// Whether `name` means the builtin in the top-level statement around `range`, and not a variable of the program.
+fn means_builtin(module: &Module, name: &str, range: TextRange) -> bool {
+    let enclosing = module.statements.iter().find(|statement| statement.node.range().contains_range(range));
+    enclosing.is_some_and(|statement| statement.facts().builtins.contains(name)) && !module.binds(name)
+}
+
+/// Returns `random` or `hashlib` if the program imports that module, with which it can scramble its results.
 pub fn scrambling_module(program: &str) -> Option<&'static str> {
-    let found = with_module(program, |module| {
-        let imports =
-            Nodes::of_module(module).statements.into_iter().flat_map(|it| imports_of(it, &AllowedImports::all()));
-        let names: Vec<String> = imports.map(|(_, import)| import.full_name()).collect();
-        ["random", "hashlib"]
-            .into_iter()
-            .find(|module| names.iter().any(|name| name.split('.').any(|it| it == *module)))
+    let scrambler = with_module(program, |module| {
+        let statements = Nodes::of_module(module).statements;
+        let imports = statements.into_iter().flat_map(|statement| imports_of(statement, &AllowedImports::all()));
+        let dotted_names: Vec<String> = imports.map(|(_, import)| import.full_name()).collect();
+
+        let is_imported =
+            |wanted: &&str| dotted_names.iter().flat_map(|name| name.split('.')).any(|part| part == *wanted);
+        ["random", "hashlib"].into_iter().find(is_imported)
     });
-    found.ok().flatten()
+    scrambler.ok().flatten()
 }

@@ -1,106 +1,210 @@
-//! Lets an answer use the tables that its prompt gives.
+//! Lets an answer use the tables that its prompt gives. A *table* is a literal that the prompt's code assigns to a
+//! name, such as `PRICES = {'a': 1, 'b': 2}`.
 
-use ruff_python_ast::{Expr, ExprDictComp, ExprGenerator, ExprListComp, ExprSetComp, Stmt};
+use ruff_python_ast::{Expr, ExprDictComp, ExprGenerator, ExprListComp, ExprSetComp, Stmt, StmtFunctionDef};
 use ruff_source_file::LineRanges;
 use ruff_text_size::{Ranged, TextRange};
 
 use super::{
+    editing::{Replacement, edited, removal, rewritten},
     layout::arranged,
-    syntax::{Names, Nodes, assignment, edited, is_remark, last_name, name_tokens, rewritten, variable},
+    syntax::{Names, Nodes, VariableAssignment, assignment, is_remark, last_name, name_tokens, variable},
 };
 use crate::{Module, literals::Literal, with_module};
 
-/// The program without copies of the tables that `given` defines for it. They stand at the top, and the functions use
-/// their names. A table that a function may change stays where it is.
+/// The methods that only read a collection.
+const READING_METHODS: [&str; 6] = ["count", "get", "index", "items", "keys", "values"];
+/// The functions that only read their arguments.
+const READING_FUNCTIONS: &str = "cycle dict enumerate join len list max min reversed set sorted sum tuple zip";
+
+/// Moves the tables that the code `given` defines out of the functions of `program`. Each table is then defined at the
+/// top level, and the functions use its name. A table that a function may change stays where it is.
 pub fn hoisted(program: &str, given: &str) -> String {
-    let tables = with_module(given, |module| {
-        let tables = module.statements.iter().filter_map(|it| Some((assignment(it.node)?, it.node.range())));
-        let table = |((name, value), range): ((&str, &Expr), TextRange)| {
-            Some((name.to_owned(), Literal::of(value)?, given[range].to_owned()))
-        };
-        tables.filter_map(table).collect::<Vec<_>>()
-    });
     let mut text = program.to_owned();
-    for (name, value, definition) in tables.unwrap_or_default() {
-        text = rewritten(&text, |module| with_table(module, &name, &value, &definition));
+    for table in tables_in(given) {
+        text = rewritten(&text, |module| with_table(module, &table));
     }
+
     if text == program { text } else { arranged(&text, &Names::new()) }
 }
 
-fn with_table(module: &Module, name: &str, value: &Literal, definition: &str) -> String {
-    let is_shared = matches!(value, Literal::Str(_) | Literal::Bytes(_) | Literal::Tuple(_));
-    let mut inner_collections = 0;
-    value.walk(&mut |it| {
-        inner_collections += usize::from(matches!(it, Literal::List(_) | Literal::Dict(_) | Literal::Set(_)))
-    });
-    // A row of a table is changed through a lookup, or through another name.
-    let changes_rows = |nodes: &Nodes| {
-        let is_store = |it: &&Expr| matches!(it, Expr::Subscript(it) if !it.ctx.is_load());
-        let changes = |it: &&Stmt| it.is_expr_stmt() && !is_remark(it) || it.is_aug_assign_stmt();
-        inner_collections > usize::from(!is_shared)
-            && (nodes.expressions.iter().any(is_store) || nodes.statements.iter().any(changes))
+struct GivenTable {
+    name: String,
+    value: Literal,
+    /// The source of the whole assignment.
+    definition: String,
+}
+
+impl GivenTable {
+    /// Whether the table itself cannot be changed. Its rows may still be.
+    fn is_immutable(&self) -> bool {
+        matches!(self.value, Literal::Str(_) | Literal::Bytes(_) | Literal::Tuple(_))
+    }
+
+    /// Whether the table contains a list, a dict or a set.
+    fn has_mutable_rows(&self) -> bool {
+        let mut collections = 0;
+        self.value.walk(&mut |value| {
+            if matches!(value, Literal::List(_) | Literal::Dict(_) | Literal::Set(_)) {
+                collections += 1;
+            }
+        });
+
+        // The walk also counts the table itself, if it is such a collection.
+        if self.is_immutable() { collections > 0 } else { collections > 1 }
+    }
+}
+
+fn tables_in(given: &str) -> Vec<GivenTable> {
+    let table_of = |statement: &Stmt| {
+        let (name, value) = assignment(statement)?;
+        Some(GivenTable {
+            name: name.to_owned(),
+            value: Literal::of(value)?,
+            definition: given[statement.range()].to_owned(),
+        })
     };
-    let (source, mut edits, mut first) = (module.source, Vec::new(), None);
-    for def in module.statements.iter().filter_map(|it| it.node.as_function_def_stmt()).filter(|_| !module.binds(name))
-    {
-        let nodes = Nodes::of(def.body.iter());
-        for literal in
-            nodes.expressions.iter().filter(|it| Literal::of(it).as_ref() == Some(value) && !changes_rows(&nodes))
-        {
-            let is_own = |it: &&&Stmt| assignment(it).is_some_and(|(_, value)| value.range() == literal.range());
-            let own = nodes.statements.iter().find(is_own).and_then(|it| Some((assignment(it)?.0, it.range())));
-            let Some((local, statement)) = own else {
-                if is_shared || only_read(&nodes, |it| it.range() == literal.range()) {
-                    edits.push((literal.range(), name.to_owned()));
-                    first = first.or(Some(def.range()));
-                }
-                continue;
-            };
-            let uses = || nodes.expressions.iter().filter(|it| variable(it) == Some(local));
-            let is_read = |it: &Expr| matches!(it, Expr::Name(it) if it.id == local && it.ctx.is_load());
-            let is_constant = !def.parameters.includes(local) && uses().filter(|it| !is_read(it)).count() == 1;
-            let lines = source.full_lines_range(statement);
-            let is_alone = source[lines].trim() == &source[statement]
-                && def.body.len() > 1
-                && def.body.iter().any(|it| it.range() == statement);
-            // An inner function may have a parameter of the same name.
-            let is_plain = name_tokens(module, def.range()).iter().filter(|it| it.0 == local).count() == uses().count();
-            if is_constant && is_plain && (is_shared || only_read(&nodes, is_read)) {
-                first = first.or(Some(def.range()));
-                if is_alone {
-                    edits.push((lines, String::new()));
-                    edits.extend(uses().filter(|it| is_read(it)).map(|it| (it.range(), name.to_owned())));
-                } else if local != name {
-                    edits.push((literal.range(), name.to_owned()));
-                }
+    let tables = with_module(given, |module| {
+        module.statements.iter().filter_map(|statement| table_of(statement.node)).collect()
+    });
+    tables.unwrap_or_default()
+}
+
+/// Replaces the copies of one table, and defines the table before the first function that has one.
+fn with_table(module: &Module, table: &GivenTable) -> String {
+    if module.binds(&table.name) {
+        return module.source.to_owned();
+    }
+
+    let mut edits = Vec::new();
+    let mut first_user = None;
+    for def in module.statements.iter().filter_map(|statement| statement.node.as_function_def_stmt()) {
+        let function = HoistingFunction { module, def, body: Nodes::of(&def.body), table };
+        for copy in function.copies_of_table() {
+            if let Some(replacements) = function.replacements_for(copy) {
+                edits.extend(replacements);
+                first_user.get_or_insert(def);
             }
         }
     }
-    let start = first.filter(|_| !edits.is_empty()).map(|def| TextRange::empty(source.line_start(def.start())));
-    edits.extend(start.map(|start| (start, format!("{definition}\n\n\n"))));
-    edited(source, edits)
+
+    if let Some(def) = first_user
+        && !edits.is_empty()
+    {
+        let before_function = TextRange::empty(module.source.line_start(def.start()));
+        edits.push((before_function, format!("{}\n\n\n", table.definition)));
+    }
+    edited(module.source, edits)
 }
 
-/// Whether these expressions are only looked into, so that one table can serve all calls.
-fn only_read(nodes: &Nodes, is_meant: impl Fn(&Expr) -> bool) -> bool {
-    const METHODS: [&str; 6] = ["count", "get", "index", "items", "keys", "values"];
-    const FUNCTIONS: &str = "cycle dict enumerate join len list max min reversed set sorted sum tuple zip";
-    let in_expressions = nodes.expressions.iter().copied().flat_map(|expression| match expression {
-        Expr::Subscript(it) if it.ctx.is_load() => vec![&*it.value],
-        Expr::Attribute(it) if METHODS.contains(&&*it.attr) => vec![&*it.value],
-        Expr::Compare(it) => it.comparators.iter().collect(),
-        Expr::Call(it) if FUNCTIONS.split(' ').any(|name| name == last_name(expression)) => {
-            it.arguments.args.iter().collect()
+/// A function out of which one table is moved.
+struct HoistingFunction<'m, 'a> {
+    module: &'m Module<'a>,
+    def: &'a StmtFunctionDef,
+    body: Nodes<'a>,
+    table: &'m GivenTable,
+}
+
+impl<'a> HoistingFunction<'_, 'a> {
+    /// Returns the literals in the function that equal the table. Returns none if the function may change a row of it.
+    fn copies_of_table(&self) -> Vec<&'a Expr> {
+        if self.table.has_mutable_rows() && self.may_change_something() {
+            return Vec::new();
+        }
+
+        let is_copy = |expression: &&Expr| Literal::of(expression).as_ref() == Some(&self.table.value);
+        self.body.expressions.iter().copied().filter(is_copy).collect()
+    }
+
+    /// Whether the function may change any value in place. A row of a table can be changed through a lookup or through
+    /// another name, so it is not enough to look at the uses of the table.
+    fn may_change_something(&self) -> bool {
+        let writes_item = |expression: &&Expr| expression.as_subscript_expr().is_some_and(|item| !item.ctx.is_load());
+        let has_effect = |statement: &&Stmt| match statement {
+            Stmt::Expr(_) => !is_remark(statement),
+            other => other.is_aug_assign_stmt(),
+        };
+        self.body.expressions.iter().any(writes_item) || self.body.statements.iter().any(has_effect)
+    }
+
+    /// Returns the edits that make the function use the table in place of `copy`, or `None` if that is not safe.
+    fn replacements_for(&self, copy: &Expr) -> Option<Vec<Replacement>> {
+        if let Some(assignment) = self.body.assignment_of(copy) {
+            return self.replacements_for_variable(copy, assignment);
+        }
+
+        let is_safe = self.table.is_immutable() || self.only_reads(&[copy]);
+        is_safe.then(|| vec![self.name_in_place_of(copy)])
+    }
+
+    /// Handles a copy that the function assigns to a local variable.
+    fn replacements_for_variable(&self, copy: &Expr, assignment: VariableAssignment) -> Option<Vec<Replacement>> {
+        let local = assignment.variable;
+        let uses = self.body.expressions.iter().copied().filter(|expression| variable(expression) == Some(local));
+        let (reads, writes): (Vec<&Expr>, Vec<&Expr>) =
+            uses.partition(|expression| expression.as_name_expr().is_some_and(|name| name.ctx.is_load()));
+
+        let is_assigned_once = writes.len() == 1 && !self.def.parameters.includes(local);
+        // The name may also occur in other roles, for example as a parameter of an inner function.
+        let occurrences = name_tokens(self.module, self.def.range()).iter().filter(|token| token.name == local).count();
+        let has_other_role = occurrences != reads.len() + writes.len();
+        let may_change = !self.table.is_immutable() && !self.only_reads(&reads);
+        if !is_assigned_once || has_other_role || may_change {
+            return None;
+        }
+
+        let mut edits = Vec::new();
+        if let Some(lines) = self.removable_lines(assignment.range) {
+            edits.push(removal(lines));
+            edits.extend(reads.into_iter().map(|read| self.name_in_place_of(read)));
+        } else if local != self.table.name {
+            edits.push(self.name_in_place_of(copy));
+        }
+        Some(edits)
+    }
+
+    fn name_in_place_of(&self, expression: &Expr) -> Replacement {
+        (expression.range(), self.table.name.clone())
+    }
+
+    /// Returns the lines of a statement, if it has them to itself and is one of several directly in the function's
+    /// body.
+    fn removable_lines(&self, statement: TextRange) -> Option<TextRange> {
+        let source = self.module.source;
+        let lines = source.full_lines_range(statement);
+
+        let has_lines_to_itself = source[lines].trim() == &source[statement];
+        let is_directly_in_body = self.def.body.iter().any(|other| other.range() == statement);
+        (has_lines_to_itself && is_directly_in_body && self.def.body.len() > 1).then_some(lines)
+    }
+
+    /// Whether the function only looks into the values of these expressions, so that one table can serve all calls.
+    fn only_reads(&self, expressions: &[&Expr]) -> bool {
+        let in_expressions = self.body.expressions.iter().copied().flat_map(operands_that_are_only_read);
+        let in_loops = self.body.statements.iter().filter_map(|statement| Some(&*statement.as_for_stmt()?.iter));
+        let only_read: Vec<TextRange> = in_expressions.chain(in_loops).map(Ranged::range).collect();
+
+        expressions.iter().all(|expression| only_read.contains(&expression.range()))
+    }
+}
+
+/// Returns the operands that an expression only looks into, such as the `table` of `table[key]` or of `len(table)`.
+fn operands_that_are_only_read(expression: &Expr) -> Vec<&Expr> {
+    match expression {
+        Expr::Subscript(item) if item.ctx.is_load() => vec![&*item.value],
+        Expr::Attribute(method) if READING_METHODS.contains(&method.attr.as_str()) => vec![&*method.value],
+        Expr::Compare(comparison) => comparison.comparators.iter().collect(),
+        Expr::Call(call) if READING_FUNCTIONS.split(' ').any(|name| name == last_name(expression)) => {
+            call.arguments.args.iter().collect()
         }
         Expr::ListComp(ExprListComp { generators, .. })
         | Expr::SetComp(ExprSetComp { generators, .. })
         | Expr::DictComp(ExprDictComp { generators, .. })
-        | Expr::Generator(ExprGenerator { generators, .. }) => generators.iter().map(|it| &it.iter).collect(),
+        | Expr::Generator(ExprGenerator { generators, .. }) => {
+            generators.iter().map(|generator| &generator.iter).collect()
+        }
         _ => Vec::new(),
-    });
-    let in_loops = nodes.statements.iter().filter_map(|it| Some(&*it.as_for_stmt()?.iter));
-    let read: Vec<&Expr> = in_expressions.chain(in_loops).collect();
-    nodes.expressions.iter().filter(|it| is_meant(it)).all(|it| read.iter().any(|other| other.range() == it.range()))
+    }
 }
 
 #[cfg(test)]

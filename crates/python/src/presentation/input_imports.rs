@@ -1,107 +1,97 @@
-//! The imports with which a model builds its inputs, and those that printed values need.
+//! Chooses the imports with which a model builds its inputs, and those that printed results need.
 //!
-//! A sample has one namespace for its program and its inputs. So no import of the inputs may rebind a name of the program.
+//! A sample has one namespace for its program and its inputs. So no import of the inputs may rebind a name of the
+//! program.
 
 use ruff_python_ast::Expr;
 use ruff_text_size::Ranged;
 
 use super::{
-    imported::{Imported, written},
+    editing::{Replacement, edited, rewritten},
+    imported::{GlobalNames, ImportItem, import_statements},
     readable::allowed_imports_in,
-    syntax::{Names, Nodes, edited, mentioned, rewritten},
+    syntax::{Names, Nodes, mentioned},
 };
-use crate::{AllowedImports, Module, statement::is_import, with_module};
+use crate::{AllowedImports, Module, with_module};
 
-/// The names under which the sandbox prints the values of these packages.
+/// Some packages, each with the alias under which the sandbox prints its values.
 const PRINTED_PACKAGES: [(&str, &str); 2] = [("numpy", "np"), ("pandas", "pd")];
 
-/// What the global names of a program stand for.
-#[derive(Default)]
-struct Namespace {
-    imports: Vec<Imported>,
-    other_names: Names,
-}
-
-impl Namespace {
-    fn of(program: &str) -> Self {
-        let read = |module: &Module| {
-            let others = module.statements.iter().filter(|statement| !is_import(statement.node));
-            let other_names = others.flat_map(|statement| statement.bound_names(program)).map(str::to_owned).collect();
-            Self { imports: Imported::all(module), other_names }
-        };
-        with_module(program, read).unwrap_or_default()
-    }
-
-    fn clashes_with(&self, import: &Imported) -> bool {
-        self.other_names.contains(import.bound()) || self.imports.iter().any(|own| own.clashes_with(import))
-    }
-}
-
-/// The imports in a model's `answer` that the inputs of `program` may use. Besides harmless standard modules, these are
-/// the `packages` and the modules that the program imports itself.
+/// Returns the imports in a model's `answer` that the inputs of `program` may use. Besides harmless standard modules,
+/// these are the `packages` and the modules that the program imports itself.
 pub fn imports_of_inputs<'p>(answer: &str, program: &str, packages: impl Iterator<Item = &'p str>) -> String {
-    let namespace = Namespace::of(program);
+    let globals = GlobalNames::of(program);
     let mut modules: Vec<String> = packages.map(str::to_owned).collect();
-    modules.extend(namespace.imports.iter().map(|import| import.module().to_owned()));
+    modules.extend(globals.imports.iter().map(|import| import.module().to_owned()));
 
     let allowed = allowed_imports_in(answer, &AllowedImports::new(&modules, true));
-    let imports = with_module(&allowed, Imported::all).unwrap_or_default();
-    written(imports.into_iter().filter(|import| !namespace.clashes_with(import)))
+    let imports = with_module(&allowed, ImportItem::all).unwrap_or_default();
+    import_statements(imports.into_iter().filter(|import| !globals.clashes_with(import)))
 }
 
-/// The imports that these printed `results` need, as far as `program` leaves their names free.
+/// Returns the imports that these printed `results` need, except those that would rebind a name of `program`.
 pub fn imports_of_results<'r>(results: impl Iterator<Item = &'r str>, program: &str) -> String {
     let names: Names = results.flat_map(mentioned).collect();
-    let used = PRINTED_PACKAGES.iter().filter(|(_, alias)| names.contains(*alias));
-    let mut imports: Vec<Imported> = used
-        .map(|(package, alias)| Imported { from: None, name: (*package).to_owned(), alias: Some((*alias).to_owned()) })
-        .collect();
-
-    if !imports.is_empty() {
-        let namespace = Namespace::of(program);
-        imports.retain(|import| !namespace.clashes_with(import));
+    let mut imports = Vec::new();
+    for (package, alias) in PRINTED_PACKAGES {
+        if names.contains(alias) {
+            imports.push(ImportItem { from: None, name: package.to_owned(), alias: Some(alias.to_owned()) });
+        }
     }
-    written(imports)
+
+    // Most results need no import, and then the program need not be parsed.
+    if !imports.is_empty() {
+        let globals = GlobalNames::of(program);
+        imports.retain(|import| !globals.clashes_with(import));
+    }
+    import_statements(imports)
 }
 
-/// The code `examples` without the imports that would rebind a name of `program`. It calls `__import__` in their place,
-/// which a sample then spells with the program's names.
+/// Removes the imports from the code `examples` that would rebind a name of `program`. Each use of such an import
+/// becomes a call of `__import__`. Later, [`readable_imports`](super::readable_imports) finds a free name for it.
 pub fn without_clashing_imports(examples: &str, program: &str) -> String {
     // Most inputs need not be parsed.
     if !examples.contains("import") {
         return examples.to_owned();
     }
 
-    let namespace = Namespace::of(program);
+    let globals = GlobalNames::of(program);
     rewritten(examples, |module| {
         let mut edits = Vec::new();
         for statement in module.statements.iter().map(|statement| statement.node) {
-            let (clashing, others): (Vec<_>, Vec<_>) =
-                Imported::of(statement).into_iter().partition(|import| namespace.clashes_with(import));
-            if !clashing.is_empty() {
-                edits.push((statement.range(), written(others).trim_end().to_owned()));
+            let (clashing, harmless): (Vec<_>, Vec<_>) =
+                ImportItem::of(statement).into_iter().partition(|import| globals.clashes_with(import));
+            if clashing.is_empty() {
+                continue;
             }
 
-            for import in clashing {
-                let names = Nodes::of_module(module).expressions.into_iter().filter_map(Expr::as_name_expr);
-                let uses = names.filter(|name| name.id == import.bound() && name.ctx.is_load());
-                edits.extend(uses.map(|name| (name.range, as_expression(&import))));
-            }
+            edits.push((statement.range(), import_statements(harmless).trim_end().to_owned()));
+            edits.extend(clashing.iter().flat_map(|import| inlined_uses(module, import)));
         }
         edited(examples, edits)
     })
 }
 
-/// An expression for what an import binds.
-fn as_expression(import: &Imported) -> String {
-    let module = import.module();
-    // `__import__('a.b')` returns `a`, which is also what `import a.b` binds.
-    let submodules = module.find('.').map_or("", |dot| &module[dot..]);
+/// Returns the edits that replace each use of an imported name with a call of `__import__`.
+fn inlined_uses(module: &Module, import: &ImportItem) -> Vec<Replacement> {
+    let names = Nodes::of_module(module).expressions.into_iter().filter_map(Expr::as_name_expr);
+    let uses = names.filter(|name| name.id == import.bound_name() && name.ctx.is_load());
+    uses.map(|name| (name.range, as_expression(import))).collect()
+}
 
-    match (&import.from, &import.alias) {
-        (Some(_), _) => format!("__import__('{module}'){submodules}.{}", import.name),
-        (None, Some(_)) => format!("__import__('{module}'){submodules}"),
-        (None, None) => format!("__import__('{module}')"),
+/// Writes an expression for what an import binds.
+fn as_expression(import: &ImportItem) -> String {
+    let module = import.module();
+    let package = format!("__import__('{module}')");
+
+    // `__import__('a.b')` returns `a`, which is also what `import a.b` binds. Other imports need `.b` behind it.
+    let submodules = module.find('.').map_or("", |dot| &module[dot..]);
+    if import.from.is_some() {
+        format!("{package}{submodules}.{}", import.name)
+    } else if import.alias.is_some() {
+        format!("{package}{submodules}")
+    } else {
+        package
     }
 }
 

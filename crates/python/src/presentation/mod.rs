@@ -1,16 +1,19 @@
-//! Prepares a program for a reader: what a prompt shows of it, and how its answer is written.
+//! Prepares a program for a reader: chooses what a prompt shows of it, and tidies the way its answer is written.
 //!
-//! No function here fails. A source that does not parse comes back unchanged, or gives an empty result. `name` means
-//! the last top-level function of that name.
+//! No function here fails. A source that does not parse comes back unchanged, or gives an empty result. A parameter
+//! `name` means the last top-level function of that name, which is called "the function" in the comments.
 
 pub(crate) mod annotations;
+mod blank_lines;
 mod constants;
+mod editing;
 pub(crate) mod effects;
 mod environment;
 mod given;
 mod hoist;
 mod imported;
 mod imports;
+mod inner_literals;
 mod input_imports;
 mod layout;
 mod names;

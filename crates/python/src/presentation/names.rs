@@ -1,83 +1,138 @@
-//! Chooses names for given code that no parameter and no local variable hides.
+//! Chooses names for the code that a prompt gives, so that no parameter and no local variable hides them.
 
-use ruff_python_ast::{Stmt, token::TokenKind};
+use ruff_python_ast::{Stmt, StmtFunctionDef, token::TokenKind};
 use ruff_text_size::{Ranged, TextRange};
 
-use super::syntax::{Names, assignment, edited, function, mentioned, name_tokens, reads, rewritten};
+use super::{
+    editing::{edited, rewritten},
+    syntax::{Names, assignment, function, mentioned, name_tokens, reads},
+};
 use crate::{Module, Statement, stdlib::is_builtin};
 
-/// All names in a program, except those of attributes.
+/// Returns all names in a program, except those of attributes.
 pub(super) fn all_names(module: &Module) -> Names {
-    module.statements.iter().flat_map(|it| name_tokens(module, it.node.range())).map(|it| it.0.to_owned()).collect()
+    let tokens = module.statements.iter().flat_map(|statement| name_tokens(module, statement.node.range()));
+    tokens.map(|token| token.name.to_owned()).collect()
 }
 
-/// Takes `base`, or else the first of `base_2`, `base_3`, … that is free.
-pub(super) fn free_name(base: &str, taken: &mut Names) -> String {
-    let mut names = std::iter::once(base.to_owned()).chain((2..usize::MAX).map(|number| format!("{base}_{number}")));
-    names.find(|name| !is_builtin(name) && taken.insert(name.clone())).unwrap_or_default()
+/// Returns the first of `base`, `base_2`, `base_3`, … that is neither a builtin nor `taken`, and adds it to `taken`.
+pub(super) fn take_free_name(base: &str, taken: &mut Names) -> String {
+    let mut name = base.to_owned();
+    let mut number = 1;
+    while is_builtin(&name) || taken.contains(&name) {
+        number += 1;
+        name = format!("{base}_{number}");
+    }
+
+    taken.insert(name.clone());
+    name
 }
 
 /// Renames the global variables and helpers that a parameter or a local variable of the function hides, so that an
 /// answer can use them. Names that the `examples` mention stay.
 pub fn unshadowed(program: &str, name: &str, examples: &[&str]) -> String {
     rewritten(program, |module| {
-        let def = function(module, name);
-        let own = def.and_then(|def| module.statements.iter().find(|it| it.node.range() == def.range()));
+        let Some(function_statement) = statement_of_function(module, name) else { return program.to_owned() };
         let mut edits = Vec::new();
+        // Most programs hide nothing, so the taken names are collected only when they are needed.
         let mut taken = None;
+
         for definition in &module.statements {
-            let (old, base) = match (definition.node, assignment(definition.node)) {
-                (_, Some((variable, _))) => (variable, variable.to_uppercase()),
-                (Stmt::FunctionDef(helper), _) if helper.name.as_str() != name => {
-                    (helper.name.as_str(), helper.name.to_string())
-                }
-                _ => continue,
-            };
-            let Some(own) = own.filter(|it| it.facts().local_names.iter().any(|it| it == old)) else { continue };
-            let in_examples: Names = examples.iter().flat_map(|it| mentioned(it)).collect();
-            if let Some(places) = global_places(module, old, definition, own).filter(|_| !in_examples.contains(old)) {
-                let new = free_name(&base, taken.get_or_insert_with(|| &all_names(module) | &in_examples));
-                edits.extend(places.into_iter().map(|it| (it, new.clone())));
+            let Some((old_name, preferred_name)) = old_and_preferred_name(definition.node, name) else { continue };
+            if !has_local(function_statement, old_name) {
+                continue;
+            }
+
+            let in_examples: Names = examples.iter().flat_map(|example| mentioned(example)).collect();
+            if let Some(ranges) = global_occurrences(module, old_name, definition, function_statement)
+                && !in_examples.contains(old_name)
+            {
+                let taken = taken.get_or_insert_with(|| &all_names(module) | &in_examples);
+                let new_name = take_free_name(&preferred_name, taken);
+                edits.extend(ranges.into_iter().map(|range| (range, new_name.clone())));
             }
         }
         edited(program, edits)
     })
 }
 
-/// The places where `name` means what `definition` binds. `None` if a statement uses it in two meanings. The exception
-/// is the function `own`, whose defaults and decorators are global.
-fn global_places<'a>(
+fn statement_of_function<'m, 'a>(module: &'m Module<'a>, name: &str) -> Option<&'m Statement<'a>> {
+    let def = function(module, name)?;
+    module.statements.iter().find(|statement| statement.node.range() == def.range())
+}
+
+/// If the statement defines a variable or a helper, returns its name and the base for a new name. A variable is renamed
+/// in uppercase.
+fn old_and_preferred_name<'a>(statement: &'a Stmt, function_name: &str) -> Option<(&'a str, String)> {
+    if let Some((variable, _)) = assignment(statement) {
+        return Some((variable, variable.to_uppercase()));
+    }
+
+    let helper = statement.as_function_def_stmt().filter(|def| def.name.as_str() != function_name)?;
+    Some((helper.name.as_str(), helper.name.to_string()))
+}
+
+fn has_local(statement: &Statement, name: &str) -> bool {
+    statement.facts().local_names.iter().any(|local| local == name)
+}
+
+/// Returns the ranges where `name` means the global that `definition` binds. Returns `None` if renaming these is not
+/// safe, because the name is bound twice, or a statement may use it in two meanings.
+fn global_occurrences<'a>(
     module: &Module<'a>,
     name: &str,
     definition: &Statement<'a>,
-    own: &Statement<'a>,
+    function_statement: &Statement<'a>,
 ) -> Option<Vec<TextRange>> {
-    let mut places = Vec::new();
+    let mut ranges = Vec::new();
     for statement in &module.statements {
-        let in_range = |range| name_tokens(module, range).into_iter().filter(|it| it.0 == name).map(|it| it.1);
         let is_definition = std::ptr::eq(statement, definition);
         if !is_definition && statement.bound_names(module.source).contains(&name) {
             return None;
         }
-        let found: Vec<TextRange> = match statement.node {
-            _ if !is_definition && !reads(statement).contains(name) => continue,
-            Stmt::FunctionDef(def) if std::ptr::eq(statement, own) => {
-                // Otherwise only an inner scope binds the name, and the body may read the global one.
-                def.parameters.includes(name).then_some(())?;
-                let parameters = def.parameters.iter().flat_map(|it| it.default().into_iter().chain(it.annotation()));
-                let header =
-                    parameters.chain(def.decorator_list.iter().map(|it| &it.expression)).chain(def.returns.as_deref());
-                header.flat_map(|it| in_range(it.range())).collect()
+        if !is_definition && !reads(statement).contains(name) {
+            continue;
+        }
+
+        let in_statement = match statement.node {
+            Stmt::FunctionDef(def) if std::ptr::eq(statement, function_statement) => {
+                global_occurrences_in_header(module, def, name)?
             }
-            _ if statement.facts().local_names.iter().any(|it| it == name) => return None,
-            node => in_range(node.range()).collect(),
+            _ if has_local(statement, name) => return None,
+            node => occurrences(module, name, node.range()),
         };
-        let is_keyword =
-            |it: &TextRange| module.tokens.after(it.end()).first().is_some_and(|it| it.kind() == TokenKind::Equal);
-        if found.iter().skip(usize::from(is_definition)).any(is_keyword) {
+
+        // A name before `=` may be the keyword of an argument. Only the target of the definition is known not to be
+        // one.
+        let mut uses = in_statement.iter().skip(if is_definition { 1 } else { 0 });
+        if uses.any(|range| is_followed_by_equals(module, *range)) {
             return None;
         }
-        places.extend(found);
+        ranges.extend(in_statement);
     }
-    Some(places)
+    Some(ranges)
+}
+
+/// Returns the occurrences of `name` in the defaults, annotations and decorators of a function, where it is global.
+///
+/// Returns `None` unless the name is a parameter. If only an inner scope binds it, the body may read the global as
+/// well.
+fn global_occurrences_in_header(module: &Module, def: &StmtFunctionDef, name: &str) -> Option<Vec<TextRange>> {
+    if !def.parameters.includes(name) {
+        return None;
+    }
+
+    let in_parameters =
+        def.parameters.iter().flat_map(|parameter| parameter.default().into_iter().chain(parameter.annotation()));
+    let decorators = def.decorator_list.iter().map(|decorator| &decorator.expression);
+    let expressions = in_parameters.chain(decorators).chain(def.returns.as_deref());
+    Some(expressions.flat_map(|expression| occurrences(module, name, expression.range())).collect())
+}
+
+fn occurrences(module: &Module, name: &str, range: TextRange) -> Vec<TextRange> {
+    name_tokens(module, range).into_iter().filter(|token| token.name == name).map(|token| token.range).collect()
+}
+
+fn is_followed_by_equals(module: &Module, range: TextRange) -> bool {
+    module.tokens.after(range.end()).first().is_some_and(|next| next.kind() == TokenKind::Equal)
 }

@@ -1,11 +1,12 @@
-//! Gives the parameters of a function names that say nothing.
+//! Masks the parameters of a function: gives them names that say nothing about their meaning.
 
-use ruff_python_ast::{self as ast, Expr, Stmt};
+use ruff_python_ast::{self as ast, Expr, Stmt, StmtFunctionDef};
 use ruff_text_size::{Ranged, TextRange};
 
 use super::{
+    editing::{Replacement, edited},
     names::all_names,
-    syntax::{Nodes, edited, function, name_tokens, variable},
+    syntax::{Nodes, function, name_tokens, variable},
 };
 use crate::{Module, with_module};
 
@@ -14,18 +15,31 @@ use crate::{Module, with_module};
 pub struct Renames(Vec<(String, String)>);
 
 impl Renames {
-    fn new_name(&self, old: &str) -> Option<String> {
-        self.0.iter().find(|(name, _)| name == old).map(|(_, new)| new.clone())
+    /// Gives the parameters the names `arg1`, `arg2` and so on.
+    fn numbered(def: &StmtFunctionDef) -> Self {
+        let old_names = def.parameters.iter().map(|parameter| parameter.name().to_string());
+        let new_names = (1..).map(|number| format!("arg{number}"));
+        Self(old_names.zip(new_names).collect())
     }
 
-    fn of_keywords(&self, call: &ast::ExprCall) -> Vec<(TextRange, String)> {
+    /// Returns each old name with its new name.
+    fn pairs(&self) -> impl Iterator<Item = &(String, String)> {
+        self.0.iter()
+    }
+
+    fn new_name(&self, old: &str) -> Option<String> {
+        self.pairs().find(|(name, _)| name == old).map(|(_, new)| new.clone())
+    }
+
+    /// Returns the edits that rename the keywords of a call.
+    fn in_keywords(&self, call: &ast::ExprCall) -> Vec<Replacement> {
         let names = call.arguments.keywords.iter().filter_map(|keyword| keyword.arg.as_ref());
         names.filter_map(|name| Some((name.range(), self.new_name(name)?))).collect()
     }
 
-    /// A generator that returns the new names, from one that returns the old ones.
+    /// Wraps a generator of calls that returns the old names, so that it returns the new ones.
     pub fn in_generator(&self, generator: &str) -> String {
-        let pairs: Vec<_> = self.0.iter().map(|(old, new)| (old.clone(), format!("'{new}'"))).collect();
+        let pairs: Vec<_> = self.pairs().map(|(old, new)| (old.clone(), format!("'{new}'"))).collect();
         format!(
             "{}\n\n\ndef generate(rng, unmasked=generate):\n    names = {}\n    \
              return {{names.get(name, name): value for name, value in unmasked(rng).items()}}\n",
@@ -36,67 +50,92 @@ impl Renames {
 
     /// Renames the parameters in a sentence, where they stand in backticks.
     pub fn in_sentence(&self, sentence: &str) -> String {
-        let renamed = |(at, part): (usize, &str)| match at % 2 {
-            0 => part.to_owned(),
-            _ => self.new_name(part).unwrap_or_else(|| part.to_owned()),
-        };
-        sentence.split('`').enumerate().map(renamed).collect::<Vec<_>>().join("`")
+        let mut parts = Vec::new();
+        for (index, part) in sentence.split('`').enumerate() {
+            let is_in_backticks = index % 2 == 1;
+            let new_name = if is_in_backticks { self.new_name(part) } else { None };
+            parts.push(new_name.unwrap_or_else(|| part.to_owned()));
+        }
+        parts.join("`")
     }
 
-    /// Renames the keywords in the arguments of a call, such as `year=4`. `None` if they do not parse.
+    /// Renames the keywords in the arguments of a call, such as `year=4`. Returns `None` if the arguments do not parse.
     pub fn in_arguments(&self, arguments: &str) -> Option<String> {
         let source = format!("f({arguments}\n)");
         let renamed = with_module(&source, |module| {
             let call = module.statements.first()?.node.as_expr_stmt()?.value.as_call_expr()?;
-            Some(edited(&source, self.of_keywords(call)))
+            Some(edited(&source, self.in_keywords(call)))
         });
-        Some(renamed.ok()??.strip_prefix("f(")?.strip_suffix("\n)")?.to_owned())
+
+        let call = renamed.ok().flatten()?;
+        Some(call.strip_prefix("f(")?.strip_suffix("\n)")?.to_owned())
     }
 }
 
-/// Renames the parameters to `arg1`, `arg2` and so on. `None` if that could change what the program does.
+/// Renames the parameters to `arg1`, `arg2` and so on. Returns `None` if that could change what the program does.
 pub fn with_masked_parameters(program: &str, name: &str) -> Option<(String, Renames)> {
     with_module(program, |module| mask(module, name)).ok()?
 }
 
 fn mask(module: &Module, name: &str) -> Option<(String, Renames)> {
     let def = function(module, name)?;
-    let numbered = def.parameters.iter().zip(1..).map(|(it, number)| (it.name().to_string(), format!("arg{number}")));
-    let (renames, taken, body) = (Renames(numbered.collect()), all_names(module), Nodes::of(&def.body));
-    let is_taken = |(old, new): &(String, String)| old != new && taken.contains(new);
-    if renames.0.iter().any(is_taken) || depends_on_names(&body) {
+    let renames = Renames::numbered(def);
+    let body = Nodes::of(&def.body);
+
+    let taken = all_names(module);
+    let has_taken_name = renames.pairs().any(|(old, new)| old != new && taken.contains(new));
+    if has_taken_name || depends_on_names(&body) {
         return None;
     }
-    // Inner functions may reuse a name, and then get the new one too.
-    let inner: Vec<&str> =
-        body.statements.iter().filter_map(|it| Some(it.as_function_def_stmt()?.name.as_str())).collect();
-    let (mut edits, mut other_keywords) = (Vec::new(), Vec::new());
+
+    let mut edits = Vec::new();
+    // The keywords for other functions stay, even if they are spelled like a parameter.
+    let mut kept_keywords: Vec<TextRange> = Vec::new();
     for call in Nodes::of_module(module).expressions.into_iter().filter_map(Expr::as_call_expr) {
-        let is_inner = |callee: &str| inner.contains(&callee) && def.range().contains_range(call.range());
-        if variable(&call.func).is_some_and(|callee| callee == name || is_inner(callee)) {
-            edits.extend(renames.of_keywords(call));
+        let keyword_edits = renames.in_keywords(call);
+        if calls_masked_function(call, def, &body) {
+            edits.extend(keyword_edits);
         } else {
-            other_keywords.extend(renames.of_keywords(call).into_iter().map(|(range, _)| range));
+            kept_keywords.extend(keyword_edits.into_iter().map(|(range, _)| range));
         }
     }
-    // Defaults and annotations read the module's names, so the header changes only where it declares a parameter.
+
     let body_start = def.body.first()?.start();
-    let is_use = |(_, range): &(&str, TextRange)| range.start() >= body_start && !other_keywords.contains(range);
-    let declared = def.parameters.iter().map(|it| (it.name().as_str(), it.name().range()));
-    let places = name_tokens(module, def.range()).into_iter().filter(is_use).chain(declared);
-    edits.extend(places.filter_map(|(old, range)| Some((range, renames.new_name(old)?))));
+    for token in name_tokens(module, def.range()) {
+        if token.range.start() >= body_start && !kept_keywords.contains(&token.range) {
+            edits.extend(renames.new_name(token.name).map(|new_name| (token.range, new_name)));
+        }
+    }
+
+    // Defaults and annotations read the module's names, so the header changes only where it declares a parameter.
+    for declared in def.parameters.iter().map(|parameter| parameter.name()) {
+        edits.extend(renames.new_name(declared).map(|new_name| (declared.range(), new_name)));
+    }
     Some((edited(module.source, edits), renames))
 }
 
-/// Whether a name can become a text or an attribute, as in `f'{year=}'`.
+/// Whether the call goes to the function `def` or to one of its inner functions. A parameter of an inner function is
+/// renamed too if it has the name of a masked one.
+fn calls_masked_function(call: &ast::ExprCall, def: &StmtFunctionDef, body: &Nodes) -> bool {
+    let Some(callee) = variable(&call.func) else { return false };
+    if callee == def.name.as_str() {
+        return true;
+    }
+
+    let mut inner_functions = body.statements.iter().filter_map(|statement| statement.as_function_def_stmt());
+    def.range().contains_range(call.range()) && inner_functions.any(|inner| inner.name.as_str() == callee)
+}
+
+/// Whether the name of a variable can become a string, as in `f'{year=}'` and `locals()`, or an attribute of a class.
 fn depends_on_names(body: &Nodes) -> bool {
     let shows_names = |expression: &&Expr| match expression {
-        Expr::FString(text) => {
-            text.value.elements().any(|it| it.as_interpolation().is_some_and(|it| it.debug_text.is_some()))
+        Expr::FString(f_string) => {
+            let mut interpolations = f_string.value.elements().filter_map(|element| element.as_interpolation());
+            interpolations.any(|interpolation| interpolation.debug_text.is_some())
         }
         other => matches!(variable(other), Some("locals" | "vars" | "dir" | "eval" | "exec")),
     };
-    body.expressions.iter().any(shows_names) || body.statements.iter().any(|it| matches!(it, Stmt::ClassDef(_)))
+    body.expressions.iter().any(shows_names) || body.statements.iter().copied().any(Stmt::is_class_def_stmt)
 }
 
 #[cfg(test)]
@@ -118,7 +157,7 @@ mod tests {
             ),
         ];
         for (program, expected) in cases {
-            assert_eq!(with_masked_parameters(program, "f").map(|it| it.0).as_deref(), Some(expected));
+            assert_eq!(with_masked_parameters(program, "f").map(|(masked, _)| masked).as_deref(), Some(expected));
         }
         for body in ["f'{n=}'", "locals()", "n + arg1"] {
             assert_eq!(with_masked_parameters(&format!("def f(n): return {body}\n"), "f"), None, "{body}");

@@ -1,116 +1,163 @@
-//! Replaces `__import__` in examples by ordinary imports.
+//! Gives the examples of a sample ordinary import statements. They take the place of calls of `__import__`, or come
+//! from a model's answer.
 
 use ruff_python_ast::Expr;
 use ruff_text_size::{Ranged, TextRange};
 
 use super::{
-    imported::{Imported, written},
+    editing::{edited, rewritten},
+    imported::{GlobalNames, ImportItem, import_statements},
     imports::docstring_end,
     layout::arranged,
-    syntax::{Names, Nodes, edited, mentioned, rewritten, variable},
+    syntax::{Names, Nodes, mentioned, variable},
 };
-use crate::{AllowedImports, Module, imports_of, statement::is_import, stdlib::is_builtin, with_module};
+use crate::{AllowedImports, Module, imports_of, stdlib::is_builtin, with_module};
 
-/// People import names from these modules, rather than the module.
+/// People import names from these modules, rather than the module itself.
 const IMPORTED_FROM: [&str; 6] = ["collections", "decimal", "fractions", "pathlib", "types", "uuid"];
 
+/// An import statement with more lines is not found in a model's answer.
 const MAX_IMPORT_LINES: usize = 20;
 
-/// Rewrites `__import__('m').x` in `sources`. Returns the import lines that they need, also those of the program.
+/// Replaces each `__import__('m').x` in `sources` with `m.x` or `x`. Returns the import statements that the sources
+/// then need, including those that the program already has.
 pub fn readable_imports(program: &str, sources: &mut [String]) -> String {
-    let (mut imports, taken) = with_module(program, |module| {
-        let others = module.statements.iter().filter(|it| !is_import(it.node));
-        (Imported::all(module), others.flat_map(|it| it.bound_names(program)).map(str::to_owned).collect::<Names>())
-    })
-    .unwrap_or_default();
-    imports.retain(|it| !it.is_future() && !taken.contains(it.bound()));
+    let mut globals = GlobalNames::of(program);
+    globals.imports.retain(|import| !import.is_future() && !globals.defined.contains(import.bound_name()));
+
     for source in sources.iter_mut().filter(|source| source.contains("__import__")) {
-        // As arguments, both `1` and `a=1, b=2` parse.
-        let call = rewritten(&format!("f({source}\n)"), |module| {
-            let mut previous = None;
-            let edits = Nodes::of_module(module).expressions.into_iter().filter_map(|expression| {
-                let attribute = expression.as_attribute_expr();
-                let from = imported_module(attribute.map_or(expression, |it| &*it.value))?;
-                // The call in `__import__('m').x` was replaced together with its attribute.
-                if previous.replace(expression.start()) == Some(expression.start()) {
-                    return None;
-                }
-                Some((expression.range(), spelled(from, attribute.map(|it| it.attr.as_str()), &mut imports, &taken)?))
-            });
-            edited(module.source, edits.collect())
-        });
+        // As the arguments of a call, both `1` and `a=1, b=2` parse.
+        let call = rewritten(&format!("f({source}\n)"), |module| without_import_calls(module, &mut globals));
         *source = call["f(".len()..call.len() - "\n)".len()].to_owned();
     }
+
     let used: Names = sources.iter().flat_map(|source| mentioned(source)).collect();
-    written(imports.into_iter().filter(|it| used.contains(it.bound())))
+    import_statements(globals.imports.into_iter().filter(|import| used.contains(import.bound_name())))
 }
 
+/// Replaces the calls of `__import__` with names, and adds the imports for these names to `globals`.
+fn without_import_calls(module: &Module, globals: &mut GlobalNames) -> String {
+    let mut edits = Vec::new();
+    let mut previous_start = None;
+
+    for expression in Nodes::of_module(module).expressions {
+        let (call, attribute) = match expression {
+            Expr::Attribute(attribute) => (&*attribute.value, Some(attribute.attr.as_str())),
+            other => (other, None),
+        };
+        let Some(module_name) = imported_module(call) else { continue };
+
+        // The call in `__import__('m').x` comes directly after the whole expression, which has been handled.
+        if previous_start == Some(expression.start()) {
+            continue;
+        }
+        previous_start = Some(expression.start());
+
+        if let Some(spelling) = import_and_spell(module_name, attribute, globals) {
+            edits.push((expression.range(), spelling));
+        }
+    }
+    edited(module.source, edits)
+}
+
+/// Returns the `m` of `__import__('m')`.
 fn imported_module(expression: &Expr) -> Option<&str> {
-    let call =
-        expression.as_call_expr().filter(|it| variable(&it.func) == Some("__import__") && it.arguments.len() == 1)?;
+    let call = expression.as_call_expr()?;
+    if variable(&call.func) != Some("__import__") || call.arguments.len() != 1 {
+        return None;
+    }
     Some(call.arguments.args.first()?.as_string_literal_expr()?.value.to_str())
 }
 
-/// How to write a module or its attribute. Adds the import that this takes.
-fn spelled(module: &str, attribute: Option<&str>, imports: &mut Vec<Imported>, taken: &Names) -> Option<String> {
-    let whole = Imported { from: None, name: module.to_owned(), alias: None };
-    let mut choices = vec![whole.clone()];
-    // `__import__('a.b')` returns `a`, which only `import a.b` binds.
-    if !module.contains('.') {
-        choices.extend(attribute.map(|name| Imported {
-            from: Some(module.to_owned()),
-            name: name.to_owned(),
-            alias: None,
-        }));
-        if IMPORTED_FROM.contains(&module) {
-            choices.reverse();
-        }
-        let own = choices.iter().find_map(|choice| {
-            imports.iter().find(|it| it.from == choice.from && it.name == choice.name && !it.bound().starts_with('_'))
-        });
-        let aliased = Imported { alias: Some(format!("{module}_module")), ..whole };
-        choices = own.cloned().into_iter().chain(choices).chain([aliased]).collect();
+/// Adds an import for a module or its attribute to `globals`, and returns how code then refers to it. Returns `None` if
+/// all suitable names are taken.
+fn import_and_spell(module: &str, attribute: Option<&str>, globals: &mut GlobalNames) -> Option<String> {
+    let is_possible = |import: &ImportItem| !is_builtin(import.bound_name()) && !globals.clashes_with(import);
+    let chosen = ways_to_import(module, attribute, &globals.imports).into_iter().find(is_possible)?;
+
+    let spelling = match attribute {
+        Some(attribute) if chosen.from.is_none() => format!("{}.{attribute}", chosen.bound_name()),
+        _ => chosen.bound_name().to_owned(),
+    };
+    if !globals.imports.contains(&chosen) {
+        globals.imports.push(chosen);
     }
-    let chosen = choices.into_iter().find(|it| {
-        !taken.contains(it.bound()) && !is_builtin(it.bound()) && !imports.iter().any(|other| other.clashes_with(it))
-    })?;
-    if !imports.contains(&chosen) {
-        imports.push(chosen.clone());
-    }
-    Some(match attribute {
-        Some(attribute) if chosen.from.is_none() => format!("{}.{attribute}", chosen.bound()),
-        _ => chosen.bound().to_owned(),
-    })
+    Some(spelling)
 }
 
-/// Adds the import lines that the program lacks. It may be empty.
+/// Lists the imports that make a module or its attribute available, the best first.
+fn ways_to_import(module: &str, attribute: Option<&str>, present: &[ImportItem]) -> Vec<ImportItem> {
+    let whole_module = ImportItem { from: None, name: module.to_owned(), alias: None };
+    let mut ways = vec![whole_module.clone()];
+
+    // `__import__('a.b')` returns `a`, which only `import a.b` binds.
+    if module.contains('.') {
+        return ways;
+    }
+
+    if let Some(attribute) = attribute {
+        ways.push(ImportItem { from: Some(module.to_owned()), name: attribute.to_owned(), alias: None });
+    }
+    if IMPORTED_FROM.contains(&module) {
+        ways.reverse();
+    }
+
+    // An import that is already there is best, even under an alias, unless its name is private.
+    let already_there = ways.iter().find_map(|way| {
+        let imports_same = |import: &ImportItem| import.from == way.from && import.name == way.name;
+        present.iter().find(|import| imports_same(import) && !import.bound_name().starts_with('_'))
+    });
+    if let Some(import) = already_there {
+        ways.insert(0, import.clone());
+    }
+
+    ways.push(ImportItem { alias: Some(format!("{module}_module")), ..whole_module });
+    ways
+}
+
+/// Adds those of the `imports` that the program lacks. The program may be empty.
 pub fn with_imports(program: &str, imports: &str) -> String {
-    let wanted = with_module(imports, Imported::all).unwrap_or_default();
+    let wanted = with_module(imports, ImportItem::all).unwrap_or_default();
     rewritten(program, |module| {
-        let present = Imported::all(module);
-        let missing = written(wanted.iter().filter(|it| !present.contains(it)).cloned());
+        let present = ImportItem::all(module);
+        let missing = import_statements(wanted.iter().filter(|import| !present.contains(import)).cloned());
         if missing.is_empty() {
             return program.to_owned();
         }
-        let future = module.statements.iter().rfind(|it| Imported::of(it.node).iter().any(Imported::is_future));
-        let at = future.map_or_else(|| docstring_end(module), |it| it.node.end());
-        let kept = present.iter().chain(&wanted).map(|it| it.bound().to_owned()).collect();
-        arranged(&edited(program, vec![(TextRange::empty(at), format!("\n{missing}"))]), &kept)
+
+        // The docstring and the imports from `__future__` must stay first.
+        let mut nodes = module.statements.iter().map(|statement| statement.node);
+        let last_future_import = nodes.rfind(|node| ImportItem::of(node).iter().any(ImportItem::is_future));
+        let position = last_future_import.map_or_else(|| docstring_end(module), Ranged::end);
+        let extended = edited(program, vec![(TextRange::empty(position), format!("\n{missing}"))]);
+
+        let imported_names = present.iter().chain(&wanted).map(|import| import.bound_name().to_owned()).collect();
+        arranged(&extended, &imported_names)
     })
 }
 
-/// The allowed imports that start a line of a text, such as a model's answer. The rest of the text need not parse.
+/// Returns the allowed imports that start a line of a text, such as a model's answer. The rest of the text need not
+/// parse.
 pub fn allowed_imports_in(text: &str, allowed_imports: &AllowedImports) -> String {
-    let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1));
-    let statements = starts.map(|at| &text[at..]).filter(|it| it.starts_with("import ") || it.starts_with("from "));
-    let allowed = |module: &Module| {
-        let imports: Vec<_> = module.statements.iter().flat_map(|it| imports_of(it.node, allowed_imports)).collect();
-        if imports.iter().all(|(name, it)| it.is_allowed && *name != "*") { Imported::all(module) } else { Vec::new() }
+    let line_starts = std::iter::once(0).chain(text.match_indices('\n').map(|(newline, _)| newline + 1));
+
+    let mut imports = Vec::new();
+    for rest in line_starts.map(|start| &text[start..]) {
+        if rest.starts_with("import ") || rest.starts_with("from ") {
+            imports.extend(first_import_if_allowed(rest, allowed_imports));
+        }
+    }
+    import_statements(imports)
+}
+
+/// Reads the import statement with which `text` begins. The statement ends with the first line after which it parses.
+fn first_import_if_allowed(text: &str, allowed_imports: &AllowedImports) -> Vec<ImportItem> {
+    let read_if_allowed = |module: &Module| {
+        let mut imports = module.statements.iter().flat_map(|statement| imports_of(statement.node, allowed_imports));
+        let are_allowed = imports.all(|(name, import)| import.is_allowed && name != "*");
+        if are_allowed { ImportItem::all(module) } else { Vec::new() }
     };
-    // The statement ends with the first line after which it parses.
-    let parsed = |rest: &str| {
-        let mut ends = rest.match_indices('\n').map(|(at, _)| at).chain([rest.len()]).take(MAX_IMPORT_LINES);
-        ends.find_map(|end| with_module(&rest[..end], allowed).ok())
-    };
-    written(statements.filter_map(parsed).flatten())
+
+    let line_ends = text.match_indices('\n').map(|(newline, _)| newline).chain([text.len()]);
+    line_ends.take(MAX_IMPORT_LINES).find_map(|end| with_module(&text[..end], read_if_allowed).ok()).unwrap_or_default()
 }

@@ -1,48 +1,74 @@
-//! Moves the classes of plain records into a program, so that its inputs can use them and its prompt gives them.
+//! Separates the *records* from the code that builds a program's inputs. A record is a named tuple, an enum, or a class
+//! that has only fields. The caller moves them into the program, so that its inputs can use them and its prompt gives
+//! them.
 
 use ruff_python_ast::{Expr, Stmt};
-use ruff_text_size::Ranged;
+use ruff_text_size::{Ranged, TextRange};
 
 use super::{
+    editing::{edited, removal},
     layout::without_unused_imports,
     readable::{allowed_imports_in, with_imports},
-    syntax::{assignment, edited, is_remark, last_name, mentioned, reads},
+    syntax::{assignment, is_remark, last_name, mentioned, reads},
 };
-use crate::{AllowedImports, with_module};
+use crate::{AllowedImports, Module, with_module};
 
-/// Takes from `source` the records that `calls` need and that `program` lacks. Returns their definitions with their imports,
-/// and `source` without them. `None` if there are none.
+/// Takes from `source` the records that `calls` need and that `program` lacks. Returns their definitions with their
+/// imports, and `source` without them. Returns `None` if there are no such records.
 pub fn split_records(source: &str, calls: &str, program: &str) -> Option<(String, String)> {
-    let (mut needed, mut found) = (mentioned(calls), Vec::new());
-    let is_taken = |name: &str| with_module(program, |module| module.binds(name)).unwrap_or(true);
-    let rest = with_module(source, |module| {
-        for statement in module.statements.iter().rev() {
-            if record_name(statement.node).is_some_and(|name| needed.contains(name) && !is_taken(name)) {
-                needed.extend(reads(statement));
-                found.insert(0, statement.node.range());
-            }
-        }
-        edited(source, found.iter().map(|range| (*range, String::new())).collect())
-    });
-    let records: String = found.iter().map(|range| format!("{}\n", &source[*range])).collect();
-    let records =
-        without_unused_imports(&with_imports(&records, &allowed_imports_in(source, &AllowedImports::default())), &[]);
-    Some((records, rest.ok().filter(|_| !found.is_empty())?))
+    let ranges = with_module(source, |module| needed_records(module, calls, program)).ok()?;
+    if ranges.is_empty() {
+        return None;
+    }
+
+    let definitions: String = ranges.iter().map(|range| format!("{}\n", &source[*range])).collect();
+    let imports = allowed_imports_in(source, &AllowedImports::default());
+    let records = without_unused_imports(&with_imports(&definitions, &imports), &[]);
+
+    let rest = edited(source, ranges.into_iter().map(removal).collect());
+    Some((records, rest))
 }
 
-/// The name of a named tuple, an enum, or a class that has only fields.
+/// Returns the ranges of the records that `calls` need and that `program` lacks, in the order of the source.
+fn needed_records(module: &Module, calls: &str, program: &str) -> Vec<TextRange> {
+    let is_in_program = |name: &str| with_module(program, |program| program.binds(name)).unwrap_or(true);
+    let mut needed_names = mentioned(calls);
+    let mut ranges = Vec::new();
+
+    // The search goes backwards, because a record may need earlier ones.
+    for statement in module.statements.iter().rev() {
+        let Some(name) = record_name(statement.node) else { continue };
+        if needed_names.contains(name) && !is_in_program(name) {
+            needed_names.extend(reads(statement));
+            ranges.push(statement.node.range());
+        }
+    }
+    ranges.reverse();
+    ranges
+}
+
+/// Returns the name of the record that a statement defines, if it defines one.
 fn record_name(statement: &Stmt) -> Option<&str> {
     if let Some((name, value)) = assignment(statement) {
-        return (value.is_call_expr() && last_name(value) == "namedtuple").then_some(name);
+        let is_named_tuple = value.is_call_expr() && last_name(value) == "namedtuple";
+        return is_named_tuple.then_some(name);
     }
+
     let class = statement.as_class_def_stmt()?;
-    let is_field = |it: &Stmt| matches!(it, Stmt::AnnAssign(_) | Stmt::Assign(_) | Stmt::Pass(_)) || is_remark(it);
-    let is_plain = |it: &Stmt| match it {
-        Stmt::FunctionDef(def) => def.name.as_str() == "__init__" && def.body.iter().all(is_field),
-        other => is_field(other),
-    };
     let is_usual_base = |base: &Expr| matches!(last_name(base), "NamedTuple" | "Enum" | "IntEnum" | "StrEnum" | "str");
-    (class.body.iter().all(is_plain) && class.bases().iter().all(is_usual_base)).then_some(class.name.as_str())
+    let is_record = class.body.iter().all(is_member_of_record) && class.bases().iter().all(is_usual_base);
+    is_record.then_some(class.name.as_str())
+}
+
+/// Whether a statement in a class is a field, or a constructor that only sets fields.
+fn is_member_of_record(member: &Stmt) -> bool {
+    let at_most_sets_field = |statement: &Stmt| {
+        matches!(statement, Stmt::AnnAssign(_) | Stmt::Assign(_) | Stmt::Pass(_)) || is_remark(statement)
+    };
+    match member {
+        Stmt::FunctionDef(def) => def.name.as_str() == "__init__" && def.body.iter().all(at_most_sets_field),
+        other => at_most_sets_field(other),
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
-//! Questions about syntax trees, which `mutants` asks too.
+//! Answers small questions about syntax trees. Most modules of this crate use it, and so does the crate `mutants`.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, ops::Range};
 
 use ruff_python_ast::{
     self as ast, CmpOp, Expr, Stmt,
@@ -9,12 +9,17 @@ use ruff_python_ast::{
 };
 use ruff_text_size::{Ranged, TextRange};
 
-use crate::{Module, Statement, with_module};
+pub(crate) use super::editing::{edited, rewritten};
+use crate::{Module, Statement, literals::strings, scope::imported_name};
+
+/// The functions of the module `re` that take a pattern.
+const REGEX_FUNCTIONS: [&str; 9] =
+    ["compile", "findall", "finditer", "fullmatch", "match", "search", "split", "sub", "subn"];
 
 /// Names of variables.
 pub type Names = BTreeSet<String>;
 
-/// The nodes of a tree. Each comes before those inside it.
+/// The nodes of a syntax tree, in flat lists. Each node comes before the nodes inside it.
 #[derive(Debug, Default)]
 pub struct Nodes<'a> {
     /// All statements.
@@ -26,55 +31,51 @@ pub struct Nodes<'a> {
 }
 
 impl<'a> Nodes<'a> {
-    /// The nodes of statements.
+    /// Lists the nodes of statements.
     pub fn of(statements: impl IntoIterator<Item = &'a Stmt>) -> Self {
         let mut nodes = Self::default();
-        statements.into_iter().for_each(|statement| nodes.visit_stmt(statement));
+        for statement in statements {
+            nodes.visit_stmt(statement);
+        }
         nodes
     }
 
-    /// The nodes of a module.
+    /// Lists the nodes of a module.
     pub fn of_module(module: &Module<'a>) -> Self {
         Self::of(module.statements.iter().map(|statement| statement.node))
     }
 
-    /// The nodes of an expression.
+    /// Lists the nodes of an expression.
     pub fn of_expression(expression: &'a Expr) -> Self {
         let mut nodes = Self::default();
         nodes.visit_expr(expression);
         nodes
     }
 
-    /// The expression, and if it is a variable, the values that are assigned to it.
+    /// Returns what an expression may stand for: the values assigned to it if it is a variable, and the expression
+    /// itself.
     pub(super) fn values_of(&self, expression: &'a Expr) -> Vec<&'a Expr> {
-        let assigned = self.statements.iter().copied().filter_map(assignment);
-        assigned.filter(|(name, _)| variable(expression) == Some(name)).map(|it| it.1).chain([expression]).collect()
+        let assignments = self.statements.iter().copied().filter_map(assignment);
+        let assigned = assignments.filter(|(name, _)| variable(expression) == Some(name)).map(|(_, value)| value);
+        assigned.chain([expression]).collect()
     }
 
-    /// The expressions that functions of `re` get as their pattern, directly or through a variable.
+    /// Finds the statement that assigns exactly this expression to a variable.
+    pub(super) fn assignment_of(&self, value: &Expr) -> Option<VariableAssignment<'a>> {
+        self.statements.iter().copied().find_map(|statement| {
+            let (variable, assigned) = assignment(statement)?;
+            (assigned.range() == value.range()).then(|| VariableAssignment { variable, range: statement.range() })
+        })
+    }
+
+    /// Returns the expressions that functions of `re` get as their pattern, directly or through a variable.
     pub fn patterns(&self) -> Vec<&'a Expr> {
-        const FUNCTIONS: [&str; 9] =
-            ["compile", "findall", "finditer", "fullmatch", "match", "search", "split", "sub", "subn"];
-        let (mut modules, mut functions) = (vec!["re", "regex"], Vec::new());
-        let bound = crate::scope::imported_name;
-        for statement in self.statements.iter().copied() {
-            match statement {
-                Stmt::Import(import) => modules.extend(import.names.iter().filter(|it| &*it.name == "re").map(bound)),
-                Stmt::ImportFrom(import) if import.module.as_deref() == Some("re") => {
-                    functions.extend(import.names.iter().filter(|it| FUNCTIONS.contains(&&*it.name)).map(bound));
-                }
-                _ => {}
-            }
-        }
-        let calls = self.expressions.iter().copied().filter_map(Expr::as_call_expr).filter(|call| match &*call.func {
-            Expr::Attribute(it) => {
-                FUNCTIONS.contains(&&*it.attr) && variable(&it.value).is_some_and(|name| modules.contains(&name))
-            }
-            other => variable(other).is_some_and(|name| functions.contains(&name)),
-        });
+        let regex_names = RegexNames::imported_by(&self.statements);
+        let calls = self.expressions.iter().copied().filter_map(Expr::as_call_expr);
         calls
+            .filter(|call| regex_names.is_regex_function(&call.func))
             .filter_map(|call| call.arguments.find_argument_value("pattern", 0))
-            .flat_map(|it| self.values_of(it))
+            .flat_map(|pattern| self.values_of(pattern))
             .collect()
     }
 }
@@ -98,38 +99,92 @@ impl<'a> Visitor<'a> for Nodes<'a> {
     fn visit_annotation(&mut self, _: &'a Expr) {}
 }
 
-/// The last top-level function with this name.
-pub fn function<'a>(module: &Module<'a>, name: &str) -> Option<&'a ast::StmtFunctionDef> {
-    module.statements.iter().filter_map(|it| it.node.as_function_def_stmt()).rfind(|def| def.name.as_str() == name)
+/// A statement that assigns to one variable.
+#[derive(Clone, Copy)]
+pub(super) struct VariableAssignment<'a> {
+    pub variable: &'a str,
+    /// The range of the whole statement.
+    pub range: TextRange,
 }
 
-/// The name, if the expression is only that.
+/// The names under which code knows the module `re` and its [`REGEX_FUNCTIONS`].
+struct RegexNames<'a> {
+    modules: Vec<&'a str>,
+    functions: Vec<&'a str>,
+}
+
+impl<'a> RegexNames<'a> {
+    fn imported_by(statements: &[&'a Stmt]) -> Self {
+        let mut names = Self { modules: vec!["re", "regex"], functions: Vec::new() };
+        for statement in statements.iter().copied() {
+            match statement {
+                Stmt::Import(import) => {
+                    let modules = import.names.iter().filter(|alias| alias.name.as_str() == "re");
+                    names.modules.extend(modules.map(imported_name));
+                }
+                Stmt::ImportFrom(import) if import.module.as_deref() == Some("re") => {
+                    let functions = import.names.iter().filter(|alias| REGEX_FUNCTIONS.contains(&alias.name.as_str()));
+                    names.functions.extend(functions.map(imported_name));
+                }
+                _ => {}
+            }
+        }
+        names
+    }
+
+    fn is_regex_function(&self, callee: &Expr) -> bool {
+        match callee {
+            Expr::Attribute(attribute) => {
+                REGEX_FUNCTIONS.contains(&attribute.attr.as_str())
+                    && variable(&attribute.value).is_some_and(|name| self.modules.contains(&name))
+            }
+            other => variable(other).is_some_and(|name| self.functions.contains(&name)),
+        }
+    }
+}
+
+/// Returns the last top-level function with this name.
+pub fn function<'a>(module: &Module<'a>, name: &str) -> Option<&'a ast::StmtFunctionDef> {
+    let mut functions = module.statements.iter().filter_map(|statement| statement.node.as_function_def_stmt());
+    functions.rfind(|def| def.name.as_str() == name)
+}
+
+/// Returns the name of the variable, if the expression is just a variable.
 pub fn variable(expression: &Expr) -> Option<&str> {
     expression.as_name_expr().map(|name| name.id.as_str())
 }
 
-/// The characters of a literal text or bytes.
+/// Returns the characters of a string literal or a bytes literal.
 pub fn text_of(expression: &Expr) -> Option<String> {
     match expression {
-        Expr::StringLiteral(it) => Some(it.value.to_str().to_owned()),
-        Expr::BytesLiteral(it) => Some(it.value.bytes().map(char::from).collect()),
+        Expr::StringLiteral(string) => Some(string.value.to_str().to_owned()),
+        Expr::BytesLiteral(bytes) => Some(bytes.value.bytes().map(char::from).collect()),
         _ => None,
     }
 }
 
-/// The `x` of `x is None` or `None is x`, and whether the comparison is `is` and not `is not`.
+/// Returns the number of characters of a string literal or a bytes literal, and 0 for other expressions.
+pub(super) fn text_length(expression: &Expr) -> usize {
+    text_of(expression).map_or(0, |text| text.chars().count())
+}
+
+/// Returns `(x, true)` for `x is None` and `None is x`. Returns `(x, false)` for the same comparisons with `is not`.
 pub fn compared_with_none(expression: &Expr) -> Option<(&Expr, bool)> {
-    let compare = expression.as_compare_expr()?;
-    match (&*compare.left, &compare.ops[..], &compare.comparators[..]) {
-        (other, [operator @ (CmpOp::Is | CmpOp::IsNot)], [Expr::NoneLiteral(_)])
-        | (Expr::NoneLiteral(_), [operator @ (CmpOp::Is | CmpOp::IsNot)], [other]) => {
-            Some((other, *operator == CmpOp::Is))
-        }
-        _ => None,
-    }
+    let comparison = expression.as_compare_expr()?;
+    let [operator @ (CmpOp::Is | CmpOp::IsNot)] = &comparison.ops[..] else { return None };
+    let [right] = &comparison.comparators[..] else { return None };
+
+    let other_side = if right.is_none_literal_expr() {
+        &*comparison.left
+    } else if comparison.left.is_none_literal_expr() {
+        right
+    } else {
+        return None;
+    };
+    Some((other_side, *operator == CmpOp::Is))
 }
 
-/// The `c` of `c`, `a.b.c` or `a.c(x)`. Empty for other expressions.
+/// Returns the `c` of `c`, `a.b.c` or `a.c(x)`. The result is empty for other expressions.
 pub fn last_name(expression: &Expr) -> &str {
     match expression {
         Expr::Call(call) => last_name(&call.func),
@@ -138,7 +193,7 @@ pub fn last_name(expression: &Expr) -> &str {
     }
 }
 
-/// The `a` of `a`, `a.b[0]` or `a.c(x)`. Empty for other expressions.
+/// Returns the `a` of `a`, `a.b[0]` or `a.c(x)`. The result is empty for other expressions.
 pub fn first_name(expression: &Expr) -> &str {
     match expression {
         Expr::Call(call) => first_name(&call.func),
@@ -148,7 +203,7 @@ pub fn first_name(expression: &Expr) -> &str {
     }
 }
 
-/// The name and the value, if the statement assigns to one variable.
+/// Returns the name and the value, if the statement assigns to one variable.
 pub fn assignment(statement: &Stmt) -> Option<(&str, &Expr)> {
     match statement {
         Stmt::Assign(assign) if assign.targets.len() == 1 => Some((variable(&assign.targets[0])?, &*assign.value)),
@@ -157,74 +212,76 @@ pub fn assignment(statement: &Stmt) -> Option<(&str, &Expr)> {
     }
 }
 
-/// Whether the statement is a docstring or only writes a message, which no example shows.
+/// Whether the statement is a *remark*: a docstring, or a call that only writes a message. No example shows its effect.
 pub fn is_remark(statement: &Stmt) -> bool {
     let Stmt::Expr(ast::StmtExpr { value, .. }) = statement else { return false };
     let Expr::Call(call) = &**value else { return value.is_literal_expr() };
+
     let name = first_name(value).trim_start_matches('_').to_lowercase();
-    let is_log = matches!(&*name, "print" | "warn" | "warnings" | "logging" | "logger" | "log");
-    // A variable may have such a name too, so the method decides.
-    match call.func.as_attribute_expr().map(|it| it.attr.as_str()) {
-        Some("debug" | "info" | "warn" | "warning" | "critical" | "exception") => true,
-        None
-        | Some(
-            "error" | "fatal" | "log" | "basicConfig" | "setLevel" | "addHandler" | "filterwarnings" | "simplefilter",
-        ) => is_log,
-        Some(_) => false,
+    let is_named_like_log = matches!(&*name, "print" | "warn" | "warnings" | "logging" | "logger" | "log");
+    let Some(method) = call.func.as_attribute_expr() else { return is_named_like_log };
+
+    // A list may be called `log` too, and a logger may have any name. So the method decides first.
+    match method.attr.as_str() {
+        "debug" | "info" | "warn" | "warning" | "critical" | "exception" => true,
+        "error" | "fatal" | "log" | "basicConfig" | "setLevel" | "addHandler" | "filterwarnings" | "simplefilter" => {
+            is_named_like_log
+        }
+        _ => false,
     }
 }
 
-/// The global names that a statement reads.
+/// Returns the global names that a statement reads, including builtins.
 pub fn reads(statement: &Statement) -> Names {
     let facts = statement.facts();
     facts.free_names.keys().chain(&facts.builtins).map(ToString::to_string).collect()
 }
 
-/// The names in a range with their places, except those of attributes.
-pub(super) fn name_tokens<'a>(module: &Module<'a>, range: TextRange) -> Vec<(&'a str, TextRange)> {
+/// Returns the bytes of a node as a plain range.
+pub(super) fn byte_range(node: impl Ranged) -> Range<u32> {
+    node.start().into()..node.end().into()
+}
+
+/// One occurrence of a name in the source.
+pub(super) struct NameToken<'a> {
+    pub name: &'a str,
+    pub range: TextRange,
+}
+
+/// Returns the names in a range of the source, except those of attributes.
+pub(super) fn name_tokens<'a>(module: &Module<'a>, range: TextRange) -> Vec<NameToken<'a>> {
     let source = module.source;
-    let tokens = module.tokens.in_range(range).iter().filter(|token| token.kind() == TokenKind::Name);
-    tokens
-        .filter(|it| !source[..it.start().to_usize()].ends_with('.'))
-        .map(|it| (&source[it.range()], it.range()))
+    let names = module.tokens.in_range(range).iter().filter(|token| token.kind() == TokenKind::Name);
+    names
+        .filter(|token| !source[..token.start().to_usize()].ends_with('.'))
+        .map(|token| NameToken { name: &source[token.range()], range: token.range() })
         .collect()
 }
 
-/// The names outside of strings in a text that need not parse, except those of attributes and keyword arguments.
+/// Returns the names outside of strings in a text that need not parse, except those of attributes and keyword
+/// arguments.
 pub(super) fn mentioned(mut text: &str) -> Names {
-    let is_word = |it: char| it.is_alphanumeric() || it == '_';
-    let (mut names, mut previous) = (Names::new(), ' ');
+    let is_word_char = |c: char| c.is_alphanumeric() || c == '_';
+    let mut names = Names::new();
+    let mut follows_dot = false;
+
     while let Some(first) = text.chars().next() {
         let length = match first {
-            '\'' | '"' => crate::literals::strings::length(text).unwrap_or(1),
-            _ if is_word(first) => text.find(|it| !is_word(it)).unwrap_or(text.len()),
+            '\'' | '"' => strings::length(text).unwrap_or(1),
+            _ if is_word_char(first) => text.find(|c| !is_word_char(c)).unwrap_or(text.len()),
             _ => first.len_utf8(),
         };
-        let Some((word, rest)) = text.split_at_checked(length) else { break };
-        let is_prefix = rest.starts_with(['=', '\'', '"']) && !rest.starts_with("==");
-        if is_word(first) && !first.is_numeric() && previous != '.' && !is_prefix {
-            names.insert(word.to_owned());
+        let Some((token, rest)) = text.split_at_checked(length) else { break };
+
+        let is_name = is_word_char(first) && !first.is_numeric();
+        let is_keyword_of_argument = rest.starts_with('=') && !rest.starts_with("==");
+        let is_prefix_of_string = rest.starts_with(['\'', '"']);
+        if is_name && !follows_dot && !is_keyword_of_argument && !is_prefix_of_string {
+            names.insert(token.to_owned());
         }
-        (text, previous) = (rest, first);
+
+        follows_dot = first == '.';
+        text = rest;
     }
     names
-}
-
-/// Replaces ranges. Of two that overlap, the first counts.
-pub(crate) fn edited(source: &str, mut edits: Vec<(TextRange, String)>) -> String {
-    edits.sort_by_key(|(range, _)| range.start());
-    let (mut text, mut at) = (String::new(), 0);
-    for (range, replacement) in edits {
-        if let Some(before) = source.get(at..range.start().to_usize()) {
-            text.extend([before, &replacement]);
-            at = range.end().to_usize();
-        }
-    }
-    text + &source[at..]
-}
-
-/// The result of `rewrite`, or the source if one of the two does not parse.
-pub(crate) fn rewritten(source: &str, rewrite: impl FnOnce(&Module) -> String) -> String {
-    let is_valid = |text: &String| text == source || with_module(text, |_| ()).is_ok();
-    with_module(source, rewrite).ok().filter(is_valid).unwrap_or_else(|| source.to_owned())
 }

@@ -16,7 +16,7 @@ fn tables_and_the_names_of_the_signature_are_given() {
     let program = "import re\nfrom typing import Any\nN = 7\ndef g(a):\n    return a\ndef f(a: Any):\n    weights = (7, 3, 1)\n    return re, g(a), zip(a, weights), N\nf.x = 1\n";
     let found = given(program, "f", &["'g'"], false);
     assert_eq!(found.source, "from typing import Any\n\nN = 7\nweights = (7, 3, 1)\n");
-    let statements = found.bytes.iter().map(|it| &program[it.start as usize..it.end as usize]);
+    let statements = found.bytes.iter().map(|bytes| &program[bytes.start as usize..bytes.end as usize]);
     assert_eq!(statements.collect::<Vec<_>>(), ["N = 7", "weights = (7, 3, 1)"]);
     assert!(given(program, "f", &["g(1)"], false).source.contains("def g"));
     assert_eq!(given("import re\ndef f(a):\n    return re\n", "f", &[], true), Given::default());
@@ -59,7 +59,8 @@ fn getters_and_wrappers_are_trivial() {
 #[test]
 fn messages_and_patterns_are_no_constants() {
     let program = "def f(a, b):\n    'Doc.'\n    assert a > -3, 'low'\n    return re.match('x', f'<{a}')\n";
-    let found: Vec<_> = constants(program).iter().map(|it| format!("{}: {}", it.offset, it.value.source())).collect();
+    let found: Vec<_> =
+        constants(program).iter().map(|constant| format!("{}: {}", constant.offset, constant.value.source())).collect();
     assert_eq!(found, ["39: -3", "76: '<'"]);
     assert_eq!(unused_parameters(program, "f"), ["b"]);
 }

@@ -1,4 +1,5 @@
-//! Writes literals in the format of Python's module `marshal`. There, each value begins with a byte that names its type.
+//! Writes literals in the format of Python's module `marshal`. There, each value begins with a byte that names its
+//! type.
 
 use super::Literal;
 

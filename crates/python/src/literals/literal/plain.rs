@@ -1,5 +1,5 @@
-//! Reads the most common literals quickly, without building a syntax tree. It gives up on everything else, such as escapes,
-//! sets and comments. The caller then asks the parser.
+//! Reads the most common literals quickly, without building a syntax tree. It gives up on everything else, such as
+//! escapes, sets and comments. The caller then asks the parser.
 
 use super::Literal;
 use crate::literals::repr::next_token;
@@ -123,7 +123,7 @@ mod tests {
         for _ in 0..5 {
             texts = texts.iter().flat_map(|text| tokens.map(|token| format!("{text}{token}"))).collect();
             for (text, value) in texts.iter().filter_map(|text| Some((text, parse(text)?))) {
-                let parsed = with_module(text, |it| Literal::of(&it.statements[0].node.as_expr_stmt()?.value));
+                let parsed = with_module(text, |module| Literal::of(&module.statements[0].node.as_expr_stmt()?.value));
                 assert_eq!(parsed, Ok(Some(value)), "{text:?}");
                 read += 1;
             }

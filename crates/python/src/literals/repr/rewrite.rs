@@ -1,5 +1,5 @@
-//! Rewrites a `repr` into a form that can be compared, or into Python source. If its quotes or brackets do not match, the
-//! text stays unchanged.
+//! Rewrites a `repr` into a form that can be compared, or into Python source. If its quotes or brackets do not match,
+//! the text stays unchanged.
 
 use std::{borrow::Cow, cmp::Ordering};
 
@@ -145,8 +145,8 @@ impl ReprWriter {
     }
 }
 
-/// Sorts the entries at the end of the text. Each entry follows one of the `separators`, which are the offsets of the opening
-/// brace and of the commas.
+/// Sorts the entries at the end of the text. Each entry follows one of the `separators`, which are the offsets of the
+/// opening brace and of the commas.
 fn sort_entries(text: &mut String, separators: &[usize]) {
     let starts = separators.iter().map(|separator| separator + 1);
     let ends = separators[1..].iter().copied().chain([text.len()]);
@@ -161,7 +161,8 @@ fn sort_entries(text: &mut String, separators: &[usize]) {
     text.push_str(&sorted);
 }
 
-/// Orders numbers by value, and everything else behind them by its text. The entries of dicts are ordered by their keys.
+/// Orders numbers by value, and everything else behind them by its text. The entries of dicts are ordered by their
+/// keys.
 fn compare_entries(left: &str, right: &str) -> Ordering {
     let number_of = |entry: &str| entry.split(':').next().and_then(|key| key.parse::<f64>().ok());
     let by_number = match (number_of(left), number_of(right)) {

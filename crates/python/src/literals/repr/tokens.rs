@@ -8,8 +8,8 @@ const LITERAL_NAMES: [&str; 8] = ["True", "False", "None", "set", "frozenset", "
 /// Deeper nesting is not read. CPython's parser stops at 200.
 pub(crate) const MAX_DEPTH: usize = 100;
 
-/// Returns the token at the start of the text: a string, a number, a name such as `datetime.date`, or any other character.
-/// Returns `None` at the end of the text, and at a string that does not end.
+/// Returns the token at the start of the text: a string, a number, a name such as `datetime.date`, or any other
+/// character. Returns `None` at the end of the text, and at a string that does not end.
 pub(crate) fn next_token(text: &str) -> Option<&str> {
     let bytes = text.as_bytes();
     let length = match *bytes.first()? {
@@ -46,8 +46,8 @@ pub(super) fn closing_bracket(opening: u8) -> u8 {
     }
 }
 
-/// Whether the text consists only of literals and calls of builtin types, such as `[1, float('nan'), set()]`. Python can
-/// read such a text without any import.
+/// Whether the text consists only of literals and calls of builtin types, such as `[1, float('nan'), set()]`. Python
+/// can read such a text without any import.
 pub fn is_literal(text: &str) -> bool {
     // The first `depth` bytes are the closing brackets that are still to come.
     let mut expected_brackets = [0; MAX_DEPTH];
@@ -92,7 +92,8 @@ pub fn split_dict(repr: &str) -> Option<Vec<(String, String)>> {
     Some(pairs)
 }
 
-/// Returns the length of the text up to its first comma outside of brackets, or `None` if quotes or brackets do not match.
+/// Returns the length of the text up to its first comma outside of brackets, or `None` if quotes or brackets do not
+/// match.
 fn item_length(text: &str) -> Option<usize> {
     let mut length = 0;
     let mut depth = 0u32;
