@@ -1,9 +1,10 @@
-//! Finds where one turn of the model ends and the next begins, in a text that has a whole conversation.
+//! Finds where one turn of the model ends and the next begins, in a text that has a whole conversation. The call or the
+//! output of a tool stands between two turns.
 
 /// Stands between the model's turns where a list of messages is joined to one text.
 pub const BETWEEN_TURNS: &str = "\n<tool_response></tool_response>\n";
 
-/// What begins and what ends the output of a tool.
+/// The opening and the closing text around the output of a tool, for each family of models.
 const TOOL_OUTPUTS: [(&str, &str); 11] = [
     // Qwen and GLM. They keep these tags if they are decoded without special tokens.
     ("<tool_response>", "</tool_response>"),
@@ -21,22 +22,51 @@ const TOOL_OUTPUTS: [(&str, &str); 11] = [
     ("<|im_system|>tool", "<|im_end|>"),
 ];
 
-/// The same for what the model gives to a tool, such as a draft.
+/// The tags around what the model gives to a tool, such as a draft.
 const TOOL_CALL: (&str, &str) = ("<tool_call>", "</tool_call>");
-/// The same for Llama's outputs without special tokens.
+/// The words around the output of a tool, if Llama's text was decoded without special tokens.
 const DECODED_OUTPUT: (&str, &str) = ("ipython\n\n", "assistant\n\n");
 
-/// If `rest` begins with something that is no part of an answer, the text after that. An output that is cut off takes all.
+/// Tells quickly whether the call or the output of a tool may begin with these bytes.
+#[inline]
+pub(super) fn may_begin_tool_text(rest: &[u8]) -> bool {
+    match rest {
+        [b'<' | b'[', next, ..] => next.is_ascii_alphabetic() || *next == b'|' || !next.is_ascii(),
+        _ => rest.starts_with(DECODED_OUTPUT.0.as_bytes()),
+    }
+}
+
+/// If `rest` begins with the call or the output of a tool, returns the text after that call or output.
 pub(super) fn after_tool(rest: &str, is_in_thoughts: bool) -> Option<&str> {
-    rest.starts_with(['<', '[', 'i']).then_some(())?;
-    let after = |(open, close): (&str, &str)| Some(rest.strip_prefix(open)?.split_once(close).map(|(_, after)| after));
-    let after = match TOOL_OUTPUTS.into_iter().find_map(after) {
-        Some(after) => after.unwrap_or_default(),
-        // Thoughts may speak of a call, and prose may have these words.
+    if !may_begin_tool_text(rest.as_bytes()) {
+        return None;
+    }
+
+    let after = match after_tool_output(rest) {
+        Some(after) => after,
+        // Thoughts may only speak of a call, or use the plain words of `DECODED_OUTPUT`.
         None if is_in_thoughts => return None,
-        None => after(TOOL_CALL).or_else(|| after(DECODED_OUTPUT))??,
+        None => after_call_or_decoded_output(rest)?,
     };
     Some(after.trim_start().strip_prefix("assistant\n").unwrap_or(after))
+}
+
+/// Skips one of the [`TOOL_OUTPUTS`]. An output that is never closed takes the whole rest of the text.
+fn after_tool_output(rest: &str) -> Option<&str> {
+    let (inside, closing) = after_opening(rest, &TOOL_OUTPUTS)?;
+    Some(inside.split_once(closing).map_or("", |(_, after)| after))
+}
+
+/// Skips a [`TOOL_CALL`] or a [`DECODED_OUTPUT`]. Prose may have their openings too, so they count only if they are
+/// closed.
+fn after_call_or_decoded_output(rest: &str) -> Option<&str> {
+    let (inside, closing) = after_opening(rest, &[TOOL_CALL, DECODED_OUTPUT])?;
+    inside.split_once(closing).map(|(_, after)| after)
+}
+
+/// If `rest` begins with the opening of one of the pairs, returns the text after the opening, and the pair's closing.
+fn after_opening<'a>(rest: &'a str, pairs: &[(&str, &'static str)]) -> Option<(&'a str, &'static str)> {
+    pairs.iter().find_map(|(opening, closing)| Some((rest.strip_prefix(opening)?, *closing)))
 }
 
 #[cfg(test)]
@@ -61,12 +91,13 @@ mod tests {
             let text = |first: &str, output: &str, last: &str| {
                 rollout.replace("FIRST", first).replace("OUTPUT", output).replace("LAST", last)
             };
-            let returned = |text: String| program_in(&text, "f").and_then(|it| it.trim_end().chars().last());
+            let returned = |text: String| program_in(&text, "f").and_then(|program| program.trim_end().chars().last());
             assert_eq!(returned(text(&tagged, &code(2), &code(3))), Some('3'), "{rollout}");
             assert_eq!(returned(text(&tagged, &code(2), "That is my answer.")), Some('1'), "{rollout}");
             assert_eq!(returned(text("Let me see.", &code(2), "I cannot tell.")), None, "{rollout}");
-            let value =
-                |text: String| final_value(&Asked { name: "f", input: "x=1", output: "3" }, &text).map(|it| it.entry());
+            let value = |text: String| {
+                final_value(&Asked { name: "f", input: "x=1", output: "3" }, &text).map(|found| found.entry())
+            };
             assert_eq!(value(text("<answer>1</answer>", "Answer: 2", "3")), value("3".into()), "{rollout}");
             assert_eq!(value(text("Let me see.", "Answer: 2\n", "I cannot tell.")), None, "{rollout}");
         }
