@@ -3,10 +3,8 @@ services:
   coordinator:
     deploy: {replicas: 1}
   # Unlike a profile, this also removes the containers of an old fleet. `docker compose run --rm sink status` still works.
-  submit:
-    deploy: {replicas: 0}
-  sink:
-    deploy: {replicas: 0}
+  "submit": {deploy: {replicas: 0}}
+  "sink": {deploy: {replicas: 0}}
   worker-llm:
     environment: &standing
       CASE2CODE_RUN: ""
