@@ -9,9 +9,9 @@ use records::{ExecutedFunction, GeneratedInputs, reason::StageName};
 use sandbox::Executor;
 
 /// The stage of the filter command. It executes functions in the sandboxes of this executor.
-pub struct Execute(pub Arc<Executor>);
+pub struct ExecuteFilter(pub Arc<Executor>);
 
-impl Stage for Execute {
+impl Stage for ExecuteFilter {
     type Input = GeneratedInputs;
     type Output = ExecutedFunction;
 

@@ -34,6 +34,3 @@ mod review_driver;
 pub mod review_machine;
 mod sandbox_steps;
 mod standing;
-
-// Other crates use these modules under the names on the right.
-pub use self::{execute_filter as stage, fleet_stage as task, review_machine as samples};

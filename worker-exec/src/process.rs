@@ -66,7 +66,7 @@ async fn serve_all_runs(process: &WorkerProcess, settings: ExecSettings) -> Resu
 
     let sandboxes = WorkerSandboxes { executor: Arc::clone(&executor), settings };
     let planned_flags = flags_of::<CheckArgs>();
-    let result = process.stand(sandboxes, planned_flags).await;
+    let result = process.serve_all_runs(sandboxes, planned_flags).await;
 
     executor.shutdown().await;
     result

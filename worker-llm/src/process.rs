@@ -47,7 +47,7 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     worker.register(metrics.collectors())?;
 
     match worker.own_run() {
-        None => worker.stand(LlmResources::new(settings, metrics.client)?, planned_flags()).await,
+        None => worker.serve_all_runs(LlmResources::new(settings, metrics.client)?, planned_flags()).await,
         Some(run) => legacy::serve(&worker, run, settings, metrics).await,
     }
 }

@@ -24,7 +24,7 @@ use sandbox::{
     Executor,
     settings::{CheckArgs, ExecSettings, ImportsArg},
 };
-use worker_exec::stage::Execute;
+use worker_exec::execute_filter::ExecuteFilter;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
 
 use super::reassemble;
@@ -162,7 +162,7 @@ impl ExecuteArgs {
 
         let concurrency = executor.concurrency();
         let read = worker_llm::published::read_inputs;
-        let stage = Arc::new(Execute(Arc::clone(&executor)));
+        let stage = Arc::new(ExecuteFilter(Arc::clone(&executor)));
         let result = run_stage_filter(stage, &self.files, 0, read, concurrency, context.stop.clone()).await;
         executor.shutdown().await;
         result

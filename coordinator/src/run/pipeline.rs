@@ -14,7 +14,7 @@ use runtime::{error::Failure, manifest::Identity, permit::Grant, shutdown::Cance
 use sandbox::{Executor, settings::ExecSettings};
 use serde_json::json;
 use tokio::sync::watch;
-use worker_exec::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
+use worker_exec::{fleet_stage::ExecWorker, metrics::CheckMetrics, review_machine::SampleSettings};
 
 use super::{
     admission::Admission,

@@ -118,7 +118,7 @@ pub fn remedy_for_inputs(executed: &ExecutedFunction, assembler: &Assembler) -> 
 }
 
 /// Returns the indices of the executions that a sample may contain.
-pub fn useful_rows(executed: &ExecutedFunction, assembler: &Assembler) -> Vec<usize> {
+pub fn useful_call_indices(executed: &ExecutedFunction, assembler: &Assembler) -> Vec<usize> {
     let indices_in_record = executed.used_indices();
     let mut in_use = executed.clone().in_use();
     let imports = make_readable(&mut in_use);

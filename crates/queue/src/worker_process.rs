@@ -101,7 +101,7 @@ impl WorkerProcess {
     ///
     /// `planned_flags` names the flags whose values come from the plan of each run. If the user has given one of them
     /// to the worker, it is ignored with a warning.
-    pub async fn stand(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
+    pub async fn serve_all_runs(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
         let ignored_flags = planned_flags.iter().map(String::as_str).chain(["profile", "parts", "part"]);
         settings::warn_of(ignored_flags, "without --run; give it to `case2code run --fleet`");
         settings::warn_of(["same-settings"], "without --run, because the worker follows each run's plan");
