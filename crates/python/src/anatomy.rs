@@ -1,4 +1,4 @@
-//! Lists the statements and branches of a function, for measuring coverage by the lines that ran.
+//! Lists the statements and branches of a function, so that its coverage can be measured by the lines that ran.
 
 use std::ops::{Range, RangeInclusive};
 
@@ -10,83 +10,73 @@ use crate::{
     presentation::syntax::{Nodes, function, is_remark, variable},
 };
 
-/// A statement or branch of a function.
+/// A statement or branch of a function. A call reaches it if `code` ran and `unless` did not.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoveragePoint {
-    /// It is reached if this code ran …
+    /// The code that must have run.
     pub code: CodeSpan,
-    /// … and this did not.
+    /// The code that must not have run. For the branch that skips a body, this is the first statement of the body.
     pub unless: Option<CodeSpan>,
-    /// Whether it is a statement that only raises an exception, writes a message, or does nothing.
+    /// Whether the point is a statement that only raises an exception, writes a message, or does nothing.
     pub is_guard: bool,
 }
 
 /// A simple statement, or the header of a compound one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CodeSpan {
-    /// Its lines.
+    /// The lines of the code.
     pub lines: RangeInclusive<u32>,
-    /// Its bytes in the module.
+    /// The bytes of the code in the module.
     pub bytes: Range<u32>,
-    /// The bytes of its block, if that is on the line of its header. Then the lines do not tell whether it ran.
+    /// The bytes of the block around the code, if that block starts on the line of its header, as in `if a: return 1`.
+    /// That line runs in any case, so the lines do not tell whether the block ran.
     pub inline_block: Option<Range<u32>>,
 }
 
 /// The statements and branches of a function. Line 1 is the first line of its source, comments included.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CoveragePoints {
-    /// Its executable statements, nested ones included. Of a compound statement, only the header counts.
+    /// The executable statements of the function, nested ones included. Of a compound statement, only the header counts.
     pub statements: Vec<CoveragePoint>,
-    /// The bodies that it may run or skip.
+    /// The ways into and around the bodies that the function may run or skip.
     pub branches: Vec<CoveragePoint>,
     /// The executable statements of the code before the function. Their lines are those of the module.
     pub context: Vec<CoveragePoint>,
 }
 
 impl Module<'_> {
-    /// The anatomy of the last top-level function called `name`. `first_line` of the module counts as line 1.
+    /// Returns the statements and branches of the last top-level function called `name`. The line `first_line` of the
+    /// module counts as line 1.
     pub fn anatomy(&self, name: &str, first_line: u32) -> Option<CoveragePoints> {
         let def = function(self, name)?;
-        let finder =
-            |first_line| PointFinder { module: self, first_line, found: CoveragePoints::default(), inline_block: 0..0 };
-        let (mut own, mut context) = (finder(first_line), finder(1));
-        own.add_body(&def.body);
-        self.statements
-            .iter()
-            .take_while(|it| it.node.end() <= def.start())
-            .for_each(|it| context.add_statement(it.node));
-        Some(CoveragePoints { context: context.found.statements, ..own.found })
-    }
 
-    /// Whether the module binds `name`, in any way.
-    pub fn binds(&self, name: &str) -> bool {
-        self.statements.iter().any(|statement| statement.facts().bound_names.contains(name))
-    }
+        let mut function_finder = PointFinder::new(self, first_line);
+        function_finder.add_body(&def.body);
 
-    /// Names that the module's functions and classes declare `global` and assign.
-    pub fn assigned_globals(&self) -> Vec<String> {
-        let names = self.statements.iter().flat_map(|statement| {
-            let own_name = match statement.node {
-                Stmt::FunctionDef(def) => Some(def.name.as_str()),
-                Stmt::ClassDef(class) => Some(class.name.as_str()),
-                _ => None,
-            };
-            let bound_names = statement.facts().bound_names.iter();
-            bound_names.filter(move |name| own_name.is_some_and(|own_name| own_name != **name))
-        });
-        names.map(|name| name.to_string()).collect()
+        let mut context_finder = PointFinder::new(self, 1);
+        for statement in self.statements.iter().take_while(|statement| statement.node.end() <= def.start()) {
+            context_finder.add_statement(statement.node);
+        }
+
+        Some(CoveragePoints { context: context_finder.points.statements, ..function_finder.points })
     }
 }
 
+/// Walks through statements in source order and collects their coverage points.
 struct PointFinder<'m, 'a> {
     module: &'m Module<'a>,
+    /// The line of the module that counts as line 1.
     first_line: u32,
-    found: CoveragePoints,
-    /// The last block that is on the line of its header.
-    inline_block: Range<u32>,
+    points: CoveragePoints,
+    /// The bytes of the most recent block that starts on the line of its header.
+    last_inline_block: Range<u32>,
 }
 
-impl PointFinder<'_, '_> {
+impl<'m, 'a> PointFinder<'m, 'a> {
+    fn new(module: &'m Module<'a>, first_line: u32) -> Self {
+        Self { module, first_line, points: CoveragePoints::default(), last_inline_block: 0..0 }
+    }
+
     fn add_body(&mut self, statements: &[Stmt]) {
         for statement in statements {
             self.add_statement(statement);
@@ -96,48 +86,26 @@ impl PointFinder<'_, '_> {
     fn add_statement(&mut self, statement: &Stmt) {
         let header = self.header(statement);
         if is_executable(statement) {
-            self.found.statements.push(CoveragePoint {
-                code: header.clone(),
-                unless: None,
-                is_guard: self.is_guard(statement),
-            });
+            let is_guard = self.is_guard(statement);
+            self.points.statements.push(CoveragePoint { code: header.clone(), unless: None, is_guard });
         }
+
         match statement {
-            Stmt::If(r#if) => {
-                let first = (r#if.start(), Some(&*r#if.test), &r#if.body);
-                let others =
-                    r#if.elif_else_clauses.iter().map(|other| (other.start(), other.test.as_ref(), &other.body));
-                for (index, (start, test, body)) in std::iter::once(first).chain(others).enumerate() {
-                    let header = self.span(start, test.map_or(start, Ranged::end));
-                    let is_last = index == r#if.elif_else_clauses.len();
-                    self.add_branches(header, body, is_last && test.is_some());
-                    self.add_body(body);
-                }
-            }
+            Stmt::If(if_statement) => self.add_if(if_statement),
             Stmt::For(ast::StmtFor { body, orelse, .. }) | Stmt::While(ast::StmtWhile { body, orelse, .. }) => {
-                self.add_branches(header, body, true);
-                self.add_body(body);
+                self.add_branches(header, body, Branches::EnterAndSkip);
                 self.add_body(orelse);
             }
-            Stmt::Try(r#try) => {
-                self.add_body(&r#try.body);
-                for ast::ExceptHandler::ExceptHandler(handler) in &r#try.handlers {
-                    self.add_branches(self.span(handler.start(), handler.start()), &handler.body, false);
-                    self.add_body(&handler.body);
-                }
-                self.add_body(&r#try.orelse);
-                self.add_body(&r#try.finalbody);
-            }
-            Stmt::Match(r#match) => {
-                for case in &r#match.cases {
-                    let header = self.span(case.start(), case.pattern.end());
-                    self.add_branches(header, &case.body, false);
-                    self.add_body(&case.body);
+            Stmt::Try(try_statement) => self.add_try(try_statement),
+            Stmt::Match(match_statement) => {
+                for case in &match_statement.cases {
+                    let case_header = self.span(case.start(), case.pattern.end());
+                    self.add_branches(case_header, &case.body, Branches::Enter);
                 }
             }
             Stmt::With(with) => self.add_body(&with.body),
             Stmt::FunctionDef(def) => {
-                self.note_block(&header, &def.body);
+                self.remember_if_inline(&header, &def.body);
                 self.add_body(&def.body);
             }
             Stmt::ClassDef(class) => self.add_body(&class.body),
@@ -145,43 +113,76 @@ impl PointFinder<'_, '_> {
         }
     }
 
-    /// Adds the branch that enters `body` and, if `may_skip`, the one that skips it.
-    fn add_branches(&mut self, header: CodeSpan, body: &[Stmt], may_skip: bool) {
-        self.note_block(&header, body);
-        let Some(first) = body.iter().find(|it| is_executable(it)).map(|it| self.header(it)) else { return };
-        self.found.branches.push(CoveragePoint { code: first.clone(), unless: None, is_guard: false });
-        if may_skip {
-            self.found.branches.push(CoveragePoint { code: header, unless: Some(first), is_guard: false });
+    fn add_if(&mut self, statement: &ast::StmtIf) {
+        let clauses = &statement.elif_else_clauses;
+        let first = (statement.start(), Some(&*statement.test), &statement.body);
+        let others = clauses.iter().map(|clause| (clause.start(), clause.test.as_ref(), &clause.body));
+
+        for (index, (start, test, body)) in std::iter::once(first).chain(others).enumerate() {
+            let header = self.span(start, test.map_or(start, Ranged::end));
+            // Skipping a clause leads into the next one. Only the last clause needs a branch for being skipped, and an
+            // `else` cannot be skipped.
+            let is_last = index == clauses.len();
+            let branches = if is_last && test.is_some() { Branches::EnterAndSkip } else { Branches::Enter };
+            self.add_branches(header, body, branches);
         }
     }
 
-    fn note_block(&mut self, header: &CodeSpan, body: &[Stmt]) {
+    fn add_try(&mut self, statement: &ast::StmtTry) {
+        self.add_body(&statement.body);
+        for ast::ExceptHandler::ExceptHandler(handler) in &statement.handlers {
+            let header = self.span(handler.start(), handler.start());
+            self.add_branches(header, &handler.body, Branches::Enter);
+        }
+        self.add_body(&statement.orelse);
+        self.add_body(&statement.finalbody);
+    }
+
+    /// Adds the branches for a body that runs under a condition, and then the points inside the body.
+    fn add_branches(&mut self, header: CodeSpan, body: &[Stmt], branches: Branches) {
+        self.remember_if_inline(&header, body);
+
+        if let Some(first_statement) = body.iter().find(|statement| is_executable(statement)) {
+            let entry = self.header(first_statement);
+            self.points.branches.push(CoveragePoint { code: entry.clone(), unless: None, is_guard: false });
+            if branches == Branches::EnterAndSkip {
+                self.points.branches.push(CoveragePoint { code: header, unless: Some(entry), is_guard: false });
+            }
+        }
+
+        self.add_body(body);
+    }
+
+    /// Remembers the bytes of `body` if it starts on the line of its header.
+    fn remember_if_inline(&mut self, header: &CodeSpan, body: &[Stmt]) {
         if let (Some(first), Some(last)) = (body.first(), body.last())
-            && self.span(first.start(), first.start()).lines.start() <= header.lines.end()
+            && self.line(first.start()) <= *header.lines.end()
         {
-            self.inline_block = first.start().into()..last.end().into();
+            self.last_inline_block = first.start().into()..last.end().into();
         }
     }
 
+    /// Whether the statement only raises an exception, writes a message, or does nothing.
     fn is_guard(&self, statement: &Stmt) -> bool {
-        let call = statement.as_expr_stmt().and_then(|it| it.value.as_call_expr());
-        let helper = call.and_then(|it| function(self.module, variable(&it.func)?));
-        let always_raises = helper.is_some_and(|it| {
-            it.body.last().is_some_and(Stmt::is_raise_stmt)
-                && !Nodes::of(it.body.iter()).statements.iter().any(|it| it.is_return_stmt())
-        });
-        statement.is_raise_stmt() || statement.is_pass_stmt() || is_remark(statement) || always_raises
+        let raises = statement.is_raise_stmt() || self.called_helper(statement).is_some_and(always_raises);
+        raises || statement.is_pass_stmt() || is_remark(statement)
     }
 
-    /// A statement without its body.
+    /// Returns the function of the module that the statement calls, if the statement is nothing but that call.
+    fn called_helper(&self, statement: &Stmt) -> Option<&'a ast::StmtFunctionDef> {
+        let call = statement.as_expr_stmt()?.value.as_call_expr()?;
+        function(self.module, variable(&call.func)?)
+    }
+
+    /// Returns the span of a statement without its body.
     fn header(&self, statement: &Stmt) -> CodeSpan {
         let end = match statement {
-            Stmt::If(r#if) => r#if.test.end(),
-            Stmt::For(r#for) => r#for.iter.end(),
-            Stmt::While(r#while) => r#while.test.end(),
+            Stmt::If(if_statement) => if_statement.test.end(),
+            Stmt::For(for_loop) => for_loop.iter.end(),
+            Stmt::While(while_loop) => while_loop.test.end(),
             Stmt::With(with) => with.items.last().map_or(with.start(), Ranged::end),
-            Stmt::Match(r#match) => r#match.subject.end(),
-            Stmt::Try(r#try) => r#try.start(),
+            Stmt::Match(match_statement) => match_statement.subject.end(),
+            Stmt::Try(try_statement) => try_statement.start(),
             Stmt::FunctionDef(def) => def.name.end(),
             Stmt::ClassDef(class) => class.name.end(),
             simple => simple.end(),
@@ -190,10 +191,33 @@ impl PointFinder<'_, '_> {
     }
 
     fn span(&self, start: TextSize, end: TextSize) -> CodeSpan {
-        let line = |offset| (self.module.line(offset) + 1).saturating_sub(self.first_line);
-        let inline_block = Some(self.inline_block.clone()).filter(|it| it.contains(&start.into()));
-        CodeSpan { lines: line(start)..=line(end), bytes: start.into()..end.into(), inline_block }
+        let is_inline = self.last_inline_block.contains(&start.into());
+        CodeSpan {
+            lines: self.line(start)..=self.line(end),
+            bytes: start.into()..end.into(),
+            inline_block: is_inline.then(|| self.last_inline_block.clone()),
+        }
     }
+
+    /// Returns the line of an offset, counted so that `first_line` is line 1.
+    fn line(&self, offset: TextSize) -> u32 {
+        (self.module.line(offset) + 1).saturating_sub(self.first_line)
+    }
+}
+
+/// Which branches a body has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Branches {
+    /// Only the branch that enters the body.
+    Enter,
+    /// The branch that enters the body, and the one that skips it.
+    EnterAndSkip,
+}
+
+/// Whether the function ends with `raise` and has no `return`.
+fn always_raises(def: &ast::StmtFunctionDef) -> bool {
+    let has_return = || Nodes::of(&def.body).statements.into_iter().any(Stmt::is_return_stmt);
+    def.body.last().is_some_and(Stmt::is_raise_stmt) && !has_return()
 }
 
 /// Whether CPython generates code for the statement. It does not for declarations and lone constants.

@@ -7,7 +7,7 @@ use ruff_python_ast::{
     visitor::{self, Visitor},
 };
 
-/// The names whose values these statements of a module change when it is imported.
+/// Returns the names whose values these statements change while their module is imported.
 pub(super) fn changed_names<'a>(statements: impl Iterator<Item = &'a Stmt>) -> HashSet<&'a str> {
     let mut visitor = ChangeVisitor::default();
     statements.for_each(|statement| visitor.visit_stmt(statement));
@@ -20,18 +20,19 @@ struct ChangeVisitor<'a> {
 }
 
 impl<'a> ChangeVisitor<'a> {
-    /// Adds the `a` of an expression like `a.b[c]`.
-    fn add(&mut self, mut expression: &'a Expr) {
+    /// Adds the variable with which an expression starts, such as the `a` of `a.b[c]`.
+    fn add_variable_of(&mut self, expression: &'a Expr) {
+        let mut part = expression;
         loop {
-            expression = match expression {
-                Expr::Attribute(attribute) => &attribute.value,
-                Expr::Subscript(subscript) => &subscript.value,
-                Expr::Name(name) => {
-                    self.names.insert(&name.id);
-                    return;
-                }
-                _ => return,
-            };
+            match part {
+                Expr::Attribute(attribute) => part = &attribute.value,
+                Expr::Subscript(subscript) => part = &subscript.value,
+                _ => break,
+            }
+        }
+
+        if let Expr::Name(name) = part {
+            self.names.insert(&name.id);
         }
     }
 }
@@ -39,15 +40,16 @@ impl<'a> ChangeVisitor<'a> {
 impl<'a> Visitor<'a> for ChangeVisitor<'a> {
     fn visit_stmt(&mut self, statement: &'a Stmt) {
         match statement {
-            // What they do happens later, when somebody calls them.
+            // The code of functions and methods runs later, when they are called.
             Stmt::FunctionDef(_) | Stmt::ClassDef(_) => return,
-            // Only a script runs this.
-            Stmt::If(r#if) if is_main_check(&r#if.test) => return,
+            // The code under `if __name__ == '__main__'` does not run when the module is imported.
+            Stmt::If(if_statement) if is_main_check(&if_statement.test) => return,
+            // A method call whose result is not used, such as `table.append(3)`, counts as a change of its object.
             Stmt::Expr(expression) => {
                 if let Expr::Call(call) = &*expression.value
                     && let Expr::Attribute(method) = &*call.func
                 {
-                    self.add(&method.value);
+                    self.add_variable_of(&method.value);
                 }
             }
             _ => {}
@@ -57,8 +59,9 @@ impl<'a> Visitor<'a> for ChangeVisitor<'a> {
 
     fn visit_expr(&mut self, expression: &'a Expr) {
         match expression {
-            Expr::Attribute(attribute) if !attribute.ctx.is_load() => self.add(&attribute.value),
-            Expr::Subscript(subscript) if !subscript.ctx.is_load() => self.add(&subscript.value),
+            // An attribute or item that is not loaded is assigned or deleted.
+            Expr::Attribute(attribute) if !attribute.ctx.is_load() => self.add_variable_of(&attribute.value),
+            Expr::Subscript(subscript) if !subscript.ctx.is_load() => self.add_variable_of(&subscript.value),
             Expr::Lambda(_) => return,
             _ => {}
         }
@@ -66,8 +69,9 @@ impl<'a> Visitor<'a> for ChangeVisitor<'a> {
     }
 }
 
-/// Whether this is `__name__ == '__main__'`.
+/// Whether the test compares `__name__` with something, as `__name__ == '__main__'` does.
 fn is_main_check(test: &Expr) -> bool {
-    let mut operands = test.as_compare_expr().into_iter().flat_map(|it| it.comparators.iter().chain([&*it.left]));
-    operands.any(|it| it.as_name_expr().is_some_and(|name| name.id.as_str() == "__name__"))
+    let Expr::Compare(comparison) = test else { return false };
+    let is_module_name = |operand: &Expr| matches!(operand, Expr::Name(name) if name.id.as_str() == "__name__");
+    is_module_name(&comparison.left) || comparison.comparators.iter().any(is_module_name)
 }

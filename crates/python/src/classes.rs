@@ -1,4 +1,4 @@
-//! Which classes a program defines. That decides how far the `repr` of its results can be trusted.
+//! Finds out which classes a program defines. This decides how far the `repr` of its results can be trusted.
 
 use ruff_python_ast::{Expr, Stmt};
 
@@ -7,9 +7,9 @@ use crate::{
     with_module,
 };
 
-/// Whether a program has a statement `class`, at any depth.
+/// Whether a program has a `class` statement, at any depth.
 pub fn defines_class(program: &str) -> bool {
-    // Most programs need not be parsed.
+    // Searching the text first saves parsing most programs.
     program.contains("class") && has_statement(program, Stmt::is_class_def_stmt)
 }
 
@@ -22,6 +22,7 @@ pub fn defines_named_tuple(program: &str, name: &str) -> bool {
     })
 }
 
+/// Whether `is_wanted` is true for a statement at any depth. Returns false if the program does not parse.
 fn has_statement(program: &str, is_wanted: impl Fn(&Stmt) -> bool) -> bool {
     with_module(program, |module| Nodes::of_module(module).statements.into_iter().any(is_wanted)) == Ok(true)
 }

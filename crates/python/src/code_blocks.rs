@@ -1,71 +1,87 @@
-//! Finds Python code in a model's answer.
+//! Finds the fenced blocks of Python code in Markdown text, such as a model's answer.
 
+/// The languages after an opening fence that count as Python. A block without a language counts too.
 pub(crate) const PYTHON_LANGUAGES: [&str; 6] = ["", "python", "python3", "py", "py3", "ipython"];
 
 /// A code block without its fences.
 pub(crate) struct CodeBlock {
     pub source: String,
-    /// Whether it has a closing fence.
+    /// Whether the block has a closing fence.
     pub closed: bool,
 }
 
-/// The code of the fenced Python blocks that are complete.
+/// Returns the code of the Python blocks that have a closing fence.
 pub fn closed_python_blocks(text: &str) -> Vec<String> {
     python_blocks(text).into_iter().filter(|block| block.closed).map(|block| block.source).collect()
 }
 
-/// The fenced Python blocks, or the whole text if it has no fences.
+/// Returns the fenced Python blocks. A text without any fence counts as one block that is not closed.
 pub(crate) fn python_blocks(text: &str) -> Vec<CodeBlock> {
-    let (mut blocks, mut has_fence) = (Vec::new(), false);
+    let mut blocks = Vec::new();
+    let mut has_fence = false;
+
     let mut lines = text.split_inclusive('\n');
     while let Some(line) = lines.next() {
         let Some(fence) = OpeningFence::of(line) else { continue };
         has_fence = true;
-        let (mut source, mut closed) = (String::new(), false);
-        for line in lines.by_ref() {
-            closed = fence.is_closed_by(line);
-            if closed {
-                break;
-            }
-            source.push_str(fence.dedented(line));
-        }
+
+        let block = fence.read_block(&mut lines);
         if fence.is_python {
-            blocks.push(CodeBlock { source, closed });
+            blocks.push(block);
         }
     }
+
     if has_fence { blocks } else { vec![CodeBlock { source: text.to_owned(), closed: false }] }
 }
 
 /// The line that opens a fenced block.
 pub(crate) struct OpeningFence {
+    /// The character of which the fence consists: a backtick or a tilde.
     mark: char,
+    /// How often the mark is repeated.
     length: usize,
-    /// Spaces before the fence. In a list item, the whole block is indented.
+    /// The number of spaces before the fence. In a list item, the whole block is indented.
     indent: usize,
     pub is_python: bool,
 }
 
 impl OpeningFence {
+    /// Returns `None` if the line opens no block.
     pub fn of(line: &str) -> Option<Self> {
         let trimmed = line.trim_start_matches(' ');
         let mark = trimmed.chars().next().filter(|mark| matches!(mark, '`' | '~'))?;
-        let length = trimmed.chars().take_while(|c| *c == mark).count();
-        let language = trimmed[length..].split_whitespace().next().unwrap_or_default().to_ascii_lowercase();
-        // ```x``` is inline code.
-        let is_fence = length >= 3 && !(mark == '`' && trimmed[length..].contains('`'));
-        is_fence.then(|| Self {
-            mark,
-            length,
-            indent: line.len() - trimmed.len(),
-            is_python: PYTHON_LANGUAGES.contains(&language.as_str()),
-        })
+        let length = trimmed.chars().take_while(|character| *character == mark).count();
+        let after_marks = &trimmed[length..];
+
+        // With more backticks on the same line, as in ```x```, this is inline code.
+        let is_inline_code = mark == '`' && after_marks.contains('`');
+        if length < 3 || is_inline_code {
+            return None;
+        }
+
+        let language = after_marks.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();
+        let is_python = PYTHON_LANGUAGES.contains(&language.as_str());
+        Some(Self { mark, length, indent: line.len() - trimmed.len(), is_python })
     }
 
     pub fn is_closed_by(&self, line: &str) -> bool {
         let line = line.trim();
-        line.chars().count() >= self.length && line.chars().all(|c| c == self.mark)
+        line.chars().count() >= self.length && line.chars().all(|character| character == self.mark)
     }
 
+    /// Takes the lines of the block from `lines`, up to and including the closing fence.
+    fn read_block<'a>(&self, lines: &mut impl Iterator<Item = &'a str>) -> CodeBlock {
+        let mut source = String::new();
+        for line in lines {
+            if self.is_closed_by(line) {
+                return CodeBlock { source, closed: true };
+            }
+            source.push_str(self.dedented(line));
+        }
+        CodeBlock { source, closed: false }
+    }
+
+    /// Removes the indentation of the fence from a line of the block.
     fn dedented<'a>(&self, line: &'a str) -> &'a str {
         let spaces = line.bytes().take_while(|byte| *byte == b' ').count();
         &line[spaces.min(self.indent)..]

@@ -1,4 +1,4 @@
-//! Splits code into the pieces that a page colours.
+//! Splits code into the pieces that a web page shows in different colours.
 
 use ruff_python_ast::token::TokenKind;
 use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
@@ -6,56 +6,79 @@ use ruff_text_size::Ranged;
 
 use crate::{code_blocks::OpeningFence, depth::max_depth_of_source};
 
-/// Longer or deeper code stays plain.
+// Code that is longer or nested more deeply than this gets no colours.
 const MAX_BYTES: usize = 1 << 16;
 const MAX_DEPTH: u32 = 64;
 
-/// A kind, such as `keyword` or the empty text, and a part of the source. The parts give the source again.
+/// The kind of text that gets no colour.
+const PLAIN: &str = "";
+
+/// A kind, such as `keyword`, and a part of the source. The kind of plain text is empty. Joined in order, the parts give
+/// the whole source.
 pub type Piece<'a> = (&'static str, &'a str);
 
-/// The pieces of Python code, which may have syntax errors.
+/// Splits Python code into pieces. The code may have syntax errors.
 pub fn of_code(source: &str) -> Vec<Piece<'_>> {
-    let (mut pieces, mut end, mut defines) = (Vec::new(), 0, false);
-    if source.len() <= MAX_BYTES && max_depth_of_source(source).is_ok_and(|depth| depth <= MAX_DEPTH) {
-        for token in parse_unchecked(source, ParseOptions::from(Mode::Module)).tokens().iter() {
-            let kind = match token.kind() {
-                TokenKind::Name if defines => "name",
-                TokenKind::Comment => "comment",
-                TokenKind::Int | TokenKind::Float | TokenKind::Complex => "number",
-                TokenKind::String | TokenKind::FStringStart | TokenKind::FStringMiddle | TokenKind::FStringEnd => {
-                    "string"
-                }
-                kind if kind.is_keyword() => "keyword",
-                _ => "",
-            };
-            defines = matches!(token.kind(), TokenKind::Def | TokenKind::Class);
-            let (start, stop) = (token.start().to_usize(), token.end().to_usize());
-            if let (Some(before), Some(text), false) =
-                (source.get(end..start), source.get(start..stop), kind.is_empty())
-            {
-                pieces.extend([("", before), (kind, text)]);
-                end = stop;
-            }
+    let is_small = source.len() <= MAX_BYTES && max_depth_of_source(source).is_ok_and(|depth| depth <= MAX_DEPTH);
+    if !is_small {
+        return vec![(PLAIN, source)];
+    }
+
+    let mut pieces = Vec::new();
+    let mut copied_until = 0;
+    let mut follows_def_or_class = false;
+    for token in parse_unchecked(source, ParseOptions::from(Mode::Module)).tokens().iter() {
+        let kind = kind_of_piece(token.kind(), follows_def_or_class);
+        follows_def_or_class = matches!(token.kind(), TokenKind::Def | TokenKind::Class);
+        if kind == PLAIN {
+            continue;
+        }
+
+        let range = token.range().to_std_range();
+        if let Some(text_before) = source.get(copied_until..range.start)
+            && let Some(text) = source.get(range.clone())
+        {
+            pieces.extend([(PLAIN, text_before), (kind, text)]);
+            copied_until = range.end;
         }
     }
-    pieces.push(("", &source[end..]));
+
+    pieces.push((PLAIN, &source[copied_until..]));
     pieces
 }
 
-/// The pieces of a text whose fenced Python blocks are code.
+fn kind_of_piece(token: TokenKind, follows_def_or_class: bool) -> &'static str {
+    match token {
+        TokenKind::Name if follows_def_or_class => "name",
+        TokenKind::Comment => "comment",
+        TokenKind::Int | TokenKind::Float | TokenKind::Complex => "number",
+        TokenKind::String | TokenKind::FStringStart | TokenKind::FStringMiddle | TokenKind::FStringEnd => "string",
+        _ if token.is_keyword() => "keyword",
+        _ => PLAIN,
+    }
+}
+
+/// Splits Markdown text into pieces. Only its fenced Python blocks get colours.
 pub fn of_text(text: &str) -> Vec<Piece<'_>> {
-    let (mut pieces, mut rest) = (Vec::new(), text);
+    let mut pieces = Vec::new();
+    let mut rest = text;
+
     while let Some(line) = rest.split_inclusive('\n').next() {
-        pieces.push(("", line));
+        pieces.push((PLAIN, line));
         rest = &rest[line.len()..];
-        if let Some(fence) = OpeningFence::of(line) {
-            let length = rest.split_inclusive('\n').take_while(|line| !fence.is_closed_by(line)).map(str::len).sum();
-            let (block, after) = rest.split_at(length);
-            let closing = after.split_inclusive('\n').next().unwrap_or_default();
-            pieces.extend(if fence.is_python { of_code(block) } else { vec![("", block)] });
-            pieces.push(("", closing));
-            rest = &after[closing.len()..];
+        let Some(fence) = OpeningFence::of(line) else { continue };
+
+        let block_lines = rest.split_inclusive('\n').take_while(|line| !fence.is_closed_by(line));
+        let (block, after_block) = rest.split_at(block_lines.map(str::len).sum());
+        if fence.is_python {
+            pieces.extend(of_code(block));
+        } else {
+            pieces.push((PLAIN, block));
         }
+
+        let closing_fence = after_block.split_inclusive('\n').next().unwrap_or_default();
+        pieces.push((PLAIN, closing_fence));
+        rest = &after_block[closing_fence.len()..];
     }
     pieces
 }

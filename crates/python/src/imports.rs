@@ -1,14 +1,14 @@
-//! Which modules the context of a function may import.
+//! Decides which imports are allowed in the *context* of a function, which is the code that is copied in front of it.
 
 use std::{collections::BTreeSet, sync::LazyLock};
 
 use foldhash::HashSet;
-use ruff_python_ast::{Alias, Stmt};
+use ruff_python_ast::{Alias, Stmt, StmtImportFrom};
 
 use super::{scope::imported_name, stdlib};
 
-/// Modules of the standard library, and parts of others, that `--collect broad` also allows. If what they return depends
-/// on more than their arguments, the second execution shows it.
+/// Modules of the standard library, and parts of others, that `--collect broad` also allows. If a result depends on more
+/// than the arguments, the sandbox notices that when it runs the call a second time.
 #[rustfmt::skip]
 const HARMLESS_NAMES: &[&str] = &[
     "ast", "codecs.BOM_UTF16_BE", "codecs.BOM_UTF16_LE", "codecs.BOM_UTF32_BE", "codecs.BOM_UTF32_LE",
@@ -58,92 +58,113 @@ const OUTSIDE_MODULES: &[&str] = &[
 /// functions mostly depend on nothing but their arguments.
 #[derive(Clone, Debug, Default)]
 pub struct AllowedImports {
-    /// Further modules, or names inside modules such as `os.path.join`.
+    /// The modules that are allowed besides the default ones, or names inside modules such as `os.path.join`.
     names: Vec<String>,
     /// Whether the rules of `--collect broad` apply, which allow the harmless names of further standard modules.
     pub is_broad: bool,
-    pub(super) has_all: bool,
+    /// Whether every module is allowed.
+    pub(super) allows_all: bool,
 }
 
 impl AllowedImports {
     /// Allows the default modules, and `modules` with all their parts. `is_broad` adds what `--collect broad` allows.
     pub fn new(modules: &[String], is_broad: bool) -> Self {
-        Self { names: modules.to_vec(), is_broad, has_all: false }
+        Self { names: modules.to_vec(), is_broad, allows_all: false }
     }
 
     /// Allows every module.
     pub fn all() -> Self {
-        Self { has_all: true, ..Self::default() }
+        Self { allows_all: true, ..Self::default() }
     }
 
-    /// Whether more than the default modules is allowed. Then it matters which parts of a module the code uses.
+    /// Whether more than the default modules is allowed. Only then can a module be allowed in part, so that it matters
+    /// which of its parts the code uses.
     pub(super) fn allows_further_names(&self) -> bool {
         self.is_broad || !self.names.is_empty()
     }
 
-    /// Whether code may use this module, class or function.
+    /// Whether code may use this module, class or function. `a.b.c` is allowed if `a`, `a.b` or `a.b.c` is listed.
     pub(super) fn allows_name(&self, full_name: &str) -> bool {
-        static HARMLESS: LazyLock<HashSet<&str>> = LazyLock::new(|| HARMLESS_NAMES.iter().copied().collect());
-        let is_listed = |name: &str| {
-            stdlib::is_allowed_module(name)
-                || self.is_broad && HARMLESS.contains(name)
-                || self.names.iter().any(|it| it == name)
-        };
-        let mut ends = memchr::memchr_iter(b'.', full_name.as_bytes()).chain([full_name.len()]);
-        self.has_all || ends.any(|end| is_listed(&full_name[..end]))
+        let mut prefix_ends = memchr::memchr_iter(b'.', full_name.as_bytes()).chain([full_name.len()]);
+        self.allows_all || prefix_ends.any(|end| self.is_listed(&full_name[..end]))
     }
 
-    /// Whether a function may contain this import. Nothing checks what the function uses of it, so all of it must be
-    /// harmless.
+    fn is_listed(&self, name: &str) -> bool {
+        static HARMLESS: LazyLock<HashSet<&str>> = LazyLock::new(|| HARMLESS_NAMES.iter().copied().collect());
+
+        let is_allowed_by_broad = self.is_broad && HARMLESS.contains(name);
+        is_allowed_by_broad || stdlib::is_allowed_module(name) || self.names.iter().any(|listed| listed == name)
+    }
+
+    /// Whether this import may stand inside a function. Nothing checks which parts of such an import the function uses,
+    /// so everything that it imports must be harmless.
     pub(super) fn allows_inner_import(&self, statement: &Stmt) -> bool {
         let is_harmless = |name: &str| self.allows_name(name) && !stdlib::may_read_outside(name);
         imports_of(statement, self).iter().all(|(_, import)| import.is_allowed && is_harmless(&import.full_name()))
     }
 
-    /// Whether a context may contain this statement. This is false only for imports that are not allowed. For
-    /// `from MODULE import`, one allowed name is enough. Code that uses the others is rejected later.
+    /// Whether a context may contain this statement. Returns false only for imports that are not allowed.
     pub(super) fn allows_statement(&self, statement: &Stmt) -> bool {
-        let is_allowed = |module: &str| {
-            let is_below = |name: &String| name.strip_prefix(module).is_some_and(|rest| rest.starts_with('.'));
-            let is_partly_allowed =
-                || PARTLY_ALLOWED_MODULES.contains(&module) && (self.is_broad || self.names.iter().any(is_below));
-            stdlib::is_allowed_module(module)
-                || self.has_all
-                || self.allows_further_names() && (self.allows_name(module) || is_partly_allowed())
-        };
         match statement {
-            Stmt::Import(import) => import.names.iter().all(|alias| is_allowed(&alias.name)),
-            Stmt::ImportFrom(import) => {
-                let Some(module) = import.module.as_ref().filter(|_| import.level == 0) else { return false };
-                let mut names = import.names.iter().map(|alias| alias.name.as_str());
-                names.clone().all(|name| name != "*")
-                    && (stdlib::is_allowed_module(module)
-                        || names.any(|name| is_allowed(&[module, ".", name].concat())))
-            }
+            Stmt::Import(import) => import.names.iter().all(|alias| self.allows_import_of(&alias.name)),
+            Stmt::ImportFrom(import) => self.allows_import_from(import),
             _ => true,
         }
     }
 
-    /// The flag of `collect` that would allow all these modules, classes and functions, if there is one.
-    pub(super) fn flag_for<'n>(full_names: impl Iterator<Item = &'n str>) -> Option<String> {
-        let (harmless, others): (Vec<&str>, Vec<&str>) =
-            full_names.partition(|name| Self::new(&[], true).allows_name(name));
-        if others.is_empty() {
-            return (!harmless.is_empty()).then(|| "--collect broad".to_owned());
+    /// For `from MODULE import a, b`, one allowed name is enough. Code that uses the other names is rejected later.
+    fn allows_import_from(&self, import: &StmtImportFrom) -> bool {
+        let Some(module) = &import.module else { return false };
+        let is_relative = import.level > 0;
+        let has_star = import.names.iter().any(|alias| alias.name.as_str() == "*");
+        if is_relative || has_star {
+            return false;
         }
+
+        let is_allowed = |alias: &Alias| self.allows_import_of(&[module, ".", alias.name.as_str()].concat());
+        stdlib::is_allowed_module(module) || import.names.iter().any(is_allowed)
+    }
+
+    /// Whether a context may import this module or name. It is enough that a part of a module is allowed.
+    fn allows_import_of(&self, full_name: &str) -> bool {
+        if stdlib::is_allowed_module(full_name) || self.allows_all {
+            return true;
+        }
+        if !self.allows_further_names() {
+            return false;
+        }
+        self.allows_name(full_name) || self.allows_part_of(full_name)
+    }
+
+    fn allows_part_of(&self, module: &str) -> bool {
+        let is_in_module = |name: &String| name.strip_prefix(module).is_some_and(|rest| rest.starts_with('.'));
+        PARTLY_ALLOWED_MODULES.contains(&module) && (self.is_broad || self.names.iter().any(is_in_module))
+    }
+
+    /// Returns the flag of `collect` that would allow all these modules, classes and functions, if one flag is enough.
+    pub(super) fn flag_for<'n>(full_names: impl Iterator<Item = &'n str>) -> Option<String> {
+        let broad = Self::new(&[], true);
+        let (allowed_by_broad, others): (Vec<&str>, Vec<&str>) = full_names.partition(|name| broad.allows_name(name));
+        if !allowed_by_broad.is_empty() {
+            return others.is_empty().then(|| "--collect broad".to_owned());
+        }
+
+        // The package of a relative import is empty, and no flag can name it.
+        let can_be_suggested = |package: &&str| !package.is_empty() && !OUTSIDE_MODULES.contains(package);
         let packages: BTreeSet<&str> = others.iter().filter_map(|name| name.split('.').next()).collect();
-        let is_enough =
-            harmless.is_empty() && packages.iter().all(|it| !it.is_empty() && !OUTSIDE_MODULES.contains(it));
-        is_enough.then(|| format!("--imports {}", Vec::from_iter(packages).join(",")))
+        if packages.is_empty() || !packages.iter().all(can_be_suggested) {
+            return None;
+        }
+        Some(format!("--imports {}", Vec::from_iter(packages).join(",")))
     }
 }
 
-/// `from ..module import name`, or `import name` without a module.
+/// The import of one name: `from ..module import name`, or `import name`.
 #[derive(Clone, Debug)]
 pub struct Import {
-    /// Number of dots.
+    /// The number of dots before the module.
     pub level: usize,
-    /// The module after `from`.
+    /// The module after `from`, without the dots. It is `None` for `import name`.
     pub module: Option<String>,
     /// The name after `import`.
     pub name: String,
@@ -154,7 +175,7 @@ pub struct Import {
 }
 
 impl Import {
-    /// The full name of what the import binds. For `from datetime import date as d`, this is `datetime.date`.
+    /// Returns the full name of what the import binds. For `from datetime import date as d`, this is `datetime.date`.
     pub fn full_name(&self) -> String {
         match &self.module {
             Some(module) => [&".".repeat(self.level), module, ".", &self.name].concat(),
@@ -165,7 +186,7 @@ impl Import {
     }
 }
 
-/// The names that an import statement binds, each with its import.
+/// Returns the names that an import statement binds, each with its import. Other statements give an empty list.
 pub fn imports_of<'a>(statement: &'a Stmt, allowed_imports: &AllowedImports) -> Vec<(&'a str, Import)> {
     let (level, module, names) = match statement {
         Stmt::Import(import) => (0, None, &import.names),
@@ -174,10 +195,14 @@ pub fn imports_of<'a>(statement: &'a Stmt, allowed_imports: &AllowedImports) -> 
         }
         _ => return Vec::new(),
     };
+
     let is_allowed = allowed_imports.allows_statement(statement);
-    let import = |alias: &Alias| {
-        let (module, name) = (module.map(str::to_owned), alias.name.to_string());
-        Import { level, module, name, is_renamed: alias.asname.is_some(), is_allowed }
+    let import_of = |alias: &Alias| Import {
+        level,
+        module: module.map(str::to_owned),
+        name: alias.name.to_string(),
+        is_renamed: alias.asname.is_some(),
+        is_allowed,
     };
-    names.iter().map(|alias| (imported_name(alias), import(alias))).collect()
+    names.iter().map(|alias| (imported_name(alias), import_of(alias))).collect()
 }

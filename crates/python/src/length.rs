@@ -7,23 +7,35 @@ use crate::{
     presentation::syntax::{Nodes, text_of},
 };
 
-/// A full line has about so many expressions, and a text counts as one more expression for so many bytes.
+/// This many expressions count as one statement. A full line has about as many.
 const EXPRESSIONS_PER_STATEMENT: usize = 10;
+
+/// A string literal counts as one more expression for each of this many bytes.
 const BYTES_PER_EXPRESSION: usize = 8;
 
 impl Module<'_> {
-    /// The numbers of statements in a function and in its context, without docstrings. Large expressions, such as
-    /// tables, count as several.
+    /// Returns the number of statements in a function and the number in its context, without docstrings. A large
+    /// expression, such as a lookup table, counts as several statements.
     pub fn statement_counts(&self, definition: &Definition, dependencies: &Dependencies) -> (usize, usize) {
-        let count = |index: &usize| {
-            let statement = self.statement(*index);
-            let (nodes, docstrings) = (Nodes::of([statement.node]), &statement.facts().docstrings);
-            let expressions = nodes.expressions.iter().filter(|it| !docstrings.contains(&it.range()));
-            let size: usize =
-                expressions.map(|it| 1 + text_of(it).map_or(0, |text| text.len()) / BYTES_PER_EXPRESSION).sum();
-            (nodes.statements.len() - docstrings.len()).max(size / EXPRESSIONS_PER_STATEMENT)
-        };
-        (count(&definition.index), dependencies.context.iter().map(count).sum())
+        let function_count = self.statement_count(definition.index);
+        let context_count = dependencies.context.iter().map(|index| self.statement_count(*index)).sum();
+        (function_count, context_count)
+    }
+
+    /// Counts the statements in one top-level statement.
+    fn statement_count(&self, index: usize) -> usize {
+        let statement = self.statement(index);
+        let nodes = Nodes::of([statement.node]);
+        let docstrings = &statement.facts().docstrings;
+
+        let mut expression_count = 0;
+        for expression in nodes.expressions.iter().filter(|expression| !docstrings.contains(&expression.range())) {
+            let text_bytes = text_of(expression).map_or(0, |text| text.len());
+            expression_count += 1 + text_bytes / BYTES_PER_EXPRESSION;
+        }
+
+        let statement_count = nodes.statements.len() - docstrings.len();
+        statement_count.max(expression_count / EXPRESSIONS_PER_STATEMENT)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Reads and rewrites Python source code.
 //!
-//! It uses Astral's `ruff_python_parser`. The parser's API is unstable, so only `mutants` and `inputs` see its syntax trees too.
+//! It uses Astral's `ruff_python_parser`. The parser's API is unstable, so the only other crates that see its syntax trees
+//! are `mutants` and `inputs`.
 //!
 //! - [`decode`] turns the bytes of a file into text.
 //! - [`with_module`] parses a text. The methods of [`Module`] find functions and their dependencies, and rewrite the
@@ -16,9 +17,13 @@
 
 mod anatomy;
 pub mod answer;
+mod bindings;
 mod changes;
 mod classes;
 mod code_blocks;
+mod code_tokens;
+mod copied_code;
+mod definitions;
 mod dependencies;
 mod depth;
 pub mod equality;
@@ -57,9 +62,11 @@ mod versions;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};
 pub use answer::without_reasoning;
+pub use bindings::Bindings;
 pub use classes::{defines_class, defines_named_tuple};
 pub use code_blocks::closed_python_blocks;
-pub use dependencies::{Bindings, Dependencies};
+pub use definitions::Definition;
+pub use dependencies::Dependencies;
 pub use examples::{
     ExamplesBlock, dict_of, entries, examples_block, examples_code, follow_up_examples_block, keyword_arguments,
     literal_examples, marshalled_examples, merged, questions_in, sees_identity,
@@ -68,7 +75,7 @@ pub use fingerprint::CanonicalFunction;
 pub use hashes::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
 pub use imports::{AllowedImports, Import, imports_of};
 pub use lone_method::standalone;
-pub use module::{Definition, Module, SyntaxError, with_module, with_module_for};
+pub use module::{Module, SyntaxError, with_module, with_module_for};
 pub use optional_annotations::Annotations;
 pub use packages::imports_package;
 pub use redaction::redaction_mark;

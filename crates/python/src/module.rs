@@ -1,37 +1,34 @@
-//! Parses a module and lists its top-level functions.
+//! Parses a module, and gives access to its top-level statements and their source.
 
-use std::{
-    cell::{OnceCell, RefCell},
-    collections::BTreeSet,
-};
+use std::cell::OnceCell;
 
-use records::reason::Reason;
 use ruff_python_ast::{self as ast, PythonVersion, Stmt, token::Tokens};
-use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
+use ruff_python_parser::{Mode, ParseOptions, Parsed, UnsupportedSyntaxError, parse_unchecked};
 use ruff_source_file::LineIndex;
 use ruff_text_size::{Ranged, TextSize};
 
 use super::{
     depth::{max_depth, max_depth_of_source},
-    imports::{AllowedImports, imports_of},
+    imports::AllowedImports,
     python_2::{is_outdated, python_2_construct},
     source::encoding_in_comment,
-    statement::{Statement, contains_statement, is_import},
+    statement::{Statement, is_import},
 };
 
-/// Newer syntax is read too, but noted. The sandbox decides what can run.
+/// Syntax that is newer than this version is accepted too, and noted in [`Module::newer_syntax`]. The sandbox decides
+/// what can run.
 const TARGET_VERSION: PythonVersion = PythonVersion::PY313;
 
-/// Depth up to which the stack of any thread suffices. Deeper trees get [`DEEP_STACK_BYTES`].
+/// The stack of any thread is large enough for a tree of this depth. Deeper trees get [`DEEP_STACK_BYTES`].
 const SHALLOW_DEPTH: u32 = 64;
 
-/// Stack for the deepest tree that [`max_depth_of_source`] accepts, in an unoptimized build.
+/// The stack that the deepest accepted tree needs, in an unoptimized build.
 const DEEP_STACK_BYTES: usize = 64 << 20;
 
-/// The depth of longer sources is checked before they are parsed.
+/// A source of up to this length is parsed before its depth is checked.
 const SHORT_SOURCE_BYTES: usize = 1 << 16;
 
-/// Stack for dropping one level of a syntax tree, in an unoptimized build.
+/// The stack that is needed to drop one level of a syntax tree, in an unoptimized build.
 const DROP_BYTES_PER_LEVEL: usize = 1 << 12;
 
 /// The source text is not valid Python.
@@ -44,37 +41,32 @@ pub struct SyntaxError {
     pub message: String,
 }
 
+impl SyntaxError {
+    /// Creates the error for a byte offset in `source`. If that line is Python 2, the error says so instead of `message`.
+    fn at(source: &str, offset: usize, message: String) -> Self {
+        let line_index = source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
+        let message = match source.lines().nth(line_index).and_then(python_2_construct) {
+            Some(construct) => format!("this is Python 2, which is not supported: it has {construct}"),
+            None => message,
+        };
+        Self { line: Some(u32::try_from(line_index + 1).unwrap_or(u32::MAX)), message }
+    }
+}
+
 /// A parsed module. [`with_module`] creates it.
 #[derive(Debug)]
 pub struct Module<'a> {
     /// The text that was parsed.
     pub source: &'a str,
-    /// Its tokens, with comments.
+    /// The tokens of the text, with comments.
     pub tokens: &'a Tokens,
     lines: OnceCell<LineIndex>,
-    /// The imports that a function may contain. `None` unless the rules of `--collect broad` apply.
-    inner_imports: Option<&'a AllowedImports>,
+    /// The imports that may stand inside a function. This is `None` unless the rules of `--collect broad` apply.
+    pub(super) inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
     pub statements: Vec<Statement<'a>>,
     /// The first place with syntax that Python 3.13 lacks.
     pub newer_syntax: Option<SyntaxError>,
-}
-
-/// A top-level function that is not `async`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Definition {
-    /// The function's name.
-    pub name: String,
-    /// Line of `def`, from 1.
-    pub line: u32,
-    /// Parameter names in order, without `*args` and `**kwargs`.
-    pub parameters: Vec<String>,
-    /// Source with decorators and the comments that belong to it, ending in a newline.
-    pub code: String,
-    /// Basic requirements that the function fails, for example to have parameters.
-    pub reasons: Vec<Reason>,
-    /// Index of its statement in the module.
-    pub(super) index: usize,
 }
 
 /// Parses `source` and passes the module to `work`. The stack is large enough for deeply nested source.
@@ -95,149 +87,99 @@ pub fn with_module_for<R>(
     imports: &AllowedImports,
     work: impl FnOnce(&Module) -> R,
 ) -> Result<R, SyntaxError> {
-    let error = |offset: usize, message: String| {
-        let newlines = source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
-        let message = match source.lines().nth(newlines).and_then(python_2_construct) {
-            Some(construct) => format!("this is Python 2, which is not supported: it has {construct}"),
-            None => message,
-        };
-        SyntaxError { line: Some(u32::try_from(newlines + 1).unwrap_or(u32::MAX)), message }
-    };
     if let Some(offset) = source.find('\0') {
-        return Err(error(offset, "source contains a NUL byte".into()));
+        return Err(SyntaxError::at(source, offset, "source contains a NUL byte".into()));
     }
     // The syntax tree has 32-bit offsets.
     if u32::try_from(source.len()).is_err() {
-        return Err(error(0, "source is longer than 4 GiB".into()));
+        return Err(SyntaxError::at(source, 0, "source is longer than 4 GiB".into()));
     }
-    let parse = || parse_unchecked(source, ParseOptions::from(Mode::Module).with_target_version(TARGET_VERSION));
-    // It is faster to parse first, but parsing a long source could need gigabytes of stack.
-    let parsed = (source.len() <= SHORT_SOURCE_BYTES).then(parse);
-    let depth = match &parsed {
-        Some(parsed) => max_depth(parsed.tokens().iter().map(|token| token.kind())),
+
+    let (depth, early_tree) = check_depth(source)?;
+
+    let parse_and_work = || {
+        let tree = early_tree.unwrap_or_else(|| parse(source)).try_into_module().expect("it was parsed as a module");
+        let module = Module::new(source, &tree, imports)?;
+        Ok(work(&module))
+    };
+    if depth <= SHALLOW_DEPTH {
+        parse_and_work()
+    } else {
+        stacker::maybe_grow(DEEP_STACK_BYTES, DEEP_STACK_BYTES, parse_and_work)
+    }
+}
+
+fn parse(source: &str) -> Parsed<ast::Mod> {
+    parse_unchecked(source, ParseOptions::from(Mode::Module).with_target_version(TARGET_VERSION))
+}
+
+/// Checks that the source is not nested too deeply, and returns an upper bound for its depth.
+///
+/// It is faster to parse first and to use the tokens of the parser. So a short source is parsed here, and its tree is
+/// returned too. A long source is not parsed yet, because that could need gigabytes of stack.
+fn check_depth(source: &str) -> Result<(u32, Option<Parsed<ast::Mod>>), SyntaxError> {
+    let tree = (source.len() <= SHORT_SOURCE_BYTES).then(|| parse(source));
+    let depth = match &tree {
+        Some(tree) => max_depth(tree.tokens().iter().map(|token| token.kind())),
         None => max_depth_of_source(source),
     };
-    let depth = match depth {
-        Ok(depth) => depth,
+
+    match depth {
+        Ok(depth) => Ok((depth, tree)),
         Err(message) => {
-            // Dropping the tree recurses as well. It has at most one level for each byte of the source.
-            stacker::grow(SHORT_SOURCE_BYTES * DROP_BYTES_PER_LEVEL, || drop(parsed));
-            return Err(SyntaxError { line: None, message: message.into() });
+            // Dropping the tree recurses as well. The tree has at most one level for each byte of the source.
+            stacker::grow(SHORT_SOURCE_BYTES * DROP_BYTES_PER_LEVEL, || drop(tree));
+            Err(SyntaxError { line: None, message: message.into() })
         }
-    };
-    let run = || {
-        let parsed = parsed.unwrap_or_else(parse).try_into_module().expect("it was parsed as a module");
-        if let Some(first) = parsed.errors().first() {
-            return Err(error(first.location.start().to_usize(), first.error.to_string()));
-        }
-        let unsupported = parsed.unsupported_syntax_errors();
-        if let Some(first) = unsupported.iter().find(|syntax| is_outdated(syntax, source)) {
-            return Err(error(first.range.start().to_usize(), first.to_string()));
-        }
-        let newer_syntax = unsupported.first().map(|first| error(first.range.start().to_usize(), first.to_string()));
-        let statements = parsed.suite().iter().map(Statement::new).collect();
-        let (lines, inner_imports) = (OnceCell::new(), imports.is_broad.then_some(imports));
-        Ok(work(&Module { source, tokens: parsed.tokens(), lines, inner_imports, statements, newer_syntax }))
-    };
-    if depth <= SHALLOW_DEPTH { run() } else { stacker::maybe_grow(DEEP_STACK_BYTES, DEEP_STACK_BYTES, run) }
+    }
 }
 
 impl<'a> Module<'a> {
-    /// The basic requirements that a function fails.
-    pub(super) fn basic_reasons(&self, node: &Stmt, def: &ast::StmtFunctionDef) -> Vec<Reason> {
-        // No example can show a function as its result.
-        let nested = def.body.iter().filter_map(Stmt::as_function_def_stmt).filter(|inner| !inner.is_async);
-        let nested: BTreeSet<&str> = nested.map(|inner| inner.name.as_str()).collect();
-        let returns_nested = |statement: &Stmt| {
-            let value = statement.as_return_stmt().and_then(|it| it.value.as_ref()?.as_name_expr());
-            value.is_some_and(|name| nested.contains(name.id.as_str()))
+    /// Wraps a syntax tree. Fails if the parser reported an error, or syntax that Python no longer has.
+    fn new(
+        source: &'a str,
+        tree: &'a Parsed<ast::ModModule>,
+        imports: &'a AllowedImports,
+    ) -> Result<Self, SyntaxError> {
+        if let Some(first) = tree.errors().first() {
+            return Err(SyntaxError::at(source, first.location.start().to_usize(), first.error.to_string()));
+        }
+
+        let unsupported = tree.unsupported_syntax_errors();
+        let error_for = |syntax: &UnsupportedSyntaxError| {
+            SyntaxError::at(source, syntax.range.start().to_usize(), syntax.to_string())
         };
-        let is_rejected_import =
-            |it: &Stmt| is_import(it) && !self.inner_imports.is_some_and(|imports| imports.allows_inner_import(it));
-        let is_variadic =
-            def.parameters.vararg.is_some() && def.parameters.kwarg.is_none() && self.inner_imports.is_some();
-        let reasons = [
-            (def.parameters.args.is_empty() && !is_variadic, Reason::NoArguments),
-            (!contains_statement(node, &Stmt::is_return_stmt), Reason::NoReturn),
-            (contains_statement(node, &is_rejected_import), Reason::ImportInside),
-            (
-                !nested.is_empty() && (self.inner_imports.is_none() || contains_statement(node, &returns_nested)),
-                Reason::NestedDef,
-            ),
-        ];
-        reasons.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason).collect()
-    }
-
-    /// The flag of `collect` that would allow the imports inside a function, if there is one.
-    pub fn flag_for_inner_imports(&self, definition: &Definition) -> Option<String> {
-        let (allowed, names) = (self.inner_imports?, RefCell::new(Vec::new()));
-        contains_statement(self.statement(definition.index).node, &|statement| {
-            names.borrow_mut().extend(imports_of(statement, allowed).iter().map(|(_, import)| import.full_name()));
-            false
-        });
-        AllowedImports::flag_for(
-            names.into_inner().iter().map(String::as_str).filter(|name| !allowed.allows_name(name)),
-        )
-    }
-
-    /// The module's top-level functions in order, without `async def`.
-    pub fn definitions(&self) -> Vec<Definition> {
-        (0..self.statements.len()).filter_map(|index| self.definition(index)).collect()
-    }
-
-    /// Like [`Self::definitions`], but parameters of all kinds count as arguments. For the paper, only ordinary ones do.
-    pub fn definitions_with_all_parameters(&self) -> Vec<Definition> {
-        let mut definitions = self.definitions();
-        for Definition { reasons, index, .. } in &mut definitions {
-            let Stmt::FunctionDef(def) = self.statement(*index).node else { continue };
-            if reasons.first() != Some(&Reason::NoArguments) || def.parameters.is_empty() {
-                continue;
-            }
-
-            let has_named = def.parameters.iter_non_variadic_params().next().is_some();
-            let takes_variadic = def.parameters.vararg.is_some() && self.inner_imports.is_some();
-            if has_named || takes_variadic {
-                reasons.remove(0);
-            } else {
-                reasons[0] = Reason::UnwritableParameter;
-            }
+        if let Some(outdated) = unsupported.iter().find(|syntax| is_outdated(syntax, source)) {
+            return Err(error_for(outdated));
         }
-        definitions
-    }
 
-    /// The source of the module's top-level imports.
-    pub fn imports(&self) -> String {
-        let is_import = |index: &usize| is_import(self.statements[*index].node);
-        (0..self.statements.len()).filter(is_import).map(|index| self.statement_source(index)).collect()
-    }
-
-    fn definition(&self, index: usize) -> Option<Definition> {
-        let statement = self.statement(index);
-        let Stmt::FunctionDef(def) = statement.node else { return None };
-        if def.is_async {
-            return None;
-        }
-        Some(Definition {
-            name: def.name.to_string(),
-            line: self.statement_line(index),
-            parameters: def.parameters.iter_non_variadic_params().map(|p| p.name().to_string()).collect(),
-            code: self.statement_source(index),
-            reasons: self.basic_reasons(statement.node, def),
-            index,
+        Ok(Self {
+            source,
+            tokens: tree.tokens(),
+            lines: OnceCell::new(),
+            inner_imports: imports.is_broad.then_some(imports),
+            statements: tree.suite().iter().map(Statement::new).collect(),
+            newer_syntax: unsupported.first().map(error_for),
         })
+    }
+
+    /// Returns the source of the module's top-level imports.
+    pub fn imports(&self) -> String {
+        let import_indices = (0..self.statements.len()).filter(|index| is_import(self.statement(*index).node));
+        import_indices.map(|index| self.statement_source(index)).collect()
     }
 
     pub(super) fn statement(&self, index: usize) -> &Statement<'a> {
         &self.statements[index]
     }
 
-    /// Number of the line with this offset, from 1.
+    /// Returns the number of the line that contains this offset, from 1.
     pub fn line(&self, offset: TextSize) -> u32 {
         let lines = self.lines.get_or_init(|| LineIndex::from_source_text(self.source));
         u32::try_from(lines.line_index(offset).get()).unwrap_or(u32::MAX)
     }
 
-    /// Line of `def` or `class`, not of a decorator, or the first line of another statement.
+    /// Returns the first line of a statement. Decorators do not count, so this may be the line of `def` or `class`.
     pub(super) fn statement_line(&self, index: usize) -> u32 {
         self.line(match self.statement(index).node {
             Stmt::FunctionDef(def) => def.name.start(),
@@ -246,28 +188,48 @@ impl<'a> Module<'a> {
         })
     }
 
-    /// The source of a statement with the comments that belong to it, ending in a newline. These are the comments
-    /// directly above it, the one at the end of its last line, and the indented ones below a function or class.
+    /// Returns the source of a statement with the comments that belong to it, ending in a newline.
     pub(super) fn statement_source(&self, index: usize) -> String {
         let node = self.statement(index).node;
-        let (mut start, mut end) = (node.start().to_usize(), node.end().to_usize());
-        let previous_end = index.checked_sub(1).map_or(0, |before| self.statements[before].node.end().to_usize());
-        let mut lines_above = self.source[previous_end..start].rsplit('\n');
-        if lines_above.next() == Some("") {
-            // The interpreter line and the coding line belong to the file.
-            let is_comment = |line: &&str| {
-                line.starts_with('#') && !line.starts_with("#!") && encoding_in_comment(line.as_bytes()).is_none()
-            };
-            start -= lines_above.take_while(is_comment).map(|line| line.len() + 1).sum::<usize>();
-        }
-        let mut lines = self.source[end..].split_inclusive('\n');
-        if let Some(rest) = lines.next().filter(|rest| rest.trim().is_empty() || rest.trim().starts_with('#')) {
-            end += rest.len();
-            if matches!(node, Stmt::FunctionDef(_) | Stmt::ClassDef(_)) {
-                let is_indented_comment = |line: &&str| line.starts_with([' ', '\t']) && line.trim().starts_with('#');
-                end += lines.take_while(is_indented_comment).map(str::len).sum::<usize>();
-            }
-        }
-        [self.source[start..end].trim_end(), "\n"].concat()
+        let start = node.start().to_usize();
+        let end = node.end().to_usize();
+        let previous_end = index.checked_sub(1).map_or(0, |previous| self.statement(previous).node.end().to_usize());
+
+        let start_with_comments = start - comment_bytes_above(&self.source[previous_end..start]);
+        let end_with_comments = end + comment_bytes_after(node, &self.source[end..]);
+        [self.source[start_with_comments..end_with_comments].trim_end(), "\n"].concat()
     }
+}
+
+/// Returns the length of the comment lines directly above a statement. `text_before` ends where the statement starts.
+fn comment_bytes_above(text_before: &str) -> usize {
+    let mut lines_upwards = text_before.rsplit('\n');
+    let statement_starts_its_line = lines_upwards.next() == Some("");
+    if !statement_starts_its_line {
+        return 0;
+    }
+
+    // The `#!` line and the coding line belong to the file, and not to its first statement.
+    let is_comment = |line: &&str| {
+        line.starts_with('#') && !line.starts_with("#!") && encoding_in_comment(line.as_bytes()).is_none()
+    };
+    lines_upwards.take_while(is_comment).map(|line| line.len() + 1).sum()
+}
+
+/// Returns the length of the comments at the start of `text_after` that belong to the statement. These are the comment
+/// at the end of its last line, and the indented comments below a function or class.
+fn comment_bytes_after(statement: &Stmt, text_after: &str) -> usize {
+    let mut lines = text_after.split_inclusive('\n');
+    let rest_of_line = lines.next().unwrap_or_default();
+    let has_more_code = !rest_of_line.trim().is_empty() && !rest_of_line.trim().starts_with('#');
+    if has_more_code {
+        return 0;
+    }
+
+    let mut length = rest_of_line.len();
+    if matches!(statement, Stmt::FunctionDef(_) | Stmt::ClassDef(_)) {
+        let is_indented_comment = |line: &&str| line.starts_with([' ', '\t']) && line.trim().starts_with('#');
+        length += lines.take_while(is_indented_comment).map(str::len).sum::<usize>();
+    }
+    length
 }

@@ -6,10 +6,11 @@ use crate::{
     normalize, with_module,
 };
 
-/// After these cell magics, the cell is still Python.
+/// A cell that starts with one of these magics, such as `%%time`, still contains Python.
 const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];
 
-/// The source of a cell without IPython's commands. Empty if the cell is in another language.
+/// Returns the source of a cell with `pass` in place of IPython's commands. The result is empty if the cell is in another
+/// language.
 ///
 /// # Errors
 /// The cell is not valid Python.
@@ -20,43 +21,65 @@ pub fn cell_source(cell: &str) -> Result<String, SyntaxError> {
     {
         return Ok(String::new());
     }
+
+    // A line that looks like a command may be part of a string or an expression. So a line is replaced only when the
+    // parser reports an error in it.
     let mut lines: Vec<String> = cell.lines().map(str::to_owned).collect();
-    // A line that looks like a command may be part of a text or an expression. So only syntax errors are replaced.
     loop {
         let source = lines.join("\n") + "\n";
         let Err(error) = with_module(&source, |_| ()) else { return Ok(source) };
-        let line = error.line.and_then(|line| lines.get_mut((line as usize).checked_sub(1)?));
-        match line.and_then(|line| Some((without_command(line)?, line))) {
-            Some((plain, line)) => *line = plain,
-            None => return Err(error),
+
+        let line_index = error.line.and_then(|number| (number as usize).checked_sub(1));
+        match line_index.and_then(|index| lines.get_mut(index)) {
+            Some(line) if is_command(line) => *line = pass_instead_of(line),
+            _ => return Err(error),
         }
     }
 }
 
-/// The fenced Python blocks of a Markdown text. `None` if it has no fence, or is Python that has one in a string.
+/// Returns the fenced Python blocks of a Markdown text. Returns `None` if there are none, or if the text is Python that
+/// has a fence inside a string.
 pub fn fenced_code(text: &str) -> Option<Vec<String>> {
-    let may_have_fence = text.contains("```") || text.contains("~~~");
-    // Before a fence in a docstring, the quotes are open.
-    let start = text.split_inclusive('\n').take_while(|line| OpeningFence::of(line).is_none()).map(str::len);
-    let start = text.get(..may_have_fence.then(|| start.sum())?).filter(|start| start.len() < text.len())?;
-    let is_in_string = ["\"\"\"", "'''"].iter().any(|quotes| start.matches(quotes).count() % 2 == 1);
+    let before_fence = text_before_first_fence(text)?;
+
+    // If a fence is inside a docstring, the text before it has an odd number of triple quotes.
+    let is_in_string = ["\"\"\"", "'''"].iter().any(|quotes| before_fence.matches(quotes).count() % 2 == 1);
     if is_in_string || with_module(&normalize(text), |_| ()).is_ok() {
         return None;
     }
+
     // A block without a language may be the output of a program.
     let is_code = |source: &String| source.contains("def ") || cell_source(source).is_ok();
     let blocks: Vec<String> = python_blocks(text).into_iter().map(|block| block.source).filter(is_code).collect();
-    Some(blocks).filter(|blocks| blocks.iter().any(|block| !block.trim().is_empty()))
+
+    let has_code = blocks.iter().any(|block| !block.trim().is_empty());
+    has_code.then_some(blocks)
 }
 
-/// Returns `None` if the line has no command.
-fn without_command(line: &str) -> Option<String> {
+/// Returns `None` if the text has no fence.
+fn text_before_first_fence(text: &str) -> Option<&str> {
+    if !text.contains("```") && !text.contains("~~~") {
+        return None;
+    }
+
+    let lines_before = text.split_inclusive('\n').take_while(|line| OpeningFence::of(line).is_none());
+    let length: usize = lines_before.map(str::len).sum();
+    (length < text.len()).then(|| &text[..length])
+}
+
+/// Whether a line looks like a command of IPython, such as `%time`, `len?`, `files = !ls` or `pip install x`.
+fn is_command(line: &str) -> bool {
     let code = line.trim();
-    let indent = &line[..line.len() - line.trim_start().len()];
+    let is_marked = code.starts_with(['%', '!', '?']) || code.ends_with('?');
     let is_assigned = code.split_once('=').is_some_and(|(_, value)| value.trim_start().starts_with(['%', '!']));
-    let is_bare = code.split_once(' ').is_some_and(|(name, _)| ["pip", "conda", "cd", "ls"].contains(&name));
-    (code.starts_with(['%', '!', '?']) || code.ends_with('?') || is_assigned || is_bare)
-        .then(|| format!("{indent}pass"))
+    let is_shell_command = code.split_once(' ').is_some_and(|(name, _)| ["pip", "conda", "cd", "ls"].contains(&name));
+    is_marked || is_assigned || is_shell_command
+}
+
+/// Returns `pass` with the indentation of `line`.
+fn pass_instead_of(line: &str) -> String {
+    let indent = &line[..line.len() - line.trim_start().len()];
+    format!("{indent}pass")
 }
 
 #[cfg(test)]

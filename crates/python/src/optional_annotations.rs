@@ -1,4 +1,4 @@
-//! Decides which annotations a program can do without.
+//! Helps to leave out the annotations that a copied function can do without.
 
 use std::collections::BTreeSet;
 
@@ -19,23 +19,31 @@ pub enum Annotations {
     Needed,
 }
 
+/// Returns the variables that an annotation reads.
 pub(crate) fn names_in(annotation: &Expr) -> BTreeSet<&str> {
     Nodes::of_expression(annotation).expressions.into_iter().filter_map(variable).collect()
 }
 
-/// The annotations in a statement, each with the edit that removes it.
+/// Returns the annotations in a statement, each with the edit that removes it. An edit is a range of the source and the
+/// text that replaces it.
 pub(crate) fn removals<'a>(statement: &'a Stmt, source: &str) -> Vec<(&'a Expr, (TextRange, String))> {
     let statements = Nodes::of([statement]).statements;
     let has_class = statements.iter().any(|inner| inner.is_class_def_stmt());
+
     let mut found = Vec::new();
     for inner in statements {
-        // The annotation of a field defines it.
-        let needs_one = matches!(inner, Stmt::AnnAssign(field) if has_class || field.value.is_none());
+        // A field of a class, or a variable without a value, is declared by its annotation. So it must keep one.
+        let needs_annotation = matches!(inner, Stmt::AnnAssign(field) if has_class || field.value.is_none());
+
         for (annotation, range) in annotations(inner, source) {
-            let replacement = match range.end() > annotation.end() {
-                _ if needs_one => ": object",
-                true => "=",
-                false => "",
+            // For `a: int = 1`, the range includes the ` = `, so that the result is `a=1`.
+            let includes_equals_sign = range.end() > annotation.end();
+            let replacement = if needs_annotation {
+                ": object"
+            } else if includes_equals_sign {
+                "="
+            } else {
+                ""
             };
             found.push((annotation, (range, replacement.to_owned())));
         }

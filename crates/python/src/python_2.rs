@@ -1,69 +1,115 @@
-//! Recognises the syntax of Python 2 in a line that does not parse.
+//! Recognises the syntax of Python 2 in a line that does not parse, so that the error can name it.
 
 use ruff_python_ast::token::TokenKind;
-use ruff_python_parser::{Mode, UnsupportedSyntaxError, UnsupportedSyntaxErrorKind as Kind, lexer};
+use ruff_python_parser::{Mode, UnsupportedSyntaxError, UnsupportedSyntaxErrorKind, lexer};
 
-/// Whether this syntax is too old, and not too new.
+/// Only this many tokens of a line are looked at.
+const MAX_TOKENS: usize = 1000;
+
+/// Whether syntax that the parser reports as unsupported is too old, as opposed to too new.
 pub(super) fn is_outdated(syntax: &UnsupportedSyntaxError, source: &str) -> bool {
-    // `except A, B` has two classes since Python 3.14. In Python 2, the second name is a variable.
-    let is_variable = |name: &str| !name.contains(['.', ',']) && !name.contains(char::is_uppercase);
     match syntax.kind {
-        Kind::UnparenthesizedExceptionTypes => source[syntax.range].rsplit(',').next().is_some_and(is_variable),
-        Kind::ParenthesizedKeywordArgumentName => true,
+        // Since Python 3.14, `except A, B` names two classes. In Python 2, the second name is a variable.
+        UnsupportedSyntaxErrorKind::UnparenthesizedExceptionTypes => {
+            let is_variable = |name: &str| !name.contains(['.', ',']) && !name.contains(char::is_uppercase);
+            source[syntax.range].rsplit(',').next().is_some_and(is_variable)
+        }
+        UnsupportedSyntaxErrorKind::ParenthesizedKeywordArgumentName => true,
         _ => false,
     }
 }
 
-/// Names what a line has that only Python 2 allows.
+/// Names a construct in the line that only Python 2 allows.
 pub(super) fn python_2_construct(line: &str) -> Option<&'static str> {
-    use TokenKind::{
-        Comma, Dot, EndOfFile, Equal, Except, Greater, Lbrace, Less, Lpar, Lsqb, Name, Raise, Rbrace, Rpar, Rsqb,
-    };
     let line = line.trim();
-    let mut lexer = lexer::lex(line, Mode::Module);
-    let kinds: Vec<TokenKind> =
-        std::iter::from_fn(|| Some(lexer.next_token()).filter(|kind| *kind != EndOfFile)).take(1000).collect();
-    let mut depth = 0;
-    let has_outer_comma = kinds.iter().any(|kind| {
-        depth += i32::from(matches!(kind, Lpar | Lsqb | Lbrace)) - i32::from(matches!(kind, Rpar | Rsqb | Rbrace));
-        depth == 0 && *kind == Comma
-    });
-    // The statement may follow a colon or a semicolon.
-    let starts_with = |word: &str| {
-        let statements =
-            [line].into_iter().chain(line.match_indices([':', ';']).map(|(at, _)| line[at + 1..].trim_start()));
-        statements.filter_map(|it| it.strip_prefix(word)).any(|rest| {
-            rest.starts_with(['"', '\'', '>'])
-                || rest.starts_with([' ', '\t']) && !rest.trim_start().starts_with(['(', '=', '.', ','])
-        })
-    };
+    let tokens = token_kinds(line);
+    let first_token = tokens.first().copied();
+    // The text before the first string or comment.
     let code = line.split(['"', '\'', '#']).next().unwrap_or_default();
-    let words = || code.split(|it: char| !it.is_alphanumeric() && it != '_' && it != '.');
-    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let is_long = |word: &str| word.strip_suffix(['L', 'l']).is_some_and(|it| is_digits(it) || it.starts_with("0x"));
-    let has_tuple_parameter =
-        kinds.first() == Some(&TokenKind::Def) && kinds.windows(3).any(|it| matches!(it, [Lpar | Comma, Lpar, Name]));
+
     let checks = [
-        (starts_with("print"), "a print statement"),
-        (starts_with("exec"), "an exec statement"),
-        (kinds.first() == Some(&Except) && has_outer_comma, "`except Error, name`"),
-        (kinds.first() == Some(&Raise) && has_outer_comma, "`raise Error, message`"),
-        (kinds.windows(2).any(|pair| pair == [Less, Greater]), "`<>`"),
-        (
-            code.matches('`').count() == 2
-                && kinds.iter().any(|kind| matches!(kind, Equal | Dot | Lpar | TokenKind::Return)),
-            "backticks",
-        ),
-        (words().any(is_long), "a long integer"),
-        (
-            words().any(|word| is_digits(word) && word.starts_with('0') && word.contains(|it| it != '0')),
-            "an octal number without `0o`",
-        ),
-        (
-            words().next_back().is_some_and(|word| word.eq_ignore_ascii_case("ur")) && code.len() < line.len(),
-            "a `ur` string",
-        ),
-        (has_tuple_parameter || code.contains("lambda (") || code.contains("lambda("), "a tuple as a parameter"),
+        (has_keyword_statement(line, "print"), "a print statement"),
+        (has_keyword_statement(line, "exec"), "an exec statement"),
+        (first_token == Some(TokenKind::Except) && has_comma_outside_brackets(&tokens), "`except Error, name`"),
+        (first_token == Some(TokenKind::Raise) && has_comma_outside_brackets(&tokens), "`raise Error, message`"),
+        (tokens.windows(2).any(|pair| pair == [TokenKind::Less, TokenKind::Greater]), "`<>`"),
+        (has_backticks(code, &tokens), "backticks"),
+        (words(code).any(is_long_integer), "a long integer"),
+        (words(code).any(is_old_octal), "an octal number without `0o`"),
+        (ends_with_ur(code) && code.len() < line.len(), "a `ur` string"),
+        (has_tuple_parameter(code, &tokens), "a tuple as a parameter"),
     ];
     checks.into_iter().find(|(is_found, _)| *is_found).map(|(_, name)| name)
+}
+
+fn token_kinds(line: &str) -> Vec<TokenKind> {
+    let mut lexer = lexer::lex(line, Mode::Module);
+    let kinds = std::iter::repeat_with(|| lexer.next_token());
+    kinds.take_while(|kind| *kind != TokenKind::EndOfFile).take(MAX_TOKENS).collect()
+}
+
+/// Whether the line uses `keyword` without brackets, as in `print 'a'`, `print >>out, a` or `exec code`.
+fn has_keyword_statement(line: &str, keyword: &str) -> bool {
+    // A statement may also start after a colon or a semicolon.
+    let later_statements = line.match_indices([':', ';']).map(|(offset, _)| line[offset + 1..].trim_start());
+    let statements = std::iter::once(line).chain(later_statements);
+
+    statements.filter_map(|statement| statement.strip_prefix(keyword)).any(|rest| {
+        let has_attached_operand = rest.starts_with(['"', '\'', '>']);
+        let is_used_as_name = rest.trim_start().starts_with(['(', '=', '.', ',']);
+        let has_spaced_operand = rest.starts_with([' ', '\t']) && !is_used_as_name;
+        has_attached_operand || has_spaced_operand
+    })
+}
+
+fn has_comma_outside_brackets(tokens: &[TokenKind]) -> bool {
+    let mut open_brackets = 0;
+    for kind in tokens {
+        match kind {
+            TokenKind::Lpar | TokenKind::Lsqb | TokenKind::Lbrace => open_brackets += 1,
+            TokenKind::Rpar | TokenKind::Rsqb | TokenKind::Rbrace => open_brackets -= 1,
+            TokenKind::Comma if open_brackets == 0 => return true,
+            _ => {}
+        }
+    }
+    false
+}
+
+/// Whether the line has one pair of backticks, and otherwise looks like code.
+fn has_backticks(code: &str, tokens: &[TokenKind]) -> bool {
+    use TokenKind::{Dot, Equal, Lpar, Return};
+
+    code.matches('`').count() == 2 && tokens.iter().any(|kind| matches!(kind, Equal | Dot | Lpar | Return))
+}
+
+/// Whether the line has a parameter as in `def f((a, b))` or `lambda (a, b)`.
+fn has_tuple_parameter(code: &str, tokens: &[TokenKind]) -> bool {
+    use TokenKind::{Comma, Def, Lpar, Name};
+
+    let is_in_def =
+        tokens.first() == Some(&Def) && tokens.windows(3).any(|three| matches!(three, [Lpar | Comma, Lpar, Name]));
+    is_in_def || code.contains("lambda (") || code.contains("lambda(")
+}
+
+/// Splits code into names and numbers. A dot belongs to its word, so that `1.05` does not look like an octal number.
+fn words(code: &str) -> impl DoubleEndedIterator<Item = &str> {
+    code.split(|character: char| !character.is_alphanumeric() && character != '_' && character != '.')
+}
+
+fn ends_with_ur(code: &str) -> bool {
+    words(code).next_back().is_some_and(|word| word.eq_ignore_ascii_case("ur"))
+}
+
+/// Whether the word is like `10L` or `0xffL`.
+fn is_long_integer(word: &str) -> bool {
+    word.strip_suffix(['L', 'l']).is_some_and(|number| is_digits(number) || number.starts_with("0x"))
+}
+
+/// Whether the word is like `0755`.
+fn is_old_octal(word: &str) -> bool {
+    is_digits(word) && word.starts_with('0') && word.contains(|digit| digit != '0')
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }

@@ -8,46 +8,61 @@ use crate::{
     with_module,
 };
 
-/// Those of StarCoder data, of BigCode's and BigScience's filters, of the BFG Repo-Cleaner, and our own.
+/// The marks of the StarCoder data, of BigCode's and BigScience's filters, of the BFG Repo-Cleaner, and of this project.
 #[rustfmt::skip]
 const MARKS: [&str; 11] = [
     "<KEY>", "<NAME>", "<EMAIL>", "<PASSWORD>", "<IP_ADDRESS>", "<USERNAME>", "PI:KEY", "PI:EMAIL", "PI:IP_ADDRESS",
     "***REMOVED***", "<masked>",
 ];
 
-/// A mark in the strings that a program computes with. Docstrings and prints do not count. Neither does a mark that the
-/// program itself fills in or puts in, as with `text.replace("<NAME>", name)`.
+/// Returns a mark that stands in a string with which the program computes. Docstrings and prints do not count. Neither
+/// does a mark that the program itself replaces or inserts, as with `text.replace("<NAME>", name)`.
 pub fn redaction_mark(program: &str) -> Option<&'static str> {
     let present = Vec::from_iter(MARKS.into_iter().filter(|mark| program.contains(mark)));
     if present.is_empty() {
         return None;
     }
 
-    let found = with_module(program, |module| {
-        let nodes = Nodes::of_module(module);
-        let calls = || nodes.expressions.iter().filter_map(|expression| expression.as_call_expr());
-        let strings = Vec::from_iter(nodes.expressions.iter().copied().filter(|node| is_string(node)).map(Expr::range));
-
-        let lone_values = nodes.statements.iter().filter_map(|statement| Some(&*statement.as_expr_stmt()?.value));
-        let docstrings = lone_values.filter(|value| is_string(value)).map(Expr::range);
-        let prints = calls().filter(|call| variable(&call.func) == Some("print")).map(ExprCall::range);
-        let unused = Vec::from_iter(docstrings.chain(prints));
-
-        let replacements =
-            calls().filter(|call| is_replacement(call)).flat_map(|call| call.arguments.args.iter().take(2));
-        let replaced = Vec::from_iter(replacements.filter(|argument| is_string(argument)).map(Expr::range));
-
-        present.into_iter().find(|mark| {
-            let places = || program.match_indices(mark).filter_map(|(at, _)| TextSize::try_from(at).ok());
-            let is_used = places().any(|at| is_in(&strings, at) && !is_in(&unused, at));
-            is_used && !places().any(|at| is_in(&replaced, at))
-        })
-    });
-    found.ok()?
+    let strings = with_module(program, |module| StringRanges::of(&Nodes::of_module(module))).ok()?;
+    present.into_iter().find(|mark| {
+        let offsets = || program.match_indices(mark).filter_map(|(offset, _)| TextSize::try_from(offset).ok());
+        let is_used = offsets().any(|offset| is_in(&strings.all, offset) && !is_in(&strings.without_effect, offset));
+        is_used && !offsets().any(|offset| is_in(&strings.in_replacements, offset))
+    })
 }
 
-fn is_in(ranges: &[TextRange], at: TextSize) -> bool {
-    ranges.iter().any(|range| range.contains(at))
+/// Where the strings of a program are.
+struct StringRanges {
+    all: Vec<TextRange>,
+    /// The docstrings and the calls of `print`. Strings in these ranges change no result.
+    without_effect: Vec<TextRange>,
+    /// The strings that `replace`, `sub` or `subn` searches for or inserts.
+    in_replacements: Vec<TextRange>,
+}
+
+impl StringRanges {
+    fn of(nodes: &Nodes) -> Self {
+        let calls = || nodes.expressions.iter().filter_map(|expression| expression.as_call_expr());
+
+        let lone_values = nodes.statements.iter().filter_map(|statement| Some(&*statement.as_expr_stmt()?.value));
+        let prints = calls().filter(|call| variable(&call.func) == Some("print")).map(ExprCall::range);
+        let replacement_arguments =
+            calls().filter(|call| is_replacement(call)).flat_map(|call| call.arguments.args.iter().take(2));
+
+        Self {
+            all: ranges_of_strings(nodes.expressions.iter().copied()).collect(),
+            without_effect: ranges_of_strings(lone_values).chain(prints).collect(),
+            in_replacements: ranges_of_strings(replacement_arguments).collect(),
+        }
+    }
+}
+
+fn ranges_of_strings<'a>(expressions: impl Iterator<Item = &'a Expr>) -> impl Iterator<Item = TextRange> {
+    expressions.filter(|expression| is_string(expression)).map(Expr::range)
+}
+
+fn is_in(ranges: &[TextRange], offset: TextSize) -> bool {
+    ranges.iter().any(|range| range.contains(offset))
 }
 
 fn is_string(expression: &Expr) -> bool {

@@ -4,25 +4,29 @@ use ruff_python_ast::comparable::ComparableStmt;
 use ruff_python_codegen::{Generator, Indentation};
 use ruff_source_file::LineEnding;
 
-use super::with_module;
+use super::{Module, with_module};
 
-/// Formats `code` uniformly: four spaces for each level, no comments.
+/// Formats `code` uniformly, with four spaces for each level and without comments.
 ///
-/// Returns none if `code` does not parse, or if the result would not have the same syntax tree.
+/// Returns `None` if `code` does not parse, or if the result would not have the same syntax tree.
 pub fn reformatted(code: &str) -> Option<String> {
+    with_module(code, reformatted_module).ok()?
+}
+
+fn reformatted_module(module: &Module) -> Option<String> {
     let indentation = Indentation::default();
-    with_module(code, |module| {
-        let format = |node| format!("{}\n", Generator::new(&indentation, LineEnding::Lf).stmt(node));
-        let text: String = module.statements.iter().map(|statement| format(statement.node)).collect();
-        let is_same = with_module(&text, |reparsed| {
-            let pairs = module.statements.iter().zip(&reparsed.statements);
-            module.statements.len() == reparsed.statements.len()
-                && pairs
-                    .into_iter()
-                    .all(|(one, other)| ComparableStmt::from(one.node) == ComparableStmt::from(other.node))
-        });
-        is_same.is_ok_and(|is_same| is_same).then_some(text)
-    })
-    .ok()
-    .flatten()
+    let mut text = String::new();
+    for statement in &module.statements {
+        text += &Generator::new(&indentation, LineEnding::Lf).stmt(statement.node);
+        text.push('\n');
+    }
+
+    let keeps_tree = with_module(&text, |reparsed| have_same_tree(module, reparsed)) == Ok(true);
+    keeps_tree.then_some(text)
+}
+
+fn have_same_tree(first: &Module, second: &Module) -> bool {
+    let mut pairs = first.statements.iter().zip(&second.statements);
+    first.statements.len() == second.statements.len()
+        && pairs.all(|(one, other)| ComparableStmt::from(one.node) == ComparableStmt::from(other.node))
 }

@@ -1,13 +1,16 @@
-//! How runs of 0.7.0 recognise renamed copies: by their tokens. They must keep their items.
+//! Recognises renamed copies of a function by their tokens, as release 0.7.0 did.
+//!
+//! A run that this release started must keep its items when it is continued. Newer runs use
+//! [`CanonicalFunction`](crate::CanonicalFunction).
 
 use foldhash::{HashMap, HashSet};
-use ruff_python_ast::token::TokenKind;
+use ruff_python_ast::{Stmt, token::TokenKind};
 use ruff_text_size::{Ranged, TextRange};
 
 use crate::{
     Definition, Dependencies, Module,
+    code_tokens::is_layout,
     dependencies::program_statements,
-    hashes::is_layout,
     presentation::{annotations::annotations, syntax::Nodes},
     scope::defined_names,
     statement::is_import,
@@ -15,50 +18,74 @@ use crate::{
 };
 
 impl Module<'_> {
-    /// A function with its context, without the names that it chooses. `None` for a short function.
+    /// Returns the tokens of a function and its context, with numbers in place of the names that the code chooses.
+    /// Returns `None` for a short function.
     pub fn unnamed_code(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> Option<UnnamedCode> {
-        let indices = Vec::from_iter(program_statements(definition, dependencies));
-        let (imports, own): (Vec<usize>, Vec<usize>) =
-            indices.iter().partition(|index| is_import(self.statement(**index).node));
-        let mut chosen = HashSet::<&str>::default();
-        for statement in own.iter().map(|index| self.statement(*index)) {
-            chosen.extend(defined_names(statement.node));
-            chosen.extend(statement.facts().local_names.iter().map(|name| &**name));
-        }
-        let nodes = Nodes::of(own.iter().map(|index| self.statement(*index).node));
-        for name in nodes.statements.iter().filter(|node| is_import(node)).flat_map(|node| defined_names(node)) {
-            chosen.remove(name);
-        }
-        let fields = fields_in(&nodes, &chosen);
-        let annotated = nodes.statements.iter().flat_map(|node| annotations(node, self.source));
-        let skipped: Vec<TextRange> =
-            annotated.map(|(annotation, range)| TextRange::new(range.start(), annotation.end())).collect();
-        let is_for_annotations = |index: &usize| {
-            let import = self.statement(*index).node.as_import_from_stmt();
-            import.is_some_and(|import| import.module.as_deref() == Some("typing"))
-        };
-        let (mut bytes, mut numbers, mut length) = (Vec::new(), HashMap::<&str, usize>::default(), 0);
-        for index in imports.into_iter().filter(|index| !is_for_annotations(index)).chain(own) {
-            let mut is_attribute = false;
-            for token in
-                self.code_tokens(index).filter(|token| !skipped.iter().any(|range| range.contains(token.start())))
-            {
-                let text = if is_layout(token) { "" } else { &self.source[token.range()] };
-                if token.kind() == TokenKind::Name && !is_attribute && chosen.contains(text)
-                    || fields.contains(&token.start())
-                {
-                    let next = numbers.len();
-                    bytes.extend(numbers.entry(text).or_insert(next).to_string().bytes());
-                } else {
-                    bytes.extend(text.as_bytes());
+        let node_at = |index: &usize| self.statement(*index).node;
+        let (mut imports, code): (Vec<usize>, Vec<usize>) =
+            program_statements(definition, dependencies).partition(|index| is_import(node_at(index)));
+        // Annotations are left out, and so are the imports that serve them.
+        imports.retain(|index| !is_import_from_typing(node_at(index)));
+
+        let nodes = Nodes::of(code.iter().map(node_at));
+        let chosen_names = self.chosen_names(&code, &nodes);
+        let field_offsets = fields_in(&nodes, &chosen_names);
+        let annotation_ranges = self.annotation_ranges(&nodes);
+
+        let mut unnamed = UnnamedCode { tokens: Vec::new(), length: 0 };
+        let mut name_numbers = HashMap::<&str, usize>::default();
+        for index in imports.into_iter().chain(code) {
+            let mut follows_dot = false;
+            for token in self.code_tokens(index) {
+                if annotation_ranges.iter().any(|range| range.contains(token.start())) {
+                    continue;
                 }
-                bytes.extend([token.kind() as u8, TOKEN_END]);
-                is_attribute = token.kind() == TokenKind::Dot;
-                length += usize::from(index == definition.index && !text.is_empty());
+
+                let text = if is_layout(token) { "" } else { &self.source[token.range()] };
+                let is_chosen_name = token.kind() == TokenKind::Name && !follows_dot && chosen_names.contains(text);
+                if is_chosen_name || field_offsets.contains(&token.start()) {
+                    let next_number = name_numbers.len();
+                    let number = name_numbers.entry(text).or_insert(next_number);
+                    unnamed.tokens.extend(number.to_string().bytes());
+                } else {
+                    unnamed.tokens.extend(text.as_bytes());
+                }
+                unnamed.tokens.extend([token.kind() as u8, TOKEN_END]);
+
+                follows_dot = token.kind() == TokenKind::Dot;
+                if index == definition.index && !text.is_empty() {
+                    unnamed.length += 1;
+                }
             }
         }
-        (length >= MIN_TOKENS).then_some(UnnamedCode { tokens: bytes, length })
+        (unnamed.length >= MIN_TOKENS).then_some(unnamed)
     }
+
+    /// Returns the names that these statements define or bind locally, except by imports. `nodes` are their nodes.
+    fn chosen_names(&self, indices: &[usize], nodes: &Nodes) -> HashSet<&str> {
+        let mut names = HashSet::default();
+        for statement in indices.iter().map(|index| self.statement(*index)) {
+            names.extend(defined_names(statement.node));
+            names.extend(statement.facts().local_names.iter().map(|name| &**name));
+        }
+
+        for import in nodes.statements.iter().filter(|node| is_import(node)) {
+            for name in defined_names(import) {
+                names.remove(name);
+            }
+        }
+        names
+    }
+
+    /// Returns the range of each annotation, together with the `:` or `->` before it.
+    fn annotation_ranges(&self, nodes: &Nodes) -> Vec<TextRange> {
+        let found = nodes.statements.iter().flat_map(|node| annotations(node, self.source));
+        found.map(|(annotation, range)| TextRange::new(range.start(), annotation.end())).collect()
+    }
+}
+
+fn is_import_from_typing(statement: &Stmt) -> bool {
+    statement.as_import_from_stmt().is_some_and(|import| import.module.as_deref() == Some("typing"))
 }
 
 #[cfg(test)]

@@ -1,81 +1,27 @@
 //! Follows imports between the files of a repository. A function that calls a helper from another file can then carry the
-//! helper along, like the code of its own module.
+//! helper along in its *context*, which is the code that is copied in front of the function.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeSet, VecDeque},
     sync::Arc,
 };
 
 use foldhash::{HashMap, HashSet};
 
 use super::{
-    Definition, Module, RemovedParts,
+    Definition, Module,
+    copied_code::CopiedCode,
     imports::Import,
     optional_annotations::Annotations,
-    repository_file::{BoundName, MAX_LINES, RepositoryFile},
-    statement::{Statement, contains_statement, is_import},
-    stdlib, with_module,
+    repository_file::{BoundName, CopyableDefinition, MAX_LINES, RepositoryFile},
+    stdlib,
 };
 
 /// The search ends after this many names, which limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
 
-/// Returns the file of a repository with this path. `None` if there is none, or if it is not valid Python.
+/// Returns the file of a repository with this path, or `None` if there is no such file or it is not valid Python.
 pub type LoadFile<'l, E> = dyn Fn(&str) -> Result<Option<Arc<RepositoryFile>>, E> + 'l;
-
-impl Import {
-    /// The import that binds `name`, split at the word `import`.
-    fn text(&self, name: &str) -> (String, String) {
-        let start = self.module.as_ref().map(|module| format!("from {module} ")).unwrap_or_default();
-        (start, if self.is_renamed { format!("{} as {name}", self.name) } else { self.name.clone() })
-    }
-
-    /// The file that this import in the file `importer` means.
-    fn find_file<E>(&self, importer: &str, load: &LoadFile<E>) -> Result<Option<String>, E> {
-        let Some(module) = &self.module else { return Ok(None) };
-        let folders: Vec<&str> = importer.split_inclusive('/').filter(|part| part.ends_with('/')).collect();
-        // An import without dots starts at a folder that is not a package itself.
-        let depths = match self.level.checked_sub(1) {
-            Some(parents) => folders.len().checked_sub(parents).map_or(0..0, |depth| depth..depth + 1),
-            None => 0..folders.len() + 1,
-        };
-        for depth in depths.rev() {
-            let folder = folders[..depth].concat();
-            let module = folder.clone() + &module.replace('.', "/");
-            let separator = if module.is_empty() || module.ends_with('/') { "" } else { "/" };
-            for file in [format!("{module}{separator}__init__.py"), format!("{module}.py")] {
-                if load(&file)?.is_some() && (self.level > 0 || load(&format!("{folder}__init__.py"))?.is_none()) {
-                    return Ok(Some(file));
-                }
-            }
-        }
-        Ok(None)
-    }
-}
-
-/// The code that a function needs.
-#[derive(Default)]
-struct FoundCode {
-    /// The statements to copy: for each file, their positions and sources.
-    statements: BTreeMap<String, BTreeSet<(usize, Arc<str>)>>,
-    /// The allowed imports: the text before `import`, and the names after it.
-    imports: BTreeMap<String, BTreeSet<String>>,
-    /// Pairs of an importing file and the file from which it imports.
-    file_imports: BTreeSet<(String, String)>,
-}
-
-/// The global names that a statement reads, including builtins.
-fn global_reads(statement: &Statement) -> Vec<String> {
-    statement.facts().free_names.keys().chain(&statement.facts().builtins).map(ToString::to_string).collect()
-}
-
-/// The global names that the definition in `source` reads. `None` if it contains an import.
-fn reads_of_definition(source: &str) -> Option<Vec<String>> {
-    let reads = |module: &Module| {
-        module.statements.first().filter(|it| !contains_statement(it.node, &is_import)).map(global_reads)
-    };
-    with_module(source, reads).ok()?
-}
 
 impl Module<'_> {
     /// Finds the context of a function that needs code from other files of its repository. `path` is the path of this
@@ -88,15 +34,15 @@ impl Module<'_> {
     /// - The files import from each other.
     ///
     /// # Errors
-    /// Those of `load`.
+    /// `load` fails.
     pub fn context_from_repository<E>(
         &self,
         definition: &Definition,
         path: &str,
         load: &LoadFile<E>,
     ) -> Result<Option<String>, E> {
-        let reads = global_reads(self.statement(definition.index)).into_iter();
-        let reads = reads.filter(|name| *name != definition.name).collect();
+        let reads = self.statement(definition.index).facts().global_reads();
+        let reads = reads.filter(|name| *name != definition.name).map(str::to_owned).collect();
         let search = ContextSearch {
             path,
             function: &definition.name,
@@ -104,150 +50,241 @@ impl Module<'_> {
             code: &definition.code,
             annotations: None,
         };
-        let found = search.follow(reads, load)?.filter(|found| !found.file_imports.is_empty());
-        Ok(found.and_then(|found| found.context_in(path, &definition.code)))
+
+        let Some(copied) = search.follow(reads, load)? else { return Ok(None) };
+        if !copied.needs_other_files() {
+            return Ok(None);
+        }
+        Ok(copied.context_in(path, &definition.code))
     }
 }
 
-/// A search for what some code needs from its file, and from the other files of its repository.
+/// A search for what a function needs from its own file, and from the other files of its repository.
 pub struct ContextSearch<'s> {
-    /// The path of its file.
+    /// The path of the function's file.
     pub path: &'s str,
     /// The name of the function.
     pub function: &'s str,
-    /// All names that the code defines.
+    /// All names that `code` defines.
     pub own_names: &'s [String],
-    /// The code.
+    /// The source of the function, with the helpers that it has already.
     pub code: &'s str,
-    /// Which annotations to copy. With `None`, a name that is imported twice is not found either.
+    /// Which annotations to copy. With `None`, statements are copied as they are, and a name that is imported twice
+    /// counts as not found.
     pub annotations: Option<Annotations>,
 }
 
 impl ContextSearch<'_> {
-    /// The statements that define these names. `None` if some cannot be copied.
+    /// Returns the statements that define the names in `reads`, or `None` if some of them cannot be copied.
     ///
     /// # Errors
-    /// Those of `load`.
+    /// `load` fails.
     pub fn context<E>(&self, reads: &BTreeSet<&str>, load: &LoadFile<E>) -> Result<Option<String>, E> {
         let reads = reads.iter().map(ToString::to_string).collect();
-        Ok(self.follow(reads, load)?.and_then(|found| found.context_in(self.path, self.code)))
+        Ok(self.follow(reads, load)?.and_then(|copied| copied.context_in(self.path, self.code)))
     }
 
-    fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Option<FoundCode>, E> {
-        let mut found = FoundCode::default();
-        let (path, mut line_count) = (self.path, 0);
-        let mut pending: VecDeque<(String, String)> = reads.into_iter().map(|name| (path.to_owned(), name)).collect();
-        // Imports are followed last, because reading another file takes long and the search often fails before.
-        let mut imports = Vec::<(String, Import)>::new();
-        // The function itself is not part of its context.
-        let function = (path.to_owned(), self.function.to_owned());
-        let mut seen: HashSet<(String, String)> = pending.iter().chain([&function]).cloned().collect();
-        // For each name in the context, its file or its import.
-        let mut meanings: HashMap<String, String> =
-            self.own_names.iter().map(|name| (name.clone(), path.to_owned())).collect();
+    /// Follows the names to their definitions, and continues with the names that these read. Returns `None` if something
+    /// cannot be copied.
+    fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Option<CopiedCode>, E> {
+        let mut walk = NameWalk::new(self, reads);
         loop {
-            let Some((path, name)) = pending.pop_front() else {
-                let Some((importer, import)) = imports.pop() else { break };
-                let imported = import.find_file(&importer, load)?.filter(|_| !stdlib::is_builtin(&import.name));
-                let Some(imported) = imported else { return Ok(None) };
-                found.file_imports.insert((importer, imported.clone()));
-                pending.extend(Some((imported, import.name)).filter(|name| seen.insert(name.clone())));
-                continue;
+            // Imports are followed last, because reading another file takes long and the search often fails before.
+            let outcome = if let Some(name) = walk.pending_names.pop_front() {
+                let Some(file) = load(&name.path)? else { return Ok(None) };
+                walk.follow_name(name, &file)
+            } else if let Some((importer, import)) = walk.pending_imports.pop() {
+                let Some(imported_path) = import.find_file(&importer, load)? else { return Ok(None) };
+                walk.follow_import(importer, import, imported_path)
+            } else {
+                break;
             };
-            let Some(file) = load(&path)? else { return Ok(None) };
-            if file.postpones_annotations {
-                found.imports.entry("from __future__ ".to_owned()).or_default().insert("annotations".to_owned());
-            }
-            let meaning = match file.meaning(&name, self.annotations) {
-                None if stdlib::is_builtin(&name) => Some("builtins".to_owned()),
-                None | Some(BoundName::Unusable) => return Ok(None),
-                Some(BoundName::Definition { index, source, lines, reads, .. }) => {
-                    line_count += lines;
-                    let reads = (line_count <= MAX_LINES).then(|| reads.get_or_init(|| reads_of_definition(source)));
-                    let Some(Some(reads)) = reads else { return Ok(None) };
-                    found.statements.entry(path.clone()).or_default().insert((*index, Arc::clone(source)));
-                    let reads = reads.iter().map(|name| (path.clone(), name.clone()));
-                    pending.extend(reads.filter(|name| seen.insert(name.clone())));
-                    Some(path)
-                }
-                Some(BoundName::Import { import, .. }) if import.is_allowed => {
-                    let (start, imported) = import.text(&name);
-                    found.imports.entry(start.clone()).or_default().insert(imported.clone());
-                    Some(start + &imported)
-                }
-                Some(BoundName::Import { import: Import { module: None, .. }, .. }) => return Ok(None),
-                Some(BoundName::Import { index, import }) => {
-                    imports.push((path.clone(), import.clone()));
-                    let is_renamed = name != import.name;
-                    is_renamed.then(|| {
-                        let statement = format!("{name} = {}\n", import.name).into();
-                        found.statements.entry(path.clone()).or_default().insert((*index, statement));
-                        path
-                    })
-                }
-            };
-            if let Some(meaning) = meaning
-                && *meanings.entry(name).or_insert_with(|| meaning.clone()) != meaning
-            {
-                return Ok(None);
-            }
-            if seen.len() > MAX_NAMES {
+            if outcome.is_err() {
                 return Ok(None);
             }
         }
-        let paths: BTreeSet<&String> = seen.iter().map(|(path, _)| path).collect();
-        for path in paths {
-            for import in load(path)?.iter().flat_map(|file| &file.changed_imports) {
-                let changed = import.find_file(path, load)?.map(|file| (file, import.name.clone()));
-                if changed.is_some_and(|changed| seen.contains(&changed)) {
-                    return Ok(None);
-                }
-            }
+
+        if walk.needs_value_that_another_file_changes(load)? {
+            return Ok(None);
         }
-        Ok(Some(found))
+        Ok(Some(walk.copied))
     }
 }
 
-impl FoundCode {
-    /// The code as the context of `function` in the file `path`. `None` if the files import from each other.
-    fn context_in(&self, path: &str, function: &str) -> Option<String> {
-        let mut paths = Vec::new();
-        if !self.add_in_import_order(path, &mut paths, &mut Vec::new()) {
-            return None;
+/// A top-level name of one file of the repository.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct NameInFile {
+    path: String,
+    name: String,
+}
+
+/// Says that the function needs something that cannot be copied, which ends the search.
+struct CannotCopy;
+
+/// The state of a running [`ContextSearch`].
+struct NameWalk {
+    annotations: Option<Annotations>,
+    /// The names whose definitions are still to be looked up.
+    pending_names: VecDeque<NameInFile>,
+    /// The imports from other files that are still to be followed, each with the path of the importing file.
+    pending_imports: Vec<(String, Import)>,
+    /// All names that were ever pending, and the function itself, which is not part of its context.
+    seen: HashSet<NameInFile>,
+    /// For each name in the context, the path of its file or the text of its import. All code ends up in one program,
+    /// so a name must have only one origin.
+    origins: HashMap<String, String>,
+    copied: CopiedCode,
+    copied_lines: usize,
+}
+
+impl NameWalk {
+    fn new(search: &ContextSearch, reads: BTreeSet<String>) -> Self {
+        let in_own_file = |name: String| NameInFile { path: search.path.to_owned(), name };
+        let pending_names: VecDeque<NameInFile> = reads.into_iter().map(in_own_file).collect();
+        let function = in_own_file(search.function.to_owned());
+
+        Self {
+            annotations: search.annotations,
+            seen: pending_names.iter().cloned().chain([function]).collect(),
+            pending_names,
+            pending_imports: Vec::new(),
+            origins: search.own_names.iter().map(|name| (name.clone(), search.path.to_owned())).collect(),
+            copied: CopiedCode::default(),
+            copied_lines: 0,
         }
-        let code_of = |path: &str| {
-            let statements = self.statements.get(path).into_iter().flatten();
-            statements.map(|(_, source)| &**source).collect::<String>()
-        };
-        let own_code = code_of(paths.pop()?);
-        let mut code: String = paths.into_iter().map(code_of).collect();
-        if !code.is_empty() && !function.contains("__doc__") && !own_code.contains("__doc__") {
-            // In libraries, docstrings are often much longer than the code.
-            let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };
-            code = with_module(&code, |module| module.without(removed)).unwrap_or(code);
-        }
-        let import = |(start, names): (&String, &BTreeSet<String>)| {
-            // `import a, b` is unusual.
-            let separator = if start.is_empty() { "\nimport " } else { ", " };
-            let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            format!("{start}import {}\n", names.join(separator))
-        };
-        let mut imports: Vec<String> = self.imports.iter().map(import).collect();
-        imports.sort_by_key(|import| !import.starts_with("from __future__"));
-        Some(imports.concat() + &code + &own_code)
     }
 
-    /// Adds the files from which `path` imports, and then `path`. Returns false if files import from each other. `open` has
-    /// the files that are not finished yet.
-    fn add_in_import_order<'a>(&'a self, path: &'a str, paths: &mut Vec<&'a str>, open: &mut Vec<&'a str>) -> bool {
-        if open.contains(&path) || paths.contains(&path) {
-            return paths.contains(&path);
+    /// Copies what defines a name in its `file`, and queues what that code needs.
+    fn follow_name(&mut self, needed: NameInFile, file: &RepositoryFile) -> Result<(), CannotCopy> {
+        let NameInFile { path, name } = needed;
+        if file.postpones_annotations {
+            self.copied.add_import("from __future__ ".to_owned(), "annotations".to_owned());
         }
-        open.push(path);
-        let mut imported = self.file_imports.iter().filter(|(importer, _)| importer == path);
-        let is_acyclic = imported.all(|(_, imported)| self.add_in_import_order(imported, paths, open));
-        open.pop();
-        paths.push(path);
-        is_acyclic
+
+        match file.meaning(&name, self.annotations) {
+            None if stdlib::is_builtin(&name) => self.set_origin(name, "builtins".to_owned())?,
+            None | Some(BoundName::Unusable) => return Err(CannotCopy),
+            Some(BoundName::Definition(definition)) => {
+                self.copy_definition(&path, definition)?;
+                self.set_origin(name, path)?;
+            }
+            Some(BoundName::Import { import, .. }) if import.is_allowed => {
+                let (from_clause, imported) = import.text(&name);
+                let origin = format!("{from_clause}{imported}");
+                self.copied.add_import(from_clause, imported);
+                self.set_origin(name, origin)?;
+            }
+            // Copied code can replace `from module import name`, but not the import of a whole module.
+            Some(BoundName::Import { import: Import { module: None, .. }, .. }) => return Err(CannotCopy),
+            Some(BoundName::Import { index, import }) => {
+                self.pending_imports.push((path.clone(), import.clone()));
+                if name != import.name {
+                    // `from module import a as b` becomes `b = a`.
+                    self.copied.add_statement(path.clone(), *index, format!("{name} = {}\n", import.name).into());
+                    self.set_origin(name, path)?;
+                }
+            }
+        }
+
+        if self.seen.len() > MAX_NAMES { Err(CannotCopy) } else { Ok(()) }
     }
+
+    fn copy_definition(&mut self, path: &str, definition: &CopyableDefinition) -> Result<(), CannotCopy> {
+        self.copied_lines += definition.lines;
+        if self.copied_lines > MAX_LINES {
+            return Err(CannotCopy);
+        }
+
+        let reads = definition.reads().ok_or(CannotCopy)?;
+        self.copied.add_statement(path.to_owned(), definition.index, Arc::clone(&definition.source));
+        for name in reads {
+            self.queue(NameInFile { path: path.to_owned(), name: name.clone() });
+        }
+        Ok(())
+    }
+
+    /// Continues the search in the file `imported_path`, from which the file `importer` imports a name.
+    fn follow_import(&mut self, importer: String, import: Import, imported_path: String) -> Result<(), CannotCopy> {
+        if stdlib::is_builtin(&import.name) {
+            return Err(CannotCopy);
+        }
+
+        self.copied.add_file_import(importer, imported_path.clone());
+        self.queue(NameInFile { path: imported_path, name: import.name });
+        Ok(())
+    }
+
+    fn queue(&mut self, name: NameInFile) {
+        let is_new = self.seen.insert(name.clone());
+        if is_new {
+            self.pending_names.push_back(name);
+        }
+    }
+
+    /// Notes where a name comes from. Fails if the name already has another origin.
+    fn set_origin(&mut self, name: String, origin: String) -> Result<(), CannotCopy> {
+        let first_origin = self.origins.entry(name).or_insert_with(|| origin.clone());
+        if *first_origin == origin { Ok(()) } else { Err(CannotCopy) }
+    }
+
+    /// Whether one of the visited files imports a value that the function needs, and changes it.
+    fn needs_value_that_another_file_changes<E>(&self, load: &LoadFile<E>) -> Result<bool, E> {
+        let paths: BTreeSet<&String> = self.seen.iter().map(|name| &name.path).collect();
+        for importer in paths {
+            let Some(file) = load(importer)? else { continue };
+            for import in &file.changed_imports {
+                let Some(path) = import.find_file(importer, load)? else { continue };
+                if self.seen.contains(&NameInFile { path, name: import.name.clone() }) {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+}
+
+impl Import {
+    /// Returns the text before and after the word `import`, for a statement that binds `name`.
+    fn text(&self, name: &str) -> (String, String) {
+        let from_clause = self.module.as_ref().map(|module| format!("from {module} ")).unwrap_or_default();
+        let imported = if self.is_renamed { format!("{} as {name}", self.name) } else { self.name.clone() };
+        (from_clause, imported)
+    }
+
+    /// Returns the path of the file that this import means, when it stands in the file `importer`.
+    fn find_file<E>(&self, importer: &str, load: &LoadFile<E>) -> Result<Option<String>, E> {
+        let Some(module) = &self.module else { return Ok(None) };
+        let folders: Vec<&str> = importer.split_inclusive('/').filter(|part| part.ends_with('/')).collect();
+
+        // A relative import starts at one folder: the importer's own, or a parent of it for each further dot. An absolute
+        // import may start at any folder above the importer, and the nearest is tried first.
+        let is_relative = self.level > 0;
+        let depths = if is_relative {
+            let Some(depth) = folders.len().checked_sub(self.level - 1) else { return Ok(None) };
+            depth..=depth
+        } else {
+            0..=folders.len()
+        };
+
+        for depth in depths.rev() {
+            let folder = folders[..depth].concat();
+            for file in possible_files(&folder, module) {
+                if load(&file)?.is_none() {
+                    continue;
+                }
+                // An absolute import cannot start at a folder that is a package itself.
+                if is_relative || load(&format!("{folder}__init__.py"))?.is_none() {
+                    return Ok(Some(file));
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Returns the paths that a module below `folder` can have: as a package, and as a single file.
+fn possible_files(folder: &str, module: &str) -> [String; 2] {
+    let stem = format!("{folder}{}", module.replace('.', "/"));
+    let separator = if stem.is_empty() || stem.ends_with('/') { "" } else { "/" };
+    [format!("{stem}{separator}__init__.py"), format!("{stem}.py")]
 }

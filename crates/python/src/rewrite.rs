@@ -1,4 +1,4 @@
-//! Removes comments, docstrings and annotations from a program, or renames a function in it.
+//! Edits the source of a program: removes comments, docstrings and annotations, changes strings, or renames a function.
 
 use std::ops::Range;
 
@@ -23,64 +23,77 @@ pub struct RemovedParts {
     pub annotations: bool,
 }
 
-/// Marks removed text until its line is cleaned up. Source code never contains it.
+/// This character stands in place of removed text until its line is cleaned up. Source code never contains it.
 const REMOVED: char = '\0';
 
 /// A range of the source, and the text that replaces it.
 type Edit = (Range<usize>, String);
 
 impl Module<'_> {
-    /// Returns the source without the parts that `retouch` names.
-    pub fn without(&self, retouch: RemovedParts) -> String {
+    /// Returns the source without the parts that `removed` names.
+    pub fn without(&self, removed: RemovedParts) -> String {
         let mut edits: Vec<Edit> = Vec::new();
-        if retouch.comments {
+        if removed.comments {
             let comments = self.tokens.iter().filter(|token| token.kind() == TokenKind::Comment);
             edits.extend(comments.map(|comment| (comment.range().to_std_range(), REMOVED.to_string())));
         }
-        let reads_docstring = |token: &Token| self.source[token.range()].trim_matches(['"', '\'']) == "__doc__";
-        if retouch.docstrings && !self.tokens.iter().any(reads_docstring) {
+
+        if removed.docstrings && !self.reads_docstrings() {
             let docstrings = self.statements.iter().flat_map(|statement| &statement.facts().docstrings);
             edits.extend(docstrings.filter_map(|range| self.docstring_removal(*range)));
         }
-        if retouch.annotations {
-            let mut annotations = AnnotationRemover { source: self.source, edits: Vec::new() };
-            self.statements.iter().for_each(|statement| annotations.visit_stmt(statement.node));
-            // A comment inside an annotation is removed together with it.
-            edits.retain(|(range, _)| !annotations.edits.iter().any(|(outer, _)| outer.contains(&range.start)));
-            edits.extend(annotations.edits);
+
+        if removed.annotations {
+            let mut remover = AnnotationRemover { source: self.source, edits: Vec::new() };
+            for statement in &self.statements {
+                remover.visit_stmt(statement.node);
+            }
+            // A comment inside an annotation is removed together with the annotation, and needs no edit of its own.
+            edits.retain(|(range, _)| !remover.edits.iter().any(|(annotation, _)| annotation.contains(&range.start)));
+            edits.extend(remover.edits);
         }
+
         if edits.is_empty() {
             return self.source.to_owned();
         }
         without_empty_lines(&with_edits(self.source, edits))
     }
 
-    /// None if the docstring shares its line with other code.
+    /// Whether the program has `__doc__`, as a name or as a string.
+    fn reads_docstrings(&self) -> bool {
+        self.tokens.iter().any(|token| self.source[token.range()].trim_matches(['"', '\'']) == "__doc__")
+    }
+
+    /// Returns the edit that removes a docstring, or `None` if the docstring shares its line with other code.
     fn docstring_removal(&self, range: TextRange) -> Option<Edit> {
         let line_start = self.source.line_start(range.start());
         if !self.source[TextRange::new(line_start, range.start())].trim().is_empty() {
             return None;
         }
-        let mut after =
-            self.tokens.after(range.end()).iter().map(|token| token.kind()).filter(|kind| !kind.is_trivia());
-        if after.next() != Some(TokenKind::Newline) {
+
+        let mut tokens_after = self.tokens.after(range.end()).iter().map(Token::kind).filter(|kind| !kind.is_trivia());
+        if tokens_after.next() != Some(TokenKind::Newline) {
             return None;
         }
-        let is_whole_body = matches!(after.next(), None | Some(TokenKind::Dedent | TokenKind::EndOfFile));
-        Some((range.to_std_range(), if is_whole_body { "pass".into() } else { REMOVED.to_string() }))
+
+        let is_whole_body = matches!(tokens_after.next(), None | Some(TokenKind::Dedent | TokenKind::EndOfFile));
+        let replacement = if is_whole_body { "pass".into() } else { REMOVED.to_string() };
+        Some((range.to_std_range(), replacement))
     }
 
-    /// The source with changed string literals: all of them, or only those in `raise` statements.
+    /// Returns the source with `change` applied to its string literals: to all of them, or only to those in `raise`
+    /// statements. `change` gets a plain literal with its quotes, and each piece of text of an f-string without them.
     pub fn with_texts(&self, change: &dyn Fn(&str) -> String, only_raised: bool) -> String {
-        let (mut edits, mut is_raised) = (Vec::new(), false);
+        let mut edits = Vec::new();
+        let mut is_in_raise = false;
+
         for token in self.tokens.iter() {
             match token.kind() {
-                TokenKind::Raise | TokenKind::Newline => is_raised = token.kind() == TokenKind::Raise,
-                TokenKind::String | TokenKind::FStringMiddle if is_raised || !only_raised => {
-                    // The prefix of a literal is no word.
-                    let text = &self.source[token.range()];
-                    let start = text.find(['"', '\'']).filter(|_| token.kind() == TokenKind::String).unwrap_or(0);
-                    edits.push((token.range().to_std_range(), [&text[..start], &change(&text[start..])].concat()));
+                TokenKind::Raise => is_in_raise = true,
+                TokenKind::Newline => is_in_raise = false,
+                TokenKind::String | TokenKind::FStringMiddle if is_in_raise || !only_raised => {
+                    let (prefix, text) = self.split_string_prefix(token);
+                    edits.push((token.range().to_std_range(), [prefix, &change(text)].concat()));
                 }
                 _ => {}
             }
@@ -88,66 +101,85 @@ impl Module<'_> {
         with_edits(self.source, edits)
     }
 
-    /// Renames a function and all its uses. Returns none if something else has its name, or `new_name` is used already.
+    /// Splits a token like `rb'text'` before its opening quote, so that the prefix is not taken for a word of the text.
+    fn split_string_prefix(&self, token: &Token) -> (&str, &str) {
+        let text = &self.source[token.range()];
+        let prefix_length = if token.kind() == TokenKind::String { text.find(['"', '\'']).unwrap_or(0) } else { 0 };
+        text.split_at(prefix_length)
+    }
+
+    /// Renames a function and all its uses. Returns `None` if something else has the same name, or if `new_name` is used
+    /// already.
     pub fn renamed(&self, name: &str, new_name: &str) -> Option<String> {
         let mut uses = NameUses { name, found: Vec::new() };
         for statement in &self.statements {
             uses.visit_stmt(statement.node);
-            let own_name = statement.node.as_function_def_stmt().map(|def| &def.name);
-            uses.found.extend(own_name.filter(|own_name| own_name.as_str() == name).map(Ranged::range));
+            if let Stmt::FunctionDef(def) = statement.node
+                && def.name.as_str() == name
+            {
+                uses.found.push(def.name.range());
+            }
         }
-        let mut previous = TokenKind::Newline;
+
+        let mut follows_dot = false;
         for token in self.tokens.iter() {
             let text = &self.source[token.range()];
-            let is_other = text == name && previous != TokenKind::Dot && !uses.found.contains(&token.range());
-            if token.kind() == TokenKind::Name && (text == new_name || is_other) {
+            // This is so for a parameter, an assigned variable or a keyword argument with the name of the function.
+            let has_other_meaning = text == name && !follows_dot && !uses.found.contains(&token.range());
+            if token.kind() == TokenKind::Name && (text == new_name || has_other_meaning) {
                 return None;
             }
-            previous = token.kind();
+            follows_dot = token.kind() == TokenKind::Dot;
         }
+
         let edits = uses.found.iter().map(|range| (range.to_std_range(), new_name.to_owned())).collect();
         Some(with_edits(self.source, edits))
     }
 }
 
+/// Applies the edits. Of two edits that overlap, only the first is applied.
 fn with_edits(source: &str, mut edits: Vec<Edit>) -> String {
     edits.sort_by_key(|(range, _)| range.start);
-    let (mut text, mut at) = (String::with_capacity(source.len()), 0);
+
+    let mut text = String::with_capacity(source.len());
+    let mut copied_until = 0;
     for (range, replacement) in edits {
-        if range.start >= at {
-            text.push_str(&source[at..range.start]);
+        if range.start >= copied_until {
+            text.push_str(&source[copied_until..range.start]);
             text.push_str(&replacement);
-            at = range.end;
+            copied_until = range.end;
         }
     }
-    text.push_str(&source[at..]);
+    text.push_str(&source[copied_until..]);
     text
 }
 
-/// Removes lines that became empty, spaces at line ends, and superfluous blank lines.
+/// Cleans up around each [`REMOVED`] mark. It removes lines that became empty, spaces at line ends, and superfluous blank
+/// lines.
 fn without_empty_lines(text: &str) -> String {
-    let mut lines: Vec<&str> = Vec::new();
-    let mut after_removed = false;
+    let mut kept: Vec<&str> = Vec::new();
+    // Whether only blank lines have come since a line was removed. These blank lines cannot be part of a string.
+    let mut follows_removed_line = false;
+
     for line in text.split('\n') {
-        match line.split_once(REMOVED) {
-            Some((before, after))
-                if before.trim().is_empty() && after.trim_matches([REMOVED, ' ', '\t']).is_empty() =>
-            {
-                after_removed = true;
-                continue;
+        if let Some((before, after)) = line.split_once(REMOVED) {
+            let is_emptied = before.trim().is_empty() && after.trim_matches([REMOVED, ' ', '\t']).is_empty();
+            if !is_emptied {
+                kept.push(before.trim_end());
             }
-            Some((before, _)) => lines.push(before.trim_end()),
-            // Directly after a removed line, a blank line is not part of a string.
-            None if after_removed && line.trim().is_empty() => {
-                if lines.last().is_some_and(|last| !last.trim().is_empty() && !last.ends_with(':')) {
-                    lines.push(line);
-                }
+            follows_removed_line = is_emptied;
+        } else if follows_removed_line && line.trim().is_empty() {
+            // A blank line is superfluous at the start of the text, after another one, and at the start of a block.
+            let separates_code = kept.last().is_some_and(|last| !last.trim().is_empty() && !last.ends_with(':'));
+            if separates_code {
+                kept.push(line);
             }
-            None => lines.push(line),
+        } else {
+            kept.push(line);
+            follows_removed_line = false;
         }
-        after_removed = after_removed && line.trim().is_empty();
     }
-    lines.join("\n")
+    kept.join("\n")
 }
 
 /// Collects the edits that remove the annotations of functions.
@@ -167,7 +199,8 @@ impl<'a> Visitor<'a> for AnnotationRemover<'_> {
                 self.remove(def.parameters.end().to_usize(), "->", returns.range());
             }
         }
-        // Only methods lose their annotations. The fields of a class are declared by theirs.
+
+        // In a class, only the methods lose their annotations. A field keeps its annotation, which declares the field.
         visitor::walk_stmt(self, statement);
     }
 }
@@ -178,8 +211,9 @@ impl AnnotationRemover<'_> {
             let Some(annotation) = parameter.annotation() else { continue };
             let name_end = parameter.name().end().to_usize();
             let is_removed = self.remove(name_end, ":", annotation.range());
+
             // `a: int = 1` becomes `a=1`.
-            if let Some(default) = parameter.default().filter(|_| is_removed) {
+            if is_removed && let Some(default) = parameter.default() {
                 let between = annotation.end().to_usize()..default.start().to_usize();
                 if self.source[between.clone()].trim() == "=" {
                     self.edits.push((between, "=".into()));
@@ -188,7 +222,8 @@ impl AnnotationRemover<'_> {
         }
     }
 
-    /// Removes an annotation with the `separator` in front of it. Returns false if it is in parentheses and stays.
+    /// Removes an annotation together with the `separator` in front of it, starting at the offset `from`. An annotation
+    /// in parentheses stays. Returns whether the annotation is removed.
     fn remove(&mut self, from: usize, separator: &str, annotation: TextRange) -> bool {
         let is_plain = self.source[from..annotation.start().to_usize()].trim() == separator;
         if is_plain {

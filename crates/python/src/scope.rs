@@ -15,25 +15,31 @@ use ruff_text_size::{Ranged, TextRange};
 
 use super::stdlib;
 
-/// A name, mangled (`__x` → `_Class__x`) inside a class.
+/// The name of a variable. Inside a class, Python *mangles* private names: `__x` becomes `_Class__x`.
 pub(super) type Name<'a> = Cow<'a, str>;
+
+/// The index of the module's scope in [`ScopeVisitor::scopes`].
+const MODULE_SCOPE: usize = 0;
+
+/// The number of names for which a new scope has room.
+const SCOPE_CAPACITY: usize = 14;
 
 /// Facts about a top-level statement, including nested code.
 #[derive(Debug, Default)]
 pub(super) struct StatementFacts<'a> {
-    /// Global names that it reads, without its own names and builtins. The value tells whether the statement reads the
-    /// name when it runs, not only when a function is called.
+    /// The global names that the statement reads, without its own names and builtins. The value is true if the read is
+    /// *eager*: it happens when the statement runs, and not only when a function is called later.
     pub free_names: BTreeMap<Name<'a>, bool>,
-    /// The builtins that it reads.
+    /// The builtins that the statement reads.
     pub builtins: BTreeSet<Name<'a>>,
-    /// Names that it binds in the module, in any way.
+    /// The names that the statement binds in the module, in any way.
     pub bound_names: BTreeSet<Name<'a>>,
-    /// Its parameters and other names that are not global, once for each place that binds them.
+    /// The parameters and other names that are bound in inner scopes, once for each place that binds them.
     pub local_names: Vec<Name<'a>>,
     pub has_annotation: bool,
-    /// Whether it is a function that returns a generator.
+    /// Whether the statement is a function that returns a generator.
     pub is_generator: bool,
-    /// Whether it is a function that uses one of its parameters.
+    /// Whether the statement is a function that uses one of its parameters.
     pub uses_parameters: bool,
     pub docstrings: Vec<TextRange>,
 }
@@ -43,17 +49,24 @@ impl<'a> StatementFacts<'a> {
         let mut visitor = ScopeVisitor { scopes: vec![Scope::new(ScopeKind::Module)], ..ScopeVisitor::default() };
         visitor.visit_stmt(statement);
         let ScopeVisitor { mut scopes, type_parameters, mut facts, .. } = visitor;
-        let module = scopes.swap_remove(0);
-        let own = defined_names(statement);
+        let module = scopes.swap_remove(MODULE_SCOPE);
+
+        let defined = defined_names(statement);
         for (name, is_eager) in module.reads {
             if stdlib::is_builtin(&name) {
                 facts.builtins.insert(name);
-            } else if !own.contains(&&*name) && !type_parameters.contains(&*name) {
+            } else if !defined.contains(&name.as_ref()) && !type_parameters.contains(name.as_ref()) {
                 facts.free_names.insert(name, is_eager);
             }
         }
+
         facts.bound_names = module.names.into_keys().collect();
         facts
+    }
+
+    /// Returns the global names that the statement reads, followed by the builtins that it reads.
+    pub fn global_reads(&self) -> impl Iterator<Item = &str> {
+        self.free_names.keys().chain(&self.builtins).map(|name| name.as_ref())
     }
 }
 
@@ -76,15 +89,16 @@ enum Binding {
 
 struct Scope<'a> {
     kind: ScopeKind,
+    /// The names that this scope binds or declares.
     names: HashMap<Name<'a>, Binding>,
-    /// Names that code in this scope reads, or functions inside it without binding them. The values are those of
-    /// [`StatementFacts::free_names`].
+    /// The names that the code of this scope reads, and those that inner scopes read without binding them. The value
+    /// says whether a read is eager, as in [`StatementFacts::free_names`].
     reads: HashMap<Name<'a>, bool>,
 }
 
 impl Scope<'_> {
     fn new(kind: ScopeKind) -> Self {
-        Self { kind, names: HashMap::with_capacity(14), reads: HashMap::with_capacity(14) }
+        Self { kind, names: HashMap::with_capacity(SCOPE_CAPACITY), reads: HashMap::with_capacity(SCOPE_CAPACITY) }
     }
 }
 
@@ -101,14 +115,30 @@ struct ScopeVisitor<'a> {
 impl<'a> ScopeVisitor<'a> {
     fn mangle(&self, name: &'a str) -> Name<'a> {
         let is_private = name.starts_with("__") && !name.ends_with("__") && !name.contains('.');
-        match self.class.filter(|_| is_private).map(|class| class.trim_start_matches('_')) {
-            Some(class) if !class.is_empty() => Cow::Owned(format!("_{class}{name}")),
-            _ => Cow::Borrowed(name),
+        if !is_private {
+            return Cow::Borrowed(name);
         }
+
+        let class = self.class.unwrap_or_default().trim_start_matches('_');
+        if class.is_empty() { Cow::Borrowed(name) } else { Cow::Owned(format!("_{class}{name}")) }
     }
 
     fn current(&mut self) -> &mut Scope<'a> {
         self.scopes.last_mut().expect("the module scope is never left")
+    }
+
+    fn is_in_module_scope(&self) -> bool {
+        self.scopes.len() == 1
+    }
+
+    /// Whether the visited code belongs directly to the top-level function, and not to a scope nested in it.
+    fn is_in_outermost_definition(&self) -> bool {
+        self.scopes.len() == 2
+    }
+
+    /// Returns the index of the innermost scope that is not of this kind.
+    fn innermost_scope_except(&self, kind: ScopeKind) -> usize {
+        self.scopes.iter().rposition(|scope| scope.kind != kind).unwrap_or(MODULE_SCOPE)
     }
 
     fn read(&mut self, name: &'a str) {
@@ -117,21 +147,28 @@ impl<'a> ScopeVisitor<'a> {
         *self.current().reads.entry(name).or_default() |= is_eager;
     }
 
-    /// Sets what a name refers to in the current scope. An earlier `global` wins over an import.
+    /// Sets what a name refers to in the current scope. The first declaration counts, so that an earlier `global` wins
+    /// over an import.
     fn declare(&mut self, name: &'a str, binding: Binding) {
         let name = self.mangle(name);
-        self.facts.local_names.extend((self.scopes.len() > 1).then(|| name.clone()));
+        if !self.is_in_module_scope() {
+            self.facts.local_names.push(name.clone());
+        }
         self.current().names.entry(name).or_insert(binding);
     }
 
-    /// Adds a name that is assigned, deleted or defined in a scope.
+    /// Adds a name that is assigned, deleted or defined in the scope with this index.
     fn assign(&mut self, name: &'a str, scope: usize) {
         let name = self.mangle(name);
-        self.facts.local_names.extend((scope > 0).then(|| name.clone()));
-        if *self.scopes[scope].names.entry(name.clone()).or_insert(Binding::Local) == Binding::Global {
-            // The symbol table counts this as a read as well.
+        if scope != MODULE_SCOPE {
+            self.facts.local_names.push(name.clone());
+        }
+
+        let binding = *self.scopes[scope].names.entry(name.clone()).or_insert(Binding::Local);
+        if binding == Binding::Global {
+            // The assignment binds a name of the module. CPython's symbol table counts it as a read as well.
             self.scopes[scope].reads.entry(name.clone()).or_default();
-            self.scopes[0].names.insert(name, Binding::Local);
+            self.scopes[MODULE_SCOPE].names.insert(name, Binding::Local);
         }
     }
 
@@ -139,22 +176,31 @@ impl<'a> ScopeVisitor<'a> {
         self.assign(name, self.scopes.len() - 1);
     }
 
-    /// Visits code in a new scope. Names that it reads but does not bind belong to a scope around it.
+    /// Visits code in a new scope.
     fn visit_scope(&mut self, kind: ScopeKind, visit: impl FnOnce(&mut Self)) {
         self.scopes.push(Scope::new(kind));
         visit(self);
         let inner = self.scopes.pop().expect("it was pushed above");
-        let is_in_class = self.current().kind == ScopeKind::Class;
+        self.pass_reads_outwards(inner);
+    }
+
+    /// Hands each name that a finished scope reads but does not bind to the scope in which Python looks for it next.
+    fn pass_reads_outwards(&mut self, inner: Scope<'a>) {
         // Functions do not see the names of a class around them, except for `__class__`.
-        let outer = self.scopes.iter().rposition(|scope| scope.kind != ScopeKind::Class).unwrap_or(0);
+        let is_in_class = self.current().kind == ScopeKind::Class;
+        let outer = self.innermost_scope_except(ScopeKind::Class);
+
         for (name, is_eager) in inner.reads {
             let scope = match inner.names.get(&name) {
                 Some(Binding::Local) => continue,
                 Some(Binding::Parameter) => {
-                    self.facts.uses_parameters |= self.scopes.len() == 1;
+                    // Only the parameters of the top-level function count. That function has just been left.
+                    if self.is_in_module_scope() {
+                        self.facts.uses_parameters = true;
+                    }
                     continue;
                 }
-                Some(Binding::Global) => 0,
+                Some(Binding::Global) => MODULE_SCOPE,
                 _ if is_in_class && name == "__class__" => continue,
                 _ => outer,
             };
@@ -162,9 +208,33 @@ impl<'a> ScopeVisitor<'a> {
         }
     }
 
+    fn visit_function_def(&mut self, def: &'a ast::StmtFunctionDef) {
+        self.assign_here(&def.name);
+        def.decorator_list.iter().for_each(|decorator| self.visit_decorator(decorator));
+        def.type_params.iter().for_each(|parameters| self.visit_type_params(parameters));
+        def.returns.iter().for_each(|returns| self.visit_annotation(returns));
+
+        self.visit_function(Some(&def.parameters), |visitor| visitor.visit_block(&def.body));
+    }
+
+    fn visit_class_def(&mut self, class: &'a ast::StmtClassDef) {
+        self.assign_here(&class.name);
+        class.decorator_list.iter().for_each(|decorator| self.visit_decorator(decorator));
+        class.type_params.iter().for_each(|parameters| self.visit_type_params(parameters));
+        class.arguments.iter().for_each(|arguments| self.visit_arguments(arguments));
+
+        let outer_class = self.class.replace(&class.name);
+        self.visit_scope(ScopeKind::Class, |visitor| visitor.visit_block(&class.body));
+        self.class = outer_class;
+    }
+
+    /// Visits the parameters and the body of a `def` or a `lambda`.
     fn visit_function(&mut self, parameters: Option<&'a ast::Parameters>, visit_body: impl FnOnce(&mut Self)) {
         // Default values and annotations belong to the scope around the function.
-        parameters.into_iter().for_each(|parameters| self.visit_parameters(parameters));
+        if let Some(parameters) = parameters {
+            self.visit_parameters(parameters);
+        }
+
         self.visit_scope(ScopeKind::Function, |visitor| {
             for parameter in parameters.into_iter().flatten() {
                 visitor.declare(parameter.name().as_str(), Binding::Parameter);
@@ -173,6 +243,7 @@ impl<'a> ScopeVisitor<'a> {
         });
     }
 
+    /// Visits the body of a function or class, which may start with a docstring.
     fn visit_block(&mut self, body: &'a [Stmt]) {
         if let Some(Stmt::Expr(first)) = body.first()
             && first.value.is_string_literal_expr()
@@ -182,9 +253,11 @@ impl<'a> ScopeVisitor<'a> {
         self.visit_body(body);
     }
 
+    /// `elements` are the expressions before the first `for`. A dict comprehension has two of them.
     fn visit_comprehensions(&mut self, generators: &'a [ast::Comprehension], elements: [Option<&'a Expr>; 2]) {
         let Some((first, others)) = generators.split_first() else { return };
-        // The first iterable is evaluated outside.
+
+        // The first iterable is evaluated in the scope around the comprehension.
         self.visit_expr(&first.iter);
         self.visit_scope(ScopeKind::Comprehension, |visitor| {
             visitor.visit_expr(&first.target);
@@ -198,28 +271,13 @@ impl<'a> ScopeVisitor<'a> {
 impl<'a> Visitor<'a> for ScopeVisitor<'a> {
     fn visit_stmt(&mut self, statement: &'a Stmt) {
         match statement {
-            Stmt::FunctionDef(def) => {
-                self.assign_here(&def.name);
-                def.decorator_list.iter().for_each(|decorator| self.visit_decorator(decorator));
-                def.type_params.iter().for_each(|parameters| self.visit_type_params(parameters));
-                def.returns.iter().for_each(|returns| self.visit_annotation(returns));
-                return self.visit_function(Some(&def.parameters), |visitor| visitor.visit_block(&def.body));
-            }
-            Stmt::ClassDef(class) => {
-                self.assign_here(&class.name);
-                class.decorator_list.iter().for_each(|decorator| self.visit_decorator(decorator));
-                class.type_params.iter().for_each(|parameters| self.visit_type_params(parameters));
-                class.arguments.iter().for_each(|arguments| self.visit_arguments(arguments));
-                let outer_class = self.class.replace(&class.name);
-                self.visit_scope(ScopeKind::Class, |visitor| visitor.visit_block(&class.body));
-                self.class = outer_class;
-                return;
-            }
+            Stmt::FunctionDef(def) => return self.visit_function_def(def),
+            Stmt::ClassDef(class) => return self.visit_class_def(class),
             Stmt::Global(global) => global.names.iter().for_each(|name| self.declare(name, Binding::Global)),
             Stmt::Nonlocal(nonlocal) => nonlocal.names.iter().for_each(|name| self.declare(name, Binding::Nonlocal)),
             Stmt::Return(returned) => {
                 let returns_generator = returned.value.as_ref().is_some_and(|value| value.is_generator_expr());
-                self.facts.is_generator |= returns_generator && self.scopes.len() == 2;
+                self.facts.is_generator |= returns_generator && self.is_in_outermost_definition();
             }
             Stmt::Import(ast::StmtImport { names, .. }) | Stmt::ImportFrom(ast::StmtImportFrom { names, .. }) => {
                 for alias in names.iter().filter(|alias| alias.name.as_str() != "*") {
@@ -245,7 +303,8 @@ impl<'a> Visitor<'a> for ScopeVisitor<'a> {
         match expr {
             Expr::Name(name) if name.ctx.is_load() => {
                 self.read(&name.id);
-                if name.id.as_str() == "super" && self.scopes.len() > 1 {
+                // Inside a function, `super` reads the hidden variable `__class__`.
+                if name.id.as_str() == "super" && !self.is_in_module_scope() {
                     self.read("__class__");
                 }
             }
@@ -264,11 +323,13 @@ impl<'a> Visitor<'a> for ScopeVisitor<'a> {
             Expr::Named(named) => {
                 self.visit_expr(&named.value);
                 // In a comprehension, `:=` binds the name in the scope around it.
-                let scope = self.scopes.iter().rposition(|scope| scope.kind != ScopeKind::Comprehension).unwrap_or(0);
-                named.target.as_name_expr().into_iter().for_each(|target| self.assign(&target.id, scope));
+                let scope = self.innermost_scope_except(ScopeKind::Comprehension);
+                if let Expr::Name(target) = &*named.target {
+                    self.assign(&target.id, scope);
+                }
             }
             Expr::Yield(_) | Expr::YieldFrom(_) => {
-                self.facts.is_generator |= self.scopes.len() == 2;
+                self.facts.is_generator |= self.is_in_outermost_definition();
                 visitor::walk_expr(self, expr);
             }
             _ => visitor::walk_expr(self, expr),
@@ -277,7 +338,9 @@ impl<'a> Visitor<'a> for ScopeVisitor<'a> {
 
     fn visit_except_handler(&mut self, handler: &'a ast::ExceptHandler) {
         let ast::ExceptHandler::ExceptHandler(caught) = handler;
-        caught.name.iter().for_each(|name| self.assign_here(name));
+        if let Some(name) = &caught.name {
+            self.assign_here(name);
+        }
         visitor::walk_except_handler(self, handler);
     }
 
@@ -288,12 +351,14 @@ impl<'a> Visitor<'a> for ScopeVisitor<'a> {
             ast::Pattern::MatchMapping(mapping) => mapping.rest.as_ref(),
             _ => None,
         };
-        captured.into_iter().for_each(|name| self.assign_here(name));
+        if let Some(name) = captured {
+            self.assign_here(name);
+        }
         visitor::walk_pattern(self, pattern);
     }
 }
 
-/// Names that the statement defines in a way that can be copied to another program.
+/// Returns the names that the statement defines in a way that can be copied to another program.
 pub(super) fn defined_names(statement: &Stmt) -> Vec<&str> {
     match statement {
         Stmt::FunctionDef(def) => vec![&def.name],
@@ -314,7 +379,7 @@ pub(super) fn defined_names(statement: &Stmt) -> Vec<&str> {
     }
 }
 
-/// The name that an import binds. `import a.b` binds `a`.
+/// Returns the name that an import binds. `import a.b` binds `a`.
 pub(super) fn imported_name(alias: &ast::Alias) -> &str {
     alias.asname.as_deref().unwrap_or_else(|| alias.name.split('.').next().unwrap_or_default())
 }

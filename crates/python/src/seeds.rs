@@ -1,4 +1,4 @@
-//! Finds the functions and methods from which a model can derive new ones. They need not be able to run.
+//! Finds *seeds*: functions and methods from which a model can derive new functions. A seed need not be able to run.
 
 use ruff_python_ast::{
     self as ast, CmpOp, Expr, Stmt,
@@ -11,10 +11,10 @@ use ruff_text_size::Ranged;
 
 use crate::{Module, RemovedParts, presentation::without_loose_texts, with_module};
 
-/// A seed has at least so many decisions, loops and computations.
+/// A seed with fewer decisions, loops and computations than this is boilerplate.
 const MIN_LOGIC: usize = 3;
 
-/// A function or a method.
+/// A function or a method that may serve as a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SeedSource {
     /// The name after `def`.
@@ -23,15 +23,17 @@ pub struct SeedSource {
     pub line: u32,
     /// The definition alone, in a plain layout: without indentation, decorators, `async`, comments and docstrings.
     pub code: String,
-    /// Whether it is a test, or has too little logic.
+    /// Whether the function is a test, or has too little logic.
     pub is_boilerplate: bool,
 }
 
 impl Module<'_> {
-    /// The functions at the top level and in classes, in order.
+    /// Returns the functions at the top level and in classes, in source order.
     pub fn seeds(&self) -> Vec<SeedSource> {
+        // The next statement is at the end of this stack.
         let mut pending: Vec<&Stmt> = self.statements.iter().rev().map(|statement| statement.node).collect();
         let mut seeds = Vec::new();
+
         while let Some(statement) = pending.pop() {
             match statement {
                 Stmt::ClassDef(class) => pending.extend(class.body.iter().rev()),
@@ -48,60 +50,84 @@ impl Module<'_> {
     }
 }
 
-/// A hash that is equal for functions whose bodies differ only in comments, docstrings and layout. So a collected
-/// function has that of its seed. `name` says which function of the program is meant; the default is the last.
+/// Returns a hash that is equal for functions whose bodies differ only in comments, docstrings and layout. So a collected
+/// function has the same hash as its seed.
+///
+/// The hash is that of the last function called `name`, or of the last function of the program if none has this name.
 pub fn family_of(program: &str, name: &str) -> Option<String> {
     let seeds = with_module(program, |module| module.seeds()).ok()?;
     let seed = seeds.iter().rfind(|seed| seed.name == name).or(seeds.last())?;
-    let hash = |module: &Module| {
-        let body = module.tokens.iter().skip_while(|token| token.kind() != TokenKind::Indent);
-        let words = body.map(|token| &module.source[token.range()]).map(|it| if it == seed.name { "" } else { it });
-        // A method that became a function has lost the `self.` before its helpers.
-        let text = words.collect::<Vec<_>>().join(" ").replace(" self . ", " ").replace(" cls . ", " ");
-        blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
-    };
-    with_module(&seed.code, hash).ok()
+    with_module(&seed.code, |module| hash_of_body(module, &seed.name)).ok()
 }
 
+/// Hashes the body of the only function in a module. Its `name` is left out where the function calls itself.
+fn hash_of_body(module: &Module, name: &str) -> String {
+    let body = module.tokens.iter().skip_while(|token| token.kind() != TokenKind::Indent);
+    let words = body.map(|token| &module.source[token.range()]);
+    let words: Vec<&str> = words.map(|word| if word == name { "" } else { word }).collect();
+
+    // A method that became a function has lost the `self.` before its helpers.
+    let text = words.join(" ").replace(" self . ", " ").replace(" cls . ", " ");
+    blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
+}
+
+/// Writes a definition as [`SeedSource::code`] describes it.
 fn plain_source(def: &ast::StmtFunctionDef) -> String {
     let mut def = def.clone();
     def.is_async = false;
     def.decorator_list.clear();
     let source = Generator::new(&Indentation::default(), LineEnding::Lf).stmt(&Stmt::FunctionDef(def)) + "\n";
+
     let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };
     with_module(&source, |module| without_loose_texts(&module.without(removed), false)).unwrap_or(source)
 }
 
+/// Counts the decisions, loops and computations in the body of a function.
 fn logic_in(body: &[Stmt]) -> usize {
-    struct Count(usize);
-    impl Visitor<'_> for Count {
-        fn visit_stmt(&mut self, statement: &Stmt) {
-            self.0 += match statement {
-                Stmt::If(it) => 1 + it.elif_else_clauses.iter().filter(|clause| clause.test.is_some()).count(),
-                Stmt::Match(it) => it.cases.len(),
-                Stmt::For(_) | Stmt::While(_) | Stmt::AugAssign(_) => 1,
-                Stmt::Assert(_) | Stmt::Raise(_) => return,
-                _ => 0,
-            };
-            visitor::walk_stmt(self, statement);
+    let mut counter = LogicCounter { count: 0 };
+    counter.visit_body(body);
+    counter.count
+}
+
+struct LogicCounter {
+    count: usize,
+}
+
+impl Visitor<'_> for LogicCounter {
+    fn visit_stmt(&mut self, statement: &Stmt) {
+        // Nothing inside `assert` and `raise` counts.
+        if statement.is_assert_stmt() || statement.is_raise_stmt() {
+            return;
         }
 
-        fn visit_annotation(&mut self, _: &Expr) {}
-
-        fn visit_expr(&mut self, expression: &Expr) {
-            self.0 += usize::from(match expression {
-                Expr::Compare(it) => !it.ops.iter().all(|op| matches!(op, CmpOp::Is | CmpOp::IsNot)),
-                Expr::BinOp(it) => !it.left.is_string_literal_expr() && !it.right.is_string_literal_expr(),
-                Expr::ListComp(_) | Expr::SetComp(_) | Expr::DictComp(_) | Expr::Generator(_) => true,
-                Expr::If(_) | Expr::Slice(_) => true,
-                _ => false,
-            });
-            visitor::walk_expr(self, expression);
-        }
+        self.count += match statement {
+            Stmt::If(branch) => 1 + branch.elif_else_clauses.iter().filter(|clause| clause.test.is_some()).count(),
+            Stmt::Match(choice) => choice.cases.len(),
+            Stmt::For(_) | Stmt::While(_) | Stmt::AugAssign(_) => 1,
+            _ => 0,
+        };
+        visitor::walk_stmt(self, statement);
     }
-    let mut count = Count(0);
-    count.visit_body(body);
-    count.0
+
+    fn visit_annotation(&mut self, _: &Expr) {}
+
+    fn visit_expr(&mut self, expression: &Expr) {
+        if is_logic(expression) {
+            self.count += 1;
+        }
+        visitor::walk_expr(self, expression);
+    }
+}
+
+/// Whether an expression decides or computes something. `a is None` and `'text' + a` do not count.
+fn is_logic(expression: &Expr) -> bool {
+    match expression {
+        Expr::Compare(comparison) => !comparison.ops.iter().all(|op| matches!(op, CmpOp::Is | CmpOp::IsNot)),
+        Expr::BinOp(operation) => !operation.left.is_string_literal_expr() && !operation.right.is_string_literal_expr(),
+        Expr::ListComp(_) | Expr::SetComp(_) | Expr::DictComp(_) | Expr::Generator(_) => true,
+        Expr::If(_) | Expr::Slice(_) => true,
+        _ => false,
+    }
 }
 
 #[cfg(test)]

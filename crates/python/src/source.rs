@@ -7,7 +7,7 @@ use encoding_rs::Encoding;
 /// The bytes are not Python source code.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// Not UTF-8, without a coding line.
+    /// The bytes are not UTF-8, and no coding line names another encoding.
     #[error("not UTF-8 at byte {0}, and no coding line names another encoding")]
     NotUtf8(usize),
     /// The coding line names an unsupported encoding.
@@ -18,21 +18,23 @@ pub enum DecodeError {
     InvalidBytes(String),
 }
 
-/// Decodes the bytes of a source file, including its coding line (PEP 263), and applies [`normalize`].
+/// Decodes the bytes of a source file, and applies [`normalize`]. A *coding line* such as `# coding: latin-1` can name
+/// the encoding (PEP 263).
 ///
 /// # Errors
 /// The bytes are not valid in the declared encoding, or in UTF-8 if none is declared.
 pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
-    if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
+    let has_utf_16_mark = bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff");
+    if has_utf_16_mark {
         return Err(DecodeError::UnsupportedEncoding("UTF-16".to_owned()));
     }
+
     let declared = declared_encoding(bytes).unwrap_or_else(|| "utf-8".to_owned());
     let name = declared.to_ascii_lowercase().replace(['-', '.'], "_");
-    if name.starts_with("utf_8")
-        || ["utf8", "utf", "u8", "cp65001", "ascii", "us_ascii", "646"].contains(&name.as_str())
-    {
+    if is_read_as_utf_8(&name) {
         return std::str::from_utf8(bytes).map(normalize).map_err(|error| DecodeError::NotUtf8(error.valid_up_to()));
     }
+
     let text: Option<String> = if let Some(page) = code_page(&name) {
         bytes.iter().map(|byte| page[usize::from(*byte)]).collect()
     } else if let Some(encoding) = multi_byte_encoding(&name) {
@@ -40,14 +42,24 @@ pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
     } else {
         return Err(DecodeError::UnsupportedEncoding(declared));
     };
-    Ok(Cow::Owned(normalize(&text.ok_or(DecodeError::InvalidBytes(declared))?).into_owned()))
+    let text = text.ok_or(DecodeError::InvalidBytes(declared))?;
+    Ok(Cow::Owned(normalize(&text).into_owned()))
 }
 
-/// The coding line is line 1, or line 2 if line 1 has no code. After a byte order mark, the file is UTF-8.
+/// Whether this is one of Python's names for UTF-8, or for ASCII, which is a part of UTF-8.
+fn is_read_as_utf_8(name: &str) -> bool {
+    name.starts_with("utf_8") || ["utf8", "utf", "u8", "cp65001", "ascii", "us_ascii", "646"].contains(&name)
+}
+
+/// Returns the encoding that the coding line names. The coding line is line 1, or line 2 if line 1 has no code. A UTF-8
+/// byte order mark counts as code here, so a file that starts with one is always read as UTF-8.
 fn declared_encoding(bytes: &[u8]) -> Option<String> {
+    // A line may end with `\n`, `\r\n` or `\r`.
     let lines = bytes.split(|byte| *byte == b'\n');
     let lines = lines.flat_map(|line| line.strip_suffix(b"\r").unwrap_or(line).split(|byte| *byte == b'\r'));
-    lines.take(2).take_while(|line| matches!(line.trim_ascii(), [] | [b'#', ..])).find_map(encoding_in_comment)
+
+    let is_blank_or_comment = |line: &&[u8]| matches!(line.trim_ascii(), [] | [b'#', ..]);
+    lines.take(2).take_while(is_blank_or_comment).find_map(encoding_in_comment)
 }
 
 /// Removes a byte order mark and converts all newlines to `\n`, even in string literals, as CPython does.
@@ -56,19 +68,29 @@ pub fn normalize(text: &str) -> Cow<'_, str> {
     if text.contains('\r') { Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n")) } else { Cow::Borrowed(text) }
 }
 
-/// The character of each byte in a single-byte encoding. The tables of web browsers differ from Python's.
+/// Returns the character of each byte in a single-byte encoding, with `None` for an invalid byte.
+///
+/// The characters come from `code_pages.txt`, because `encoding_rs` follows web browsers, whose tables differ from
+/// Python's.
 fn code_page(name: &str) -> Option<Vec<Option<char>>> {
-    // Emacs appends the kind of line ends: `latin-1-unix`.
-    let is_latin_1 = ["latin_1_", "iso_8859_1_", "iso_latin_1_"].iter().any(|it| format!("{name}_").starts_with(it));
+    // Emacs appends the kind of line ends to the name, as in `latin-1-unix`.
+    let terminated_name = format!("{name}_");
+    let is_latin_1 =
+        ["latin_1_", "iso_8859_1_", "iso_latin_1_"].iter().any(|prefix| terminated_name.starts_with(prefix));
     let name = if is_latin_1 { "latin_1" } else { name };
+
+    // A line has the names of one encoding, a colon, and the hexadecimal code points of the bytes from 0x80 on.
     let lines = include_str!("code_pages.txt").lines().filter(|line| !line.starts_with('#'));
-    let (_, codes) =
-        lines.filter_map(|line| line.split_once(':')).find(|(names, _)| names.split(' ').any(|it| it == name))?;
+    let mut pages = lines.filter_map(|line| line.split_once(':'));
+    let (_, codes) = pages.find(|(names, _)| names.split(' ').any(|listed| listed == name))?;
+
+    let ascii_half = ('\0'..='\x7f').map(Some);
     let upper_half = codes.split(' ').map(|code| char::from_u32(u32::from_str_radix(code, 16).ok()?));
-    Some(('\0'..='\x7f').map(Some).chain(upper_half).collect())
+    Some(ascii_half.chain(upper_half).collect())
 }
 
-/// The encodings of Chinese, Japanese and Korean. A few punctuation marks become other characters than in Python.
+/// Looks up an encoding of Chinese, Japanese or Korean. It decodes a few punctuation marks to other characters than Python
+/// does.
 fn multi_byte_encoding(name: &str) -> Option<&'static Encoding> {
     Some(match name.replace('_', "").as_str() {
         "gbk" | "cp936" | "ms936" | "936" | "gb2312" | "gb231280" | "euccn" | "chinese" | "gb18030" => {
@@ -85,12 +107,14 @@ fn multi_byte_encoding(name: &str) -> Option<&'static Encoding> {
     })
 }
 
-/// The encoding after `coding:` or `coding=` in a comment.
+/// Returns the encoding after `coding:` or `coding=`, if the line is a comment that has one.
 pub(super) fn encoding_in_comment(line: &[u8]) -> Option<String> {
     let line = String::from_utf8_lossy(line.trim_ascii());
-    let after =
-        line.strip_prefix('#')?.split("coding").skip(1).find_map(|it| it.strip_prefix([':', '=']))?.trim_start();
-    let name = after.split(|c: char| !(c.is_ascii_alphanumeric() || "-_.".contains(c))).next()?;
+    let comment = line.strip_prefix('#')?;
+    let after_keyword = comment.split("coding").skip(1).find_map(|rest| rest.strip_prefix([':', '=']))?;
+
+    let is_in_name = |character: char| character.is_ascii_alphanumeric() || "-_.".contains(character);
+    let name = after_keyword.trim_start().split(|character| !is_in_name(character)).next()?;
     (!name.is_empty()).then(|| name.to_owned())
 }
 

@@ -1,4 +1,4 @@
-//! A top-level statement. Most of them are never needed, so they are analysed on demand.
+//! Wraps a top-level statement. Most statements of a module are never needed, so they are analysed on demand.
 
 use std::cell::OnceCell;
 
@@ -13,10 +13,10 @@ use super::scope::{StatementFacts, defined_names};
 /// A top-level statement.
 #[derive(Debug)]
 pub struct Statement<'a> {
-    /// Its syntax tree.
+    /// The syntax tree of the statement.
     pub node: &'a Stmt,
     facts: OnceCell<StatementFacts<'a>>,
-    /// Whether its text has `global` or `:=`. Only with these can code inside a definition bind a name of the module.
+    /// Whether the text has `global` or `:=`. Only with these can code inside a definition bind a name of the module.
     may_bind_inside: OnceCell<bool>,
 }
 
@@ -29,37 +29,51 @@ impl<'a> Statement<'a> {
         self.facts.get_or_init(|| StatementFacts::of(self.node))
     }
 
-    /// The names that the statement binds, usually found without the full analysis. `source` is the module's source.
+    /// Returns the names that the statement binds in its module, sorted. `source` is the source of the module.
     pub fn bound_names(&self, source: &str) -> Vec<&str> {
-        let (mut names, text) = (defined_names(self.node), &source[self.node.range()]);
-        let may_bind_inside = || text.contains("global") || text.contains(":=");
-        if names.is_empty() || self.facts.get().is_some() || *self.may_bind_inside.get_or_init(may_bind_inside) {
+        // A plain definition shows its names at once, which usually saves the full analysis.
+        let mut names = defined_names(self.node);
+        let is_analysed = self.facts.get().is_some();
+        if names.is_empty() || is_analysed || self.may_bind_inside(source) {
             return self.facts().bound_names.iter().map(|name| &**name).collect();
         }
+
         names.retain(|name| *name != "*");
         names.sort_unstable();
         names.dedup();
         names
     }
+
+    fn may_bind_inside(&self, source: &str) -> bool {
+        let text = &source[self.node.range()];
+        *self.may_bind_inside.get_or_init(|| text.contains("global") || text.contains(":="))
+    }
 }
 
 /// Whether `is_wanted` is true for the statement or for one inside it.
 pub(super) fn contains_statement(statement: &Stmt, is_wanted: &dyn Fn(&Stmt) -> bool) -> bool {
-    struct Search<'s> {
-        is_wanted: &'s dyn Fn(&Stmt) -> bool,
-        is_found: bool,
-    }
-    impl StatementVisitor<'_> for Search<'_> {
-        fn visit_stmt(&mut self, statement: &Stmt) {
-            self.is_found = self.is_found || (self.is_wanted)(statement);
-            if !self.is_found {
-                statement_visitor::walk_stmt(self, statement);
-            }
-        }
-    }
-    let mut search = Search { is_wanted, is_found: false };
+    let mut search = StatementSearch { is_wanted, is_found: false };
     search.visit_stmt(statement);
     search.is_found
+}
+
+struct StatementSearch<'s> {
+    is_wanted: &'s dyn Fn(&Stmt) -> bool,
+    is_found: bool,
+}
+
+impl StatementVisitor<'_> for StatementSearch<'_> {
+    fn visit_stmt(&mut self, statement: &Stmt) {
+        if self.is_found {
+            return;
+        }
+
+        if (self.is_wanted)(statement) {
+            self.is_found = true;
+        } else {
+            statement_visitor::walk_stmt(self, statement);
+        }
+    }
 }
 
 pub(super) fn is_import(statement: &Stmt) -> bool {

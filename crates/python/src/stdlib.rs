@@ -1,4 +1,4 @@
-//! Builtin names and standard modules of Python.
+//! Lists Python's builtin names, and the standard modules that collected code may import by default.
 
 use std::sync::LazyLock;
 
@@ -30,7 +30,8 @@ const BUILTINS: &[&str] = &[
     "str", "sum", "super", "tuple", "type", "vars", "zip",
 ];
 
-/// Modules that the context of a function may import. Their functions mostly depend on nothing but their arguments.
+/// The modules that the code in front of a collected function may import by default. Their functions mostly depend on
+/// nothing but their arguments.
 #[rustfmt::skip]
 pub const ALLOWED_MODULES: &[&str] = &[
     "__future__", "abc", "array", "base64", "binascii", "bisect", "calendar", "cmath", "collections",

@@ -1,4 +1,4 @@
-//! Code without the names that it chooses.
+//! Holds code in a form without the names that its author chose, so that renamed copies are equal.
 
 use foldhash::HashSet;
 use ruff_python_ast::Expr;
@@ -9,22 +9,24 @@ use crate::{
     presentation::syntax::{Nodes, first_name, last_name},
 };
 
-/// Values of the standard library have these attributes, each with a meaning of its own.
+/// Values of the standard library have these attributes. Each has a fixed meaning, so it is never replaced by a number.
 #[rustfmt::skip]
 const STANDARD_ATTRIBUTES: [&str; 14] = [
     "day", "days", "denominator", "hour", "imag", "microsecond", "microseconds", "minute", "month", "numerator", "real",
     "second", "seconds", "year",
 ];
 
-/// In a function with fewer tokens, the names are much of what it teaches.
+/// A function with fewer tokens counts as short. In such a function, the names are much of what it teaches.
 pub(super) const MIN_TOKENS: usize = 30;
-/// Near twins differ in at most one token of so many.
+
+/// *Near twins* are two functions that differ in at most one token out of this many.
 const TOKENS_PER_DIFFERENCE: usize = 30;
-/// Ends each token. It is no byte of UTF-8, and no kind of token.
+
+/// This byte ends each token. UTF-8 never contains it, and no kind of token has this number.
 pub(super) const TOKEN_END: u8 = 0xfd;
 
-/// The tokens of a function and its context, with numbers for the names of functions, variables and fields. It has no
-/// annotations, comments and docstrings.
+/// The tokens of a function and of the code that it needs, with numbers for the names of functions, variables and fields.
+/// Annotations, comments and docstrings are left out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnnamedCode {
     pub(super) tokens: Vec<u8>,
@@ -33,43 +35,63 @@ pub struct UnnamedCode {
 }
 
 impl UnnamedCode {
-    /// Equal for renamed copies.
+    /// Returns a hash that is equal for renamed copies.
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(&self.tokens)
     }
 
     /// Whether the two differ, but only in a few tokens, such as an operator or a constant.
     pub fn is_near_twin_of(&self, other: &Self) -> bool {
-        let [own, others] = [self, other].map(|code| code.tokens.split(|byte| *byte == TOKEN_END));
-        let few = 1..=self.length / TOKENS_PER_DIFFERENCE;
-        self.length == other.length && few.contains(&own.zip(others).filter(|(one, other)| one != other).count())
+        if self.length != other.length {
+            return false;
+        }
+
+        let differences = self.each_token().zip(other.each_token()).filter(|(left, right)| left != right).count();
+        (1..=self.length / TOKENS_PER_DIFFERENCE).contains(&differences)
+    }
+
+    fn each_token(&self) -> impl Iterator<Item = &[u8]> {
+        self.tokens.split(|byte| *byte == TOKEN_END)
     }
 }
 
-/// Where the code names a field of one of its variables, as in `row.price`, `row['price']` and `row.get('price')`.
+/// Returns the offsets at which the code names a *field* of one of these variables, such as the `price` in `row.price`,
+/// `row['price']` and `row.get('price')`.
 pub(super) fn fields_in(nodes: &Nodes, variables: &HashSet<&str>) -> HashSet<TextSize> {
-    let (mut fields, mut called) = (HashSet::default(), TextRange::default());
-    // With a table or a class at hand, another name means another value.
-    let has_own_fields = nodes.statements.iter().any(|node| node.is_class_def_stmt())
-        || nodes.expressions.iter().any(|node| node.as_dict_expr().is_some_and(|dict| !dict.is_empty()));
-    for expression in
-        nodes.expressions.iter().filter(|expression| !has_own_fields && variables.contains(first_name(expression)))
-    {
-        let key = match expression {
+    let mut fields = HashSet::default();
+    // If the code has a dict or a class of its own, another name selects another value. So the names must stay.
+    if defines_fields(nodes) {
+        return fields;
+    }
+
+    // A call comes before its function in `nodes`. An attribute with this range is a method, and not a field.
+    let mut last_called = TextRange::default();
+    for expression in nodes.expressions.iter().filter(|expression| variables.contains(first_name(expression))) {
+        match expression {
             Expr::Call(call) => {
-                called = call.func.range();
-                call.arguments.args.first().filter(|_| last_name(expression) == "get")
+                last_called = call.func.range();
+                if last_name(expression) == "get"
+                    && let Some(Expr::StringLiteral(key)) = call.arguments.args.first()
+                {
+                    fields.insert(key.start());
+                }
             }
-            Expr::Subscript(item) => Some(&*item.slice),
+            Expr::Subscript(item) if item.slice.is_string_literal_expr() => {
+                fields.insert(item.slice.start());
+            }
             Expr::Attribute(field)
-                if field.range() != called && !STANDARD_ATTRIBUTES.contains(&field.attr.as_str()) =>
+                if field.range() != last_called && !STANDARD_ATTRIBUTES.contains(&field.attr.as_str()) =>
             {
                 fields.insert(field.attr.start());
-                None
             }
-            _ => None,
-        };
-        fields.extend(key.filter(|key| key.is_string_literal_expr()).map(Ranged::start));
+            _ => {}
+        }
     }
     fields
+}
+
+/// Whether the code has a class, or a dict literal that is not empty.
+fn defines_fields(nodes: &Nodes) -> bool {
+    nodes.statements.iter().any(|node| node.is_class_def_stmt())
+        || nodes.expressions.iter().any(|node| node.as_dict_expr().is_some_and(|dict| !dict.is_empty()))
 }

@@ -1,42 +1,56 @@
-//! Recognises syntax that belongs to another version of Python: Python 2, or one newer than the sandbox has.
+//! Recognises code that belongs to another version of Python: Python 2, or a version newer than the sandbox has.
 
-use ruff_python_ast::PythonVersion;
+use ruff_python_ast::{ExprCall, PythonVersion};
 use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
 
-use crate::presentation::syntax::Nodes;
+use crate::{Module, presentation::syntax::Nodes, with_module};
 
-/// Whether the shebang of a file names Python 2.
+/// Whether the `#!` line of a file names Python 2.
 pub fn declares_python_2(source: &str) -> bool {
     let Some(rest) = source.trim_start_matches('\u{feff}').strip_prefix("#!") else { return false };
     let command = rest.split(['\n', '\r']).next().unwrap_or_default().to_ascii_lowercase();
+
     let is_python_2 = |word: &str| ["python2", "pypy2"].iter().any(|name| word.starts_with(name));
     command.split([' ', '\t', '/', '\\']).any(is_python_2)
 }
 
 /// Whether a valid program calls a method of dicts that only Python 2 has.
 pub fn needs_python_2(source: &str) -> bool {
-    let found = crate::with_module(source, |module| {
-        let nodes = Nodes::of_module(module);
-        let is_own = |name: &str| {
-            nodes.statements.iter().any(|it| it.as_function_def_stmt().is_some_and(|it| *it.name == *name))
-        };
-        let calls = nodes.expressions.iter().filter_map(|it| it.as_call_expr());
-        calls
-            .filter_map(|call| Some((call.func.as_attribute_expr()?.attr.as_str(), call.arguments.len())))
-            .any(|it| matches!(it, ("iteritems" | "iterkeys" | "itervalues", 0) | ("has_key", 1)) && !is_own(it.0))
-    });
-    found.unwrap_or(false)
+    with_module(source, calls_python_2_method) == Ok(true)
 }
 
-/// Says which syntax of a valid program is too new for a Python, whose version is given like `3.11.2`.
+fn calls_python_2_method(module: &Module) -> bool {
+    let nodes = Nodes::of_module(module);
+    let is_defined_in_program = |name: &str| {
+        let mut functions = nodes.statements.iter().filter_map(|statement| statement.as_function_def_stmt());
+        functions.any(|def| def.name.as_str() == name)
+    };
+
+    let calls = nodes.expressions.iter().filter_map(|expression| expression.as_call_expr());
+    calls.filter_map(python_2_method).any(|method| !is_defined_in_program(method))
+}
+
+/// Returns the name of the called method, if the call looks like that of a dict method of Python 2.
+fn python_2_method(call: &ExprCall) -> Option<&str> {
+    let method = call.func.as_attribute_expr()?.attr.as_str();
+    let argument_count = match method {
+        "iteritems" | "iterkeys" | "itervalues" => 0,
+        "has_key" => 1,
+        _ => return None,
+    };
+    (call.arguments.len() == argument_count).then_some(method)
+}
+
+/// Describes the first syntax in a valid program that is too new for a `version` of Python, such as `3.11.2`.
 pub fn too_new_for(source: &str, version: &str) -> Option<String> {
-    let minor = version.strip_prefix("3.")?.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()?;
-    let options = ParseOptions::from(Mode::Module).with_target_version(PythonVersion { major: 3, minor });
-    // Inside, there is room on the stack for a deep program.
-    crate::with_module(source, |_| {
-        parse_unchecked(source, options).unsupported_syntax_errors().first().map(ToString::to_string)
-    })
-    .ok()?
+    let minor_digits = version.strip_prefix("3.")?.split(|character: char| !character.is_ascii_digit()).next()?;
+    let target = PythonVersion { major: 3, minor: minor_digits.parse().ok()? };
+    let options = ParseOptions::from(Mode::Module).with_target_version(target);
+
+    // The source is parsed again inside `with_module`, because only there the stack is large enough for a deep program.
+    let first_unsupported =
+        || parse_unchecked(source, options).unsupported_syntax_errors().first().map(ToString::to_string);
+    with_module(source, |_| first_unsupported()).ok()?
 }
 
 #[cfg(test)]

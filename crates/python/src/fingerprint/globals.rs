@@ -1,4 +1,4 @@
-//! What the global names of a program mean.
+//! Records what the global names of a program mean: which statement defines each, or what it imports.
 
 use foldhash::HashMap;
 use ruff_python_ast::{Stmt, StmtClassDef};
@@ -13,9 +13,9 @@ use crate::{
 pub(super) struct Globals<'a> {
     /// The last statement that defines each name.
     pub definitions: HashMap<&'a str, &'a Stmt>,
-    /// The full name of each imported one, such as `math.sqrt`.
+    /// The full name of each imported name, such as `math.sqrt` for `sqrt`.
     pub imports: HashMap<&'a str, String>,
-    /// The class around the function.
+    /// The class around the function that is being written, if that is a method.
     pub class: Option<&'a StmtClassDef>,
 }
 
@@ -32,15 +32,17 @@ impl<'a> Globals<'a> {
         globals
     }
 
-    /// The method or constant of the class around the function.
+    /// Returns the method or constant with this name in the class around the function.
     pub fn member(&self, name: &str) -> Option<&'a Stmt> {
         self.class?.body.iter().rfind(|member| defined_names(member).contains(&name))
     }
 }
 
-/// The names that a statement defines, also as in `A = B = 0` and `A, B = 0, 9`.
+/// Returns the names that a statement defines. Unlike [`scope::defined_names`], this includes the names in `A = B = 0`
+/// and `A, B = 0, 9`.
 pub(super) fn defined_names(node: &Stmt) -> Vec<&str> {
     let Stmt::Assign(assignment) = node else { return scope::defined_names(node) };
+
     let mut names = Vec::new();
     for target in &assignment.targets {
         let parts = target.as_tuple_expr().map_or(std::slice::from_ref(target), |tuple| &tuple.elts);
@@ -49,13 +51,14 @@ pub(super) fn defined_names(node: &Stmt) -> Vec<&str> {
     names
 }
 
-/// The names that an import binds, each with its full name.
+/// Returns the names that an import binds, each with its full name.
 pub(super) fn full_names(node: &Stmt) -> Vec<(&str, String)> {
     let (aliases, module) = match node {
         Stmt::Import(import) => (&import.names[..], None),
         Stmt::ImportFrom(import) => (&import.names[..], Some(import.module.as_deref().unwrap_or_default())),
         _ => return Vec::new(),
     };
+
     let mut names = Vec::new();
     for alias in aliases {
         let bound = imported_name(alias);

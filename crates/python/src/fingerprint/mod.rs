@@ -1,17 +1,20 @@
-//! Says whether two functions are the same. Duplicates, benchmarks, `--exclude` and `select` all ask here.
+//! Decides whether two functions are the same. The checks for duplicates and benchmarks, `--exclude` and `select` all use
+//! this module.
 //!
 //! A function is written as its syntax tree, followed by the helpers and constants that it reaches, in the order in which
-//! it reaches them. That leaves out layout, comments, docstrings, annotations, bound names, and a class around it.
+//! it reaches them. This *canonical* form leaves out layout, comments, docstrings, annotations, the names that the code
+//! binds, and a class around the function.
 
 mod globals;
 mod length;
+mod local_names;
 #[cfg(test)]
 mod tests;
 mod writer;
 
 use ruff_python_ast::Stmt;
 
-use self::{globals::Globals, writer::Writer};
+use self::{globals::Globals, writer::CanonicalWriter};
 use crate::{
     Definition, Dependencies, Fingerprint, Module, UnnamedCode, dependencies::program_statements,
     unnamed_code::MIN_TOKENS,
@@ -23,44 +26,50 @@ pub struct CanonicalFunction {
     /// The name after `def`.
     pub name: String,
     code: UnnamedCode,
-    /// The names of its variables and helpers, and those of the fields that it reads.
+    /// The names of the variables and helpers, which `code` has as numbers.
     names: String,
+    /// The names of the fields that the code reads, such as the `price` of `row.price`. `code` has them as numbers too.
     fields: String,
 }
 
 impl CanonicalFunction {
-    /// Equal for two functions if they are the same. In a long function, the names of fields do not count either.
+    /// Returns a hash that is equal for two functions if they are the same. The names of fields count only in a short
+    /// function.
     pub fn fingerprint(&self) -> Fingerprint {
-        self.hash_with(&[if self.is_short() { &self.fields } else { "" }])
+        let fields = if self.is_short() { &self.fields } else { "" };
+        self.hash_with(&[fields])
     }
 
-    /// Equal if a dataset needs only one of two functions. A short one must also have the same names.
+    /// Returns a hash that is equal for two functions if a dataset needs only one of them. Short functions must also have
+    /// the same names.
     pub fn duplicate_key(&self) -> Fingerprint {
         if self.is_short() { self.with_names(&self.name) } else { self.fingerprint() }
     }
 
-    /// The fingerprint together with all names, if the function were called `name`.
+    /// Returns a hash of the code together with all its names, as if the function were called `name`.
     pub fn with_names(&self, name: &str) -> Fingerprint {
         self.hash_with(&[&self.fields, &self.names, name])
     }
 
-    /// By this, near twins are found. A short function has none.
+    /// Returns the code by which functions are found that differ in only a few tokens. Returns `None` for a short function.
     pub fn into_unnamed(self) -> Option<UnnamedCode> {
         (!self.is_short()).then_some(self.code)
     }
 
-    /// The last top-level function of a program. `None` if it has none, or does not parse.
+    /// Returns the last top-level function of a program, or `None` if the program has none or does not parse.
     pub fn of_program(program: &str) -> Option<Self> {
-        let last = |module: &Module| {
-            let nodes = module.statements.iter().map(|statement| statement.node);
-            Self::of(nodes.clone().rfind(|node| node.is_function_def_stmt())?, &Globals::of(nodes))
+        let last_function = |module: &Module| {
+            let nodes = || module.statements.iter().map(|statement| statement.node);
+            let function = nodes().rfind(|node| node.is_function_def_stmt())?;
+            Self::of(function, &Globals::of(nodes()))
         };
-        crate::with_module(program, last).ok()?
+        crate::with_module(program, last_function).ok()?
     }
 
+    /// Returns `None` if the statement is not a function.
     fn of<'a>(function: &'a Stmt, globals: &Globals<'a>) -> Option<Self> {
         let def = function.as_function_def_stmt()?;
-        let Writer { tokens, names, fields, length, .. } = Writer::write(function, globals);
+        let CanonicalWriter { tokens, names, fields, length, .. } = CanonicalWriter::write(function, globals);
         Some(Self { name: def.name.to_string(), code: UnnamedCode { tokens, length }, names, fields })
     }
 
@@ -73,41 +82,60 @@ impl CanonicalFunction {
     }
 }
 
+/// Whether the functions that are defined directly inside another function are listed too.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InnerFunctions {
+    Listed,
+    Skipped,
+}
+
 impl Module<'_> {
-    /// A function with its context.
+    /// Returns the canonical form of a function with its context, which is the code of the module that it needs.
     pub fn canonical(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> CanonicalFunction {
         let globals = Globals::of(program_statements(definition, dependencies).map(|index| self.statement(index).node));
         CanonicalFunction::of(self.statement(definition.index).node, &globals).expect("a definition is a function")
     }
 
-    /// Each function and method in a function's context, those inside them, and last the function itself.
+    /// Returns each function and method in a function's context, and last the function itself. The functions inside each
+    /// of them come directly before it.
     pub fn canonical_with_helpers(
         &self,
         definition: &Definition,
         dependencies: Option<&Dependencies>,
     ) -> Vec<CanonicalFunction> {
-        self.each_canonical(program_statements(definition, dependencies), true)
+        self.each_canonical(program_statements(definition, dependencies), InnerFunctions::Listed)
     }
 
-    /// Each function and method of the module, in order.
+    /// Returns each function and method of the module, in order.
     pub fn canonical_functions(&self) -> Vec<CanonicalFunction> {
-        self.each_canonical(0..self.statements.len(), false)
+        self.each_canonical(0..self.statements.len(), InnerFunctions::Skipped)
     }
 
-    fn each_canonical(&self, indices: impl Iterator<Item = usize>, has_inner: bool) -> Vec<CanonicalFunction> {
+    fn each_canonical(
+        &self,
+        indices: impl Iterator<Item = usize>,
+        inner_functions: InnerFunctions,
+    ) -> Vec<CanonicalFunction> {
         let nodes = Vec::from_iter(indices.map(|index| self.statement(index).node));
         let mut globals = Globals::of(nodes.iter().copied());
         let mut found = Vec::new();
+
         for node in nodes {
             globals.class = node.as_class_def_stmt();
-            let members = globals.class.map_or(std::slice::from_ref(node), |class| &class.body);
-            // Many unrelated classes have the same `__init__` or `__len__`.
-            let is_special = |member: &&Stmt| member.as_function_def_stmt().is_some_and(|def| def.name.ends_with("__"));
-            let members = members.iter().filter(|member| globals.class.is_none() || !is_special(member));
-            for member in members {
-                let inner = member.as_function_def_stmt().into_iter().flat_map(|def| &def.body);
-                let functions = inner.filter(|_| has_inner).chain([member]);
-                found.extend(functions.filter_map(|function| CanonicalFunction::of(function, &globals)));
+            let candidates = globals.class.map_or(std::slice::from_ref(node), |class| &class.body);
+
+            for candidate in candidates {
+                let Stmt::FunctionDef(def) = candidate else { continue };
+                // Many unrelated classes have the same `__init__` or `__len__`.
+                let is_special_method = globals.class.is_some() && def.name.ends_with("__");
+                if is_special_method {
+                    continue;
+                }
+
+                if inner_functions == InnerFunctions::Listed {
+                    found.extend(def.body.iter().filter_map(|inner| CanonicalFunction::of(inner, &globals)));
+                }
+                found.extend(CanonicalFunction::of(candidate, &globals));
             }
         }
         found

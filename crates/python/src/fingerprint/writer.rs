@@ -1,6 +1,9 @@
-//! Writes syntax trees as tokens, with numbers for the names that they bind.
+//! Writes a function and its helpers as a sequence of tokens, with numbers in place of the names that the code binds.
+//!
+//! A token starts with the kind of a node or with a [`Tag`], and ends with [`TOKEN_END`]. A *helper* is a function, class
+//! or constant of the program that the function uses, directly or indirectly.
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashMap;
 use ruff_python_ast::{
     self as ast, AnyNodeRef as Node, Expr, NodeKind, Stmt,
     visitor::source_order::{self, SourceOrderVisitor, TraversalSignal},
@@ -8,254 +11,316 @@ use ruff_python_ast::{
 use ruff_text_size::{Ranged, TextSize};
 
 use super::{
-    globals::{Globals, defined_names, full_names},
+    globals::{Globals, defined_names},
     length::own_tokens,
+    local_names::LocalNames,
 };
 use crate::{
     presentation::syntax::{Nodes, last_name, variable},
-    scope::StatementFacts,
     statement::is_import,
-    unnamed_code::{TOKEN_END, fields_in},
+    unnamed_code::TOKEN_END,
 };
 
-/// What a token is, unless it is a node. No kind of node has these numbers.
+/// The first byte of a token that is not a node. No kind of node has these numbers.
 #[derive(Clone, Copy)]
 enum Tag {
+    /// The number of a parameter or variable.
     Local = 0xf0,
+    /// The position of a helper in [`CanonicalWriter::reached`].
     Helper,
+    /// The number of a field, such as the `price` of `row.price`.
     Field,
+    /// The content of a string.
     Text,
-    /// A builtin, an import or an attribute.
+    /// The name of a builtin, an import or an attribute.
     Fixed,
+    /// Something about a node that its children do not show, such as its operator.
     Detail,
 }
 
-/// The names of the statement that is being written.
-#[derive(Default)]
-struct Scope<'a> {
-    locals: HashSet<String>,
-    numbers: HashMap<&'a str, usize>,
-    imports: HashMap<&'a str, String>,
-    inner_functions: Vec<&'a ast::StmtFunctionDef>,
-    /// Where it names a field of a variable.
-    fields: HashSet<TextSize>,
-    /// `self` or `cls`, if the statement is a method.
-    object: Option<&'a ast::ParameterWithDefault>,
-}
-
-pub(super) struct Writer<'g, 'a> {
+pub(super) struct CanonicalWriter<'g, 'a> {
     pub tokens: Vec<u8>,
+    /// The names of the variables and helpers that were replaced by numbers.
     pub names: String,
+    /// The names of the fields that were replaced by numbers.
     pub fields: String,
-    /// The number of tokens in the source of the function itself.
+    /// The number of tokens in the source of the function itself, without its helpers.
     pub length: usize,
     globals: &'g Globals<'a>,
-    /// The function and the statements that it has reached so far.
+    /// The function, followed by the helpers that it has reached so far.
     reached: Vec<&'a Stmt>,
+    /// The position in `reached` of the statement that is being written.
     current: usize,
+    /// The names of the current statement.
+    locals: LocalNames<'a>,
+    /// Variables are numbered anew in each statement.
+    variable_numbers: HashMap<&'a str, usize>,
+    /// Fields have the same numbers in all statements.
     field_numbers: HashMap<&'a str, usize>,
-    scope: Scope<'a>,
 }
 
-impl<'a> Scope<'a> {
-    fn of(node: &'a Stmt) -> Self {
-        let facts = StatementFacts::of(node);
-        let nodes = Nodes::of([node]);
-        let is_global = |name: &str| facts.free_names.contains_key(name) || facts.builtins.contains(name);
-        let mut locals: HashSet<&str> =
-            facts.local_names.iter().map(|name| &**name).filter(|name| !is_global(name)).collect();
-        let imports: HashMap<_, _> = nodes.statements.iter().flat_map(|inner| full_names(inner)).collect();
-        // The members of a class are read as attributes, so their names count.
-        let classes = nodes.statements.iter().filter_map(|inner| inner.as_class_def_stmt());
-        for name in classes.flat_map(|class| &class.body).flat_map(defined_names).chain(imports.keys().copied()) {
-            locals.remove(name);
-        }
-        let first = node.as_function_def_stmt().and_then(|def| def.parameters.args.first());
-        Self {
-            fields: fields_in(&nodes, &locals),
-            locals: locals.into_iter().map(str::to_owned).collect(),
-            numbers: HashMap::default(),
-            imports,
-            inner_functions: nodes.statements[1..].iter().filter_map(|inner| inner.as_function_def_stmt()).collect(),
-            object: first.filter(|first| matches!(first.name().as_str(), "self" | "cls")),
-        }
-    }
-}
-
-impl<'g, 'a> Writer<'g, 'a> {
+impl<'g, 'a> CanonicalWriter<'g, 'a> {
+    /// Writes the function, and then each helper that it reaches.
     pub fn write(function: &'a Stmt, globals: &'g Globals<'a>) -> Self {
-        let (tokens, names, fields, field_numbers, scope) = Default::default();
-        let reached = vec![function];
-        let mut writer = Self { tokens, names, fields, length: 0, globals, reached, current: 0, field_numbers, scope };
+        let mut writer = Self::new(function, globals);
         while let Some(node) = writer.reached.get(writer.current).copied() {
-            writer.scope = Scope::of(node);
+            writer.locals = LocalNames::of(node);
+            writer.variable_numbers.clear();
             writer.visit_stmt(node);
             writer.current += 1;
         }
-        // With a table or a class at hand, another name of a field means another value.
-        let all = Nodes::of(writer.reached[1..].iter().copied());
-        if all.statements.iter().any(|node| node.is_class_def_stmt())
-            || all.expressions.iter().any(|node| node.is_dict_expr())
-        {
+
+        // If a helper has a dict or a class, another field name selects another value. So the names must count.
+        let helpers = Nodes::of(writer.reached[1..].iter().copied());
+        let has_class = helpers.statements.iter().any(|node| node.is_class_def_stmt());
+        if has_class || helpers.expressions.iter().any(|node| node.is_dict_expr()) {
             writer.tokens.extend(writer.fields.bytes());
         }
         writer
     }
 
-    fn count(&mut self, tokens: usize) {
-        self.length += if self.current == 0 { tokens } else { 0 };
+    fn new(function: &'a Stmt, globals: &'g Globals<'a>) -> Self {
+        Self {
+            tokens: Vec::new(),
+            names: String::new(),
+            fields: String::new(),
+            length: 0,
+            globals,
+            reached: vec![function],
+            current: 0,
+            locals: LocalNames::default(),
+            variable_numbers: HashMap::default(),
+            field_numbers: HashMap::default(),
+        }
     }
 
-    fn text(&mut self, tag: Tag, text: &str) {
+    fn is_in_function_itself(&self) -> bool {
+        self.current == 0
+    }
+
+    /// Counts tokens of the source, unless they belong to a helper.
+    fn add_to_length(&mut self, tokens: usize) {
+        if self.is_in_function_itself() {
+            self.length += tokens;
+        }
+    }
+
+    fn write_text(&mut self, tag: Tag, text: &str) {
         self.tokens.push(tag as u8);
         self.tokens.extend(text.bytes());
         self.tokens.push(TOKEN_END);
     }
 
-    /// Each byte holds seven bits, so none ends the token.
-    fn number(&mut self, tag: Tag, number: usize) {
+    /// Writes the number as three bytes of seven bits each, so that none of them can be [`TOKEN_END`].
+    fn write_number(&mut self, tag: Tag, number: usize) {
         let [low, middle, high] = [0, 7, 14].map(|shift| (number >> shift) as u8 & 0x7f);
         self.tokens.extend([tag as u8, low, middle, high, TOKEN_END]);
     }
 
-    fn details(&mut self, details: impl IntoIterator<Item = impl Into<usize>>) {
-        details.into_iter().for_each(|detail| self.number(Tag::Detail, detail.into()));
+    fn write_details(&mut self, details: impl IntoIterator<Item = impl Into<usize>>) {
+        for detail in details {
+            self.write_number(Tag::Detail, detail.into());
+        }
     }
 
-    fn name(&mut self, name: &'a str) {
-        self.count(1);
-        if self.scope.locals.contains(name) {
-            let next = self.scope.numbers.len();
-            let number = *self.scope.numbers.entry(name).or_insert(next);
+    /// Writes a variable or a helper as its number, and any other name as it is.
+    fn write_name(&mut self, name: &'a str) {
+        self.add_to_length(1);
+        if self.locals.variables.contains(name) {
+            let number = number_of(name, &mut self.variable_numbers);
             self.names.extend([name, " "]);
-            self.number(Tag::Local, number);
+            self.write_number(Tag::Local, number);
         } else if let Some(helper) = self.definition_of(name) {
-            self.helper(helper, name);
+            self.write_helper(helper, name);
         } else {
-            self.text(Tag::Fixed, name);
+            self.write_text(Tag::Fixed, name);
         }
     }
 
-    fn definition_of(&self, name: &str) -> Option<&'a Stmt> {
-        let own = self.reached[self.current];
-        if defined_names(own).contains(&name) { Some(own) } else { self.globals.definitions.get(name).copied() }
-    }
+    /// Writes the number of a helper. A helper that is new is queued, so that its own code is written later.
+    fn write_helper(&mut self, helper: &'a Stmt, name: &str) {
+        let number = match self.reached.iter().position(|known| std::ptr::eq(*known, helper)) {
+            Some(number) => number,
+            None => {
+                self.reached.push(helper);
+                self.names.extend([name, " "]);
+                self.reached.len() - 1
+            }
+        };
+        self.write_number(Tag::Helper, number);
 
-    fn helper(&mut self, helper: &'a Stmt, name: &str) {
-        let number = self.reached.iter().position(|known| std::ptr::eq(*known, helper)).unwrap_or(self.reached.len());
-        if number == self.reached.len() {
-            self.reached.push(helper);
-            self.names.extend([name, " "]);
+        // `LOW, HIGH = 0, 9` defines two names. The position tells the later ones from the first.
+        if let Some(position) = defined_names(helper).iter().position(|defined| *defined == name)
+            && position > 0
+        {
+            self.write_details([position]);
         }
-        self.number(Tag::Helper, number);
-        // `LOW, HIGH = 0, 9` defines two names.
-        self.details(defined_names(helper).iter().position(|own| *own == name).filter(|position| *position > 0));
     }
 
-    fn field(&mut self, name: &'a str) {
-        let next = self.field_numbers.len();
-        let number = *self.field_numbers.entry(name).or_insert(next);
-        self.fields.extend([name, "\0"]);
-        self.number(Tag::Field, number);
-    }
-
-    /// The full name of a builtin or of something imported. `sqrt` and `math.sqrt` have the same.
-    fn full_name(&self, expression: &Expr) -> Option<String> {
-        if let Expr::Attribute(attribute) = expression {
-            return Some(format!("{}.{}", self.full_name(&attribute.value)?, attribute.attr));
+    /// Writes the attribute or string that starts at `offset`: as a number if it names a field, and else as text with `tag`.
+    fn write_field_or_text(&mut self, offset: TextSize, tag: Tag, text: &'a str) {
+        self.add_to_length(1);
+        if self.locals.field_offsets.contains(&offset) {
+            let number = number_of(text, &mut self.field_numbers);
+            self.fields.extend([text, "\0"]);
+            self.write_number(Tag::Field, number);
+        } else {
+            self.write_text(tag, text);
         }
-        let name = variable(expression).filter(|name| !self.scope.locals.contains(*name))?;
-        if let Some(full) = self.scope.imports.get(name) {
-            return Some(full.clone());
-        }
-        self.definition_of(name)
-            .is_none()
-            .then(|| self.globals.imports.get(name).map_or(name, String::as_str).to_owned())
     }
 
-    /// The method or constant that `self.name` or `Class.name` means.
-    fn member(&self, expression: &Expr) -> Option<&'a Stmt> {
-        let attribute = expression.as_attribute_expr()?;
-        let owner = variable(&attribute.value)?;
-        let is_object = self.scope.object.is_some_and(|object| object.name() == owner);
-        let is_class = self.globals.class.is_some_and(|class| class.name == *owner);
-        let own = || Some(self.reached[0]).filter(|own| defined_names(own) == [attribute.attr.as_str()]);
-        (is_object || is_class).then(|| self.globals.member(&attribute.attr).or_else(own))?
-    }
+    /// Writes a call. If the program defines the called function, its parameters may be renamed in a copy. So a keyword
+    /// is then written as the position of its parameter.
+    fn write_call(&mut self, call: &'a ast::ExprCall) {
+        let called = self.called_function(call);
 
-    /// A keyword of a call of the program's own function is written as the position of its parameter.
-    fn call(&mut self, call: &'a ast::ExprCall) {
-        let name = variable(&call.func).unwrap_or_default();
-        let inner = self.scope.inner_functions.iter().copied().find(|def| def.name == *name);
-        let called = inner.or_else(|| self.member(&call.func).or(self.definition_of(name))?.as_function_def_stmt());
         self.enter_node((&call.arguments).into());
         self.visit_expr(&call.func);
-        call.arguments.args.iter().for_each(|argument| self.visit_expr(argument));
+        for argument in &call.arguments.args {
+            self.visit_expr(argument);
+        }
+
         for keyword in &call.arguments.keywords {
             let name = keyword.arg.as_deref().unwrap_or_default();
-            let names = called.iter().flat_map(|def| def.parameters.iter()).map(|parameter| parameter.name().as_str());
-            match names.filter(|own| !matches!(*own, "self" | "cls")).position(|own| own == name) {
-                Some(position) => self.details([position]),
-                None => self.text(Tag::Detail, name),
+            match called.and_then(|def| position_of_parameter(def, name)) {
+                Some(position) => self.write_details([position]),
+                None => self.write_text(Tag::Detail, name),
             }
-            self.count(2);
+            self.add_to_length(2); // the keyword and its `=`
             self.visit_expr(&keyword.value);
         }
         self.tokens.push(TOKEN_END);
     }
 
-    /// Its texts are joined, however a formatter has split them.
-    fn formatted(&mut self, string: &'a ast::ExprFString) {
-        let mut text = String::new();
+    /// Writes an f-string. Neighbouring pieces of text are joined, because a formatter may have split them anywhere.
+    fn write_f_string(&mut self, string: &'a ast::ExprFString) {
+        let mut pending_text = String::new();
         for part in string.value.iter() {
-            let ast::FStringPart::FString(part) = part else {
-                text.extend(part.as_literal().map(|literal| &*literal.value));
-                continue;
+            let elements = match part {
+                ast::FStringPart::FString(f_string) => &f_string.elements,
+                ast::FStringPart::Literal(literal) => {
+                    pending_text += &literal.value;
+                    continue;
+                }
             };
-            for element in &part.elements {
-                match element.as_literal() {
-                    Some(literal) => text += &literal.value,
-                    None => {
-                        self.count(1);
-                        self.text(Tag::Detail, &std::mem::take(&mut text));
-                        self.visit_interpolated_string_element(element);
-                    }
+
+            for element in elements {
+                if let Some(literal) = element.as_literal() {
+                    pending_text += &literal.value;
+                } else {
+                    self.add_to_length(1);
+                    self.write_text(Tag::Detail, &pending_text);
+                    pending_text.clear();
+                    self.visit_interpolated_string_element(element);
                 }
             }
         }
-        self.count(1);
-        self.text(Tag::Text, &text);
-    }
-}
 
-impl<'a> SourceOrderVisitor<'a> for Writer<'_, 'a> {
-    /// Writes the kind of the node, and what its children do not show.
-    fn enter_node(&mut self, node: Node<'a>) -> TraversalSignal {
-        let kind = if node.kind() == NodeKind::StmtAnnAssign { NodeKind::StmtAssign } else { node.kind() };
-        self.tokens.push(kind as u8);
-        self.count(own_tokens(node));
+        self.add_to_length(1);
+        self.write_text(Tag::Text, &pending_text);
+    }
+
+    /// Writes what the children of a node do not show, such as its operator or its value.
+    fn write_details_of(&mut self, node: Node<'a>) {
         match node {
             Node::ExprNumberLiteral(number) => self.tokens.extend(format!("{:?}", number.value).bytes()),
             Node::ExprBooleanLiteral(truth) => self.tokens.push(truth.value.into()),
             Node::BytesLiteral(bytes) => self.tokens.extend(bytes.value.escape_ascii()),
-            Node::InterpolatedStringLiteralElement(text) => self.text(Tag::Text, &text.value),
+            Node::InterpolatedStringLiteralElement(text) => self.write_text(Tag::Text, &text.value),
             Node::InterpolatedElement(field) => {
-                self.details([field.conversion as u8, field.debug_text.is_some().into()]);
+                self.write_details([field.conversion as u8, field.debug_text.is_some().into()]);
             }
-            Node::ExprSlice(slice) => self.details([slice.lower.is_some(), slice.upper.is_some()]),
-            Node::ExprDict(dict) => self.details(dict.iter().map(|item| item.key.is_some())),
-            Node::ExprBoolOp(joined) => self.details([joined.op as u8]),
-            Node::ExprBinOp(ast::ExprBinOp { op, .. }) | Node::StmtAugAssign(ast::StmtAugAssign { op, .. }) => {
-                self.details([*op as u8])
+            Node::ExprSlice(slice) => self.write_details([slice.lower.is_some(), slice.upper.is_some()]),
+            Node::ExprDict(dict) => self.write_details(dict.iter().map(|item| item.key.is_some())),
+            Node::ExprBoolOp(operation) => self.write_details([operation.op as u8]),
+            Node::ExprBinOp(operation) => self.write_details([operation.op as u8]),
+            Node::StmtAugAssign(assignment) => self.write_details([assignment.op as u8]),
+            Node::ExprUnaryOp(operation) => self.write_details([operation.op as u8]),
+            Node::ExprCompare(comparison) => self.write_details(comparison.ops.iter().map(|op| *op as u8)),
+            Node::PatternMatchSingleton(pattern) => self.write_details([pattern.value as u8]),
+            Node::PatternKeyword(keyword) => self.write_text(Tag::Fixed, &keyword.attr),
+            Node::StmtTry(attempt) => self.write_details([attempt.is_star, attempt.orelse.is_empty()]),
+            Node::Parameters(parameters) => {
+                self.write_details([parameters.kwonlyargs.len(), usize::from(parameters.vararg.is_some())]);
             }
-            Node::ExprUnaryOp(single) => self.details([single.op as u8]),
-            Node::ExprCompare(comparison) => self.details(comparison.ops.iter().map(|op| *op as u8)),
-            Node::PatternMatchSingleton(pattern) => self.details([pattern.value as u8]),
-            Node::PatternKeyword(keyword) => self.text(Tag::Fixed, &keyword.attr),
-            Node::StmtTry(attempt) => self.details([attempt.is_star, attempt.orelse.is_empty()]),
-            Node::Parameters(all) => self.details([all.kwonlyargs.len(), all.vararg.iter().count()]),
             _ => {}
         }
+    }
+
+    /// Returns the statement that defines a global name. The current statement goes before the others of the program.
+    fn definition_of(&self, name: &str) -> Option<&'a Stmt> {
+        let current = self.reached[self.current];
+        if defined_names(current).contains(&name) { Some(current) } else { self.globals.definitions.get(name).copied() }
+    }
+
+    /// Returns the full name of a builtin or of something imported. `sqrt` and `math.sqrt` have the same full name.
+    fn full_name(&self, expression: &Expr) -> Option<String> {
+        if let Expr::Attribute(attribute) = expression {
+            return Some(format!("{}.{}", self.full_name(&attribute.value)?, attribute.attr));
+        }
+
+        let name = variable(expression)?;
+        if self.locals.variables.contains(name) {
+            return None;
+        }
+        if let Some(full_name) = self.locals.imports.get(name) {
+            return Some(full_name.clone());
+        }
+        if self.definition_of(name).is_some() {
+            return None;
+        }
+        Some(self.globals.imports.get(name).map_or(name, String::as_str).to_owned())
+    }
+
+    /// Returns the method or constant that `self.name` or `Class.name` means.
+    fn member(&self, expression: &Expr) -> Option<&'a Stmt> {
+        let attribute = expression.as_attribute_expr()?;
+        let owner = variable(&attribute.value)?;
+        let is_object = self.locals.object.is_some_and(|object| object.name() == owner);
+        let is_class = self.globals.class.is_some_and(|class| class.name == *owner);
+        if !is_object && !is_class {
+            return None;
+        }
+
+        let name = attribute.attr.as_str();
+        if let Some(member) = self.globals.member(name) {
+            return Some(member);
+        }
+
+        // A method that stands outside of its class can still call itself.
+        let function = self.reached[0];
+        (defined_names(function) == [name]).then_some(function)
+    }
+
+    /// Returns the definition of the called function, if the program has it.
+    fn called_function(&self, call: &ast::ExprCall) -> Option<&'a ast::StmtFunctionDef> {
+        let name = variable(&call.func).unwrap_or_default();
+        if let Some(inner) = self.locals.inner_functions.iter().find(|def| def.name == *name) {
+            return Some(inner);
+        }
+        self.member(&call.func).or_else(|| self.definition_of(name))?.as_function_def_stmt()
+    }
+}
+
+/// Returns the number of a name. Names are numbered in the order in which they first appear.
+fn number_of<'a>(name: &'a str, numbers: &mut HashMap<&'a str, usize>) -> usize {
+    let next_number = numbers.len();
+    *numbers.entry(name).or_insert(next_number)
+}
+
+/// Returns the position of a parameter. `self` and `cls` do not count, so that a method is equal to a function.
+fn position_of_parameter(def: &ast::StmtFunctionDef, wanted: &str) -> Option<usize> {
+    let names = def.parameters.iter().map(|parameter| parameter.name().as_str());
+    names.filter(|name| !matches!(*name, "self" | "cls")).position(|name| name == wanted)
+}
+
+impl<'a> SourceOrderVisitor<'a> for CanonicalWriter<'_, 'a> {
+    fn enter_node(&mut self, node: Node<'a>) -> TraversalSignal {
+        // Annotations are left out, so `a: int = 1` is written like `a = 1`.
+        let kind = if node.kind() == NodeKind::StmtAnnAssign { NodeKind::StmtAssign } else { node.kind() };
+        self.tokens.push(kind as u8);
+        self.add_to_length(own_tokens(node));
+        self.write_details_of(node);
         TraversalSignal::Traverse
     }
 
@@ -266,11 +331,14 @@ impl<'a> SourceOrderVisitor<'a> for Writer<'_, 'a> {
     fn visit_body(&mut self, body: &'a [Stmt]) {
         let is_in_class = self.reached[self.current].is_class_def_stmt();
         for node in body {
-            match node {
-                Stmt::Expr(loose) if loose.value.is_literal_expr() => {}
-                Stmt::AnnAssign(declared) if declared.value.is_none() && !is_in_class => {}
-                _ if is_import(node) || node.is_pass_stmt() => {}
-                _ => self.visit_stmt(node),
+            let is_left_out = match node {
+                Stmt::Expr(statement) => statement.value.is_literal_expr(),
+                // In a class, an annotation without a value declares a field.
+                Stmt::AnnAssign(declaration) => declaration.value.is_none() && !is_in_class,
+                _ => is_import(node) || node.is_pass_stmt(),
+            };
+            if !is_left_out {
+                self.visit_stmt(node);
             }
         }
         self.tokens.push(TOKEN_END);
@@ -278,41 +346,40 @@ impl<'a> SourceOrderVisitor<'a> for Writer<'_, 'a> {
 
     fn visit_expr(&mut self, expression: &'a Expr) {
         if let Some(member) = self.member(expression) {
-            self.count(1);
-            return self.helper(member, last_name(expression));
+            self.add_to_length(1);
+            return self.write_helper(member, last_name(expression));
         }
-        if let Some(full) = self.full_name(expression) {
-            self.count(1 + 2 * full.matches('.').count());
-            return self.text(Tag::Fixed, &full);
+        if let Some(full_name) = self.full_name(expression) {
+            // Each further part of the name adds a dot and a word.
+            self.add_to_length(1 + 2 * full_name.matches('.').count());
+            return self.write_text(Tag::Fixed, &full_name);
         }
+
         match expression {
-            Expr::Name(name) => self.name(&name.id),
-            Expr::Call(call) => self.call(call),
-            Expr::FString(string) => self.formatted(string),
-            Expr::StringLiteral(string) => {
-                self.count(1);
-                let text = string.value.to_str();
-                if self.scope.fields.contains(&string.start()) { self.field(text) } else { self.text(Tag::Text, text) }
-            }
+            Expr::Name(name) => self.write_name(&name.id),
+            Expr::Call(call) => self.write_call(call),
+            Expr::FString(string) => self.write_f_string(string),
+            Expr::StringLiteral(string) => self.write_field_or_text(string.start(), Tag::Text, string.value.to_str()),
             Expr::Attribute(ast::ExprAttribute { value, attr, .. }) => {
                 self.enter_node(expression.into());
                 self.visit_expr(value);
-                self.count(1);
-                if self.scope.fields.contains(&attr.start()) { self.field(attr) } else { self.text(Tag::Fixed, attr) }
+                self.write_field_or_text(attr.start(), Tag::Fixed, attr);
             }
             _ => source_order::walk_expr(self, expression),
         }
     }
 
     fn visit_identifier(&mut self, name: &'a ast::Identifier) {
-        self.name(name);
+        self.write_name(name);
     }
 
     fn visit_parameter_with_default(&mut self, parameter: &'a ast::ParameterWithDefault) {
-        if self.scope.object.is_some_and(|object| std::ptr::eq(object, parameter)) {
-            self.length -= usize::from(self.current == 0); // its comma
-        } else {
+        let is_object = self.locals.object.is_some_and(|object| std::ptr::eq(object, parameter));
+        if !is_object {
             source_order::walk_parameter_with_default(self, parameter);
+        } else if self.is_in_function_itself() {
+            // `self` is left out, but the list of parameters has already counted the comma after it.
+            self.length -= 1;
         }
     }
 

@@ -1,0 +1,170 @@
+//! Finds out what each top-level name of a module is bound to, and which imported names a statement uses.
+
+use std::cell::OnceCell;
+
+use foldhash::{HashMap, HashSet};
+use ruff_python_ast::{
+    Expr,
+    visitor::{self, Visitor},
+};
+
+use super::{
+    Module,
+    changes::changed_names,
+    imports::{AllowedImports, Import, imports_of},
+    scope::defined_names,
+};
+
+/// The names that a module binds.
+#[derive(Debug)]
+pub struct Bindings<'m, 'a> {
+    pub(super) module: &'m Module<'a>,
+    pub(super) allowed_imports: &'m AllowedImports,
+    /// For each name, the index of the statement that defines it. The value is `None` if the name is bound twice, or if
+    /// its statement cannot be copied into another program.
+    pub(super) defining_statements: HashMap<&'m str, Option<usize>>,
+    /// The import that binds each name. Of several imports, this is one that is not allowed, or else the first.
+    pub(super) imports: HashMap<&'m str, Import>,
+    /// For each statement, the imported names that it uses. They are found when they are first needed.
+    imported_names: Vec<OnceCell<Vec<ImportedName>>>,
+    /// The names whose values the module changes after their definition.
+    pub(super) changed_names: HashSet<&'m str>,
+}
+
+/// An imported module, function or class.
+#[derive(Debug)]
+pub(super) struct ImportedName {
+    pub full_name: String,
+    /// Whether the import may be copied in front of a function.
+    pub is_import_allowed: bool,
+}
+
+impl<'a> Module<'a> {
+    /// Collects the names that the module binds. This visits all statements, so call it only once for each module.
+    pub fn bindings<'m>(&'m self, allowed_imports: &'m AllowedImports) -> Bindings<'m, 'a> {
+        let mut bindings = Bindings {
+            module: self,
+            allowed_imports,
+            defining_statements: HashMap::default(),
+            imports: HashMap::default(),
+            imported_names: self.statements.iter().map(|_| OnceCell::new()).collect(),
+            changed_names: changed_names(self.statements.iter().map(|statement| statement.node)),
+        };
+        for index in 0..self.statements.len() {
+            bindings.add_statement(index);
+        }
+
+        // With all imports allowed, the caller only asks whether names are defined. A model's code may repeat an import.
+        if allowed_imports.allows_all {
+            bindings.accept_repeated_imports();
+        }
+        if allowed_imports.is_broad {
+            for name in self.names_hidden_by_star_imports() {
+                bindings.defining_statements.insert(name, None);
+            }
+        }
+        bindings
+    }
+
+    /// Whether the module binds `name`, in any way.
+    pub fn binds(&self, name: &str) -> bool {
+        self.statements.iter().any(|statement| statement.facts().bound_names.contains(name))
+    }
+
+    /// Returns the names that the module's functions and classes declare `global` and assign.
+    pub fn assigned_globals(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for statement in &self.statements {
+            if !statement.node.is_function_def_stmt() && !statement.node.is_class_def_stmt() {
+                continue;
+            }
+
+            // A definition also binds the name after `def` or `class`, which does not count here.
+            let defined = defined_names(statement.node);
+            let assigned = statement.facts().bound_names.iter().filter(|name| !defined.contains(&name.as_ref()));
+            names.extend(assigned.map(ToString::to_string));
+        }
+        names
+    }
+}
+
+impl Bindings<'_, '_> {
+    fn add_statement(&mut self, index: usize) {
+        let module = self.module;
+        let statement = module.statement(index);
+
+        let mut copyable_names = defined_names(statement.node);
+        for (name, import) in imports_of(statement.node, self.allowed_imports) {
+            if import.is_allowed {
+                self.imports.entry(name).or_insert(import);
+            } else {
+                copyable_names.clear();
+                self.imports.insert(name, import);
+            }
+        }
+
+        for name in statement.bound_names(module.source) {
+            let definition = copyable_names.contains(&name).then_some(index);
+            self.defining_statements.entry(name).and_modify(|earlier| *earlier = None).or_insert(definition);
+        }
+    }
+
+    /// Lets the first import define a name that the module imports several times with the same meaning.
+    fn accept_repeated_imports(&mut self) {
+        let module = self.module;
+        let is_repeated = |name: &str| self.imports.contains_key(name) && self.defining_statements[name].is_none();
+        for (name, repeated) in module.repeated_imports(self.allowed_imports, is_repeated) {
+            self.defining_statements.insert(name, Some(repeated.first_index));
+        }
+    }
+
+    /// Returns the imported modules, functions and classes that a statement uses.
+    pub(super) fn imported_names(&self, index: usize) -> &[ImportedName] {
+        // The result is kept, because several functions may need the same large class.
+        self.imported_names[index].get_or_init(|| {
+            let mut visitor = ImportVisitor { bindings: self, found: Vec::new() };
+            visitor.visit_stmt(self.module.statement(index).node);
+            visitor.found
+        })
+    }
+
+    /// Returns what an import binds to `name`. Returns `None` if no import binds the name, or if an allowed import does
+    /// and the module binds the name again.
+    pub(super) fn imported(&self, name: &str) -> Option<ImportedName> {
+        let import = self.imports.get(name)?;
+        if import.is_allowed && self.defining_statements.get(name)?.is_none() {
+            return None;
+        }
+        Some(ImportedName { full_name: import.full_name(), is_import_allowed: import.is_allowed })
+    }
+}
+
+/// Finds the imported names that a statement uses.
+struct ImportVisitor<'b, 'a> {
+    bindings: &'b Bindings<'b, 'a>,
+    found: Vec<ImportedName>,
+}
+
+impl ImportVisitor<'_, '_> {
+    /// Returns what an expression like `a.b.c` means, if `a` is imported.
+    fn imported(&self, expression: &Expr) -> Option<ImportedName> {
+        match expression {
+            Expr::Name(name) => self.bindings.imported(&name.id),
+            Expr::Attribute(attribute) => {
+                let mut imported = self.imported(&attribute.value)?;
+                imported.full_name.extend([".", &attribute.attr]);
+                Some(imported)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl<'a> Visitor<'a> for ImportVisitor<'_, '_> {
+    fn visit_expr(&mut self, expression: &'a Expr) {
+        match self.imported(expression) {
+            Some(imported) => self.found.push(imported),
+            None => visitor::walk_expr(self, expression),
+        }
+    }
+}

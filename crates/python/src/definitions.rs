@@ -1,0 +1,138 @@
+//! Lists the top-level functions of a module, and checks the basic requirements for collecting them.
+
+use std::collections::BTreeSet;
+
+use records::reason::Reason;
+use ruff_python_ast::{Stmt, StmtFunctionDef};
+
+use super::{
+    imports::{AllowedImports, imports_of},
+    module::Module,
+    presentation::syntax::{Nodes, variable},
+    statement::{contains_statement, is_import},
+};
+
+/// A top-level function that is not `async`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Definition {
+    /// The function's name.
+    pub name: String,
+    /// Line of `def`, from 1.
+    pub line: u32,
+    /// Parameter names in order, without `*args` and `**kwargs`.
+    pub parameters: Vec<String>,
+    /// Source with decorators and the comments that belong to it, ending in a newline.
+    pub code: String,
+    /// Basic requirements that the function fails, for example to have parameters.
+    pub reasons: Vec<Reason>,
+    /// Index of its statement in the module.
+    pub(super) index: usize,
+}
+
+impl Module<'_> {
+    /// Returns the module's top-level functions in order, without `async def`.
+    pub fn definitions(&self) -> Vec<Definition> {
+        (0..self.statements.len()).filter_map(|index| self.definition(index)).collect()
+    }
+
+    /// Like [`Self::definitions`], but positional-only and keyword-only parameters count as arguments too. The rules of
+    /// the Case2Code paper, which [`Self::definitions`] follows, count only ordinary parameters.
+    pub fn definitions_with_all_parameters(&self) -> Vec<Definition> {
+        let mut definitions = self.definitions();
+        for Definition { reasons, index, .. } in &mut definitions {
+            let Stmt::FunctionDef(def) = self.statement(*index).node else { continue };
+            let has_only_unusual_parameters =
+                reasons.first() == Some(&Reason::NoArguments) && !def.parameters.is_empty();
+            if !has_only_unusual_parameters {
+                continue;
+            }
+
+            let has_named = def.parameters.iter_non_variadic_params().next().is_some();
+            let takes_variadic = def.parameters.vararg.is_some() && self.has_broad_rules();
+            if has_named || takes_variadic {
+                reasons.remove(0);
+            } else {
+                reasons[0] = Reason::UnwritableParameter;
+            }
+        }
+        definitions
+    }
+
+    /// Returns the flag of `collect` that would allow the imports inside a function, if there is one.
+    pub fn flag_for_inner_imports(&self, definition: &Definition) -> Option<String> {
+        let allowed = self.inner_imports?;
+
+        let statements = Nodes::of([self.statement(definition.index).node]).statements;
+        let imports = statements.into_iter().flat_map(|statement| imports_of(statement, allowed));
+        let full_names: Vec<String> = imports.map(|(_, import)| import.full_name()).collect();
+
+        AllowedImports::flag_for(full_names.iter().map(String::as_str).filter(|name| !allowed.allows_name(name)))
+    }
+
+    fn definition(&self, index: usize) -> Option<Definition> {
+        let node = self.statement(index).node;
+        let def = node.as_function_def_stmt().filter(|def| !def.is_async)?;
+
+        Some(Definition {
+            name: def.name.to_string(),
+            line: self.statement_line(index),
+            parameters: def
+                .parameters
+                .iter_non_variadic_params()
+                .map(|parameter| parameter.name().to_string())
+                .collect(),
+            code: self.statement_source(index),
+            reasons: self.basic_reasons(node, def),
+            index,
+        })
+    }
+
+    /// Returns the basic requirements that a function fails. `node` is the statement of `def`.
+    fn basic_reasons(&self, node: &Stmt, def: &StmtFunctionDef) -> Vec<Reason> {
+        let mut reasons = Vec::new();
+
+        let parameters = &def.parameters;
+        let takes_variadic = parameters.vararg.is_some() && parameters.kwarg.is_none() && self.has_broad_rules();
+        if parameters.args.is_empty() && !takes_variadic {
+            reasons.push(Reason::NoArguments);
+        }
+        if !contains_statement(node, &Stmt::is_return_stmt) {
+            reasons.push(Reason::NoReturn);
+        }
+        if contains_statement(node, &|statement| self.is_rejected_inner_import(statement)) {
+            reasons.push(Reason::ImportInside);
+        }
+        if self.has_rejected_nested_function(node, def) {
+            reasons.push(Reason::NestedDef);
+        }
+        reasons
+    }
+
+    fn is_rejected_inner_import(&self, statement: &Stmt) -> bool {
+        is_import(statement) && !self.inner_imports.is_some_and(|imports| imports.allows_inner_import(statement))
+    }
+
+    /// Only `--collect broad` accepts nested functions. Even then the outer function must not return one, because no
+    /// example can show a function as its result.
+    fn has_rejected_nested_function(&self, node: &Stmt, def: &StmtFunctionDef) -> bool {
+        let nested = def.body.iter().filter_map(Stmt::as_function_def_stmt).filter(|inner| !inner.is_async);
+        let nested_names: BTreeSet<&str> = nested.map(|inner| inner.name.as_str()).collect();
+        if nested_names.is_empty() {
+            return false;
+        }
+
+        let returns_nested =
+            |statement: &Stmt| returned_variable(statement).is_some_and(|name| nested_names.contains(name));
+        !self.has_broad_rules() || contains_statement(node, &returns_nested)
+    }
+
+    /// Whether the rules of `--collect broad` apply.
+    fn has_broad_rules(&self) -> bool {
+        self.inner_imports.is_some()
+    }
+}
+
+/// Returns the `name` of the statement `return name`.
+fn returned_variable(statement: &Stmt) -> Option<&str> {
+    variable(statement.as_return_stmt()?.value.as_ref()?)
+}
