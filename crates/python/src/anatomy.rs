@@ -36,7 +36,8 @@ pub struct CodeSpan {
 /// The statements and branches of a function. Line 1 is the first line of its source, comments included.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CoveragePoints {
-    /// The executable statements of the function, nested ones included. Of a compound statement, only the header counts.
+    /// The executable statements of the function, nested ones included. Of a compound statement, only the header
+    /// counts.
     pub statements: Vec<CoveragePoint>,
     /// The ways into and around the bodies that the function may run or skip.
     pub branches: Vec<CoveragePoint>,

@@ -54,7 +54,8 @@ impl<'a> Module<'a> {
             bindings.add_statement(index);
         }
 
-        // With all imports allowed, the caller only asks whether names are defined. A model's code may repeat an import.
+        // With all imports allowed, the caller only asks whether names are defined. A model's code may repeat an
+        // import.
         if allowed_imports.allows_all {
             bindings.accept_repeated_imports();
         }

@@ -1,5 +1,5 @@
-//! Finds the values that a module changes after their definition, such as `table` in `table[1] = 2` or `table.append(3)`.
-//! A copy of the definition alone would not have these changes.
+//! Finds the values that a module changes after their definition, such as `table` in `table[1] = 2` or
+//! `table.append(3)`. A copy of the definition alone would not have these changes.
 
 use foldhash::HashSet;
 use ruff_python_ast::{

@@ -81,8 +81,8 @@ impl CopiedCode {
         statements.concat()
     }
 
-    /// Adds the files from which `path` imports to `ordered`, and then `path` itself. Returns false if files import from
-    /// each other. `importers` is the chain of files through which the recursion has reached `path`.
+    /// Adds the files from which `path` imports to `ordered`, and then `path` itself. Returns false if files import
+    /// from each other. `importers` is the chain of files through which the recursion has reached `path`.
     fn add_in_import_order<'a>(
         &'a self,
         path: &'a str,

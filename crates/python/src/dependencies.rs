@@ -1,5 +1,5 @@
-//! Finds the statements of a module that one of its functions needs. They are the *context* of the function: with them in
-//! front, the function runs on its own.
+//! Finds the statements of a module that one of its functions needs. They are the *context* of the function: with them
+//! in front, the function runs on its own.
 
 use std::collections::BTreeSet;
 
@@ -14,8 +14,8 @@ pub struct Dependencies {
     /// The global names that the function reads, without builtins, sorted.
     pub free: Vec<String>,
     /// The global names that the function or its context reads and that the context cannot define, sorted. They are
-    /// undefined, defined twice, or from imports that are not allowed. If a module is allowed only in part, the list has
-    /// the full names of the forbidden parts that the code uses, such as `os.remove`.
+    /// undefined, defined twice, or from imports that are not allowed. If a module is allowed only in part, the list
+    /// has the full names of the forbidden parts that the code uses, such as `os.remove`.
     pub missing: Vec<String>,
     /// The lines of the context's statements, ascending.
     pub context_lines: Vec<u32>,
@@ -64,8 +64,8 @@ impl Bindings<'_, '_> {
         }
     }
 
-    /// Follows each name that the function reads to the statement that defines it, and continues from there. Returns the
-    /// indices of these statements, and the names that have no usable definition.
+    /// Follows each name that the function reads to the statement that defines it, and continues from there. Returns
+    /// the indices of these statements, and the names that have no usable definition.
     fn follow_reads(&self, definition: &Definition, max_statements: usize) -> (BTreeSet<usize>, BTreeSet<String>) {
         let mut context = BTreeSet::new();
         let mut missing = BTreeSet::new();
@@ -98,8 +98,8 @@ impl Bindings<'_, '_> {
         facts.free_names.keys().map(|name| &**name).chain(replaced_builtins)
     }
 
-    /// Returns the forbidden names that a statement uses through an allowed import, such as `os.remove` after `import os`.
-    /// Imports that are not allowed at all are left out, because their names count as missing already.
+    /// Returns the forbidden names that a statement uses through an allowed import, such as `os.remove` after
+    /// `import os`. Imports that are not allowed at all are left out, because their names count as missing already.
     fn forbidden_parts_of_imports(&self, index: usize) -> impl Iterator<Item = String> {
         self.imported_names(index)
             .iter()
@@ -133,7 +133,8 @@ impl Bindings<'_, '_> {
 
     /// Returns the source of a function's context, in file order.
     ///
-    /// If the context has annotations, it starts with the module's `from __future__ import annotations`, if there is one.
+    /// If the context has annotations, it starts with the module's `from __future__ import annotations`, if there is
+    /// one.
     pub fn context(&self, dependencies: &Dependencies) -> String {
         let statements = &self.module.statements;
         let mut context: BTreeSet<usize> = dependencies.context.iter().copied().collect();

@@ -174,8 +174,8 @@ impl Module<'_> {
         self.structure_with(index, literals, &[], &mut HashMap::default())
     }
 
-    /// Like [`Self::structure`], but the `kept_names` are not replaced either. `name_numbers` has the number of each name
-    /// that was seen so far, so that several statements can share one numbering.
+    /// Like [`Self::structure`], but the `kept_names` are not replaced either. `name_numbers` has the number of each
+    /// name that was seen so far, so that several statements can share one numbering.
     fn structure_with<'s>(
         &'s self,
         index: usize,

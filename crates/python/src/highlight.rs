@@ -13,8 +13,8 @@ const MAX_DEPTH: u32 = 64;
 /// The kind of text that gets no colour.
 const PLAIN: &str = "";
 
-/// A kind, such as `keyword`, and a part of the source. The kind of plain text is empty. Joined in order, the parts give
-/// the whole source.
+/// A kind, such as `keyword`, and a part of the source. The kind of plain text is empty. Joined in order, the parts
+/// give the whole source.
 pub type Piece<'a> = (&'static str, &'a str);
 
 /// Splits Python code into pieces. The code may have syntax errors.

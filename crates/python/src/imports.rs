@@ -7,8 +7,8 @@ use ruff_python_ast::{Alias, Stmt, StmtImportFrom};
 
 use super::{scope::imported_name, stdlib};
 
-/// Modules of the standard library, and parts of others, that `--collect broad` also allows. If a result depends on more
-/// than the arguments, the sandbox notices that when it runs the call a second time.
+/// Modules of the standard library, and parts of others, that `--collect broad` also allows. If a result depends on
+/// more than the arguments, the sandbox notices that when it runs the call a second time.
 #[rustfmt::skip]
 const HARMLESS_NAMES: &[&str] = &[
     "ast", "codecs.BOM_UTF16_BE", "codecs.BOM_UTF16_LE", "codecs.BOM_UTF32_BE", "codecs.BOM_UTF32_LE",
@@ -35,8 +35,8 @@ const HARMLESS_NAMES: &[&str] = &[
     "xml.sax.saxutils.escape", "xml.sax.saxutils.quoteattr", "xml.sax.saxutils.unescape",
 ];
 
-/// The modules that `import MODULE` may bind although only parts of them are allowed. Packages are not listed: `import xml`
-/// does not import `xml.sax`.
+/// The modules that `import MODULE` may bind although only parts of them are allowed. Packages are not listed:
+/// `import xml` does not import `xml.sax`.
 #[rustfmt::skip]
 const PARTLY_ALLOWED_MODULES: &[&str] = &[
     "codecs", "contextlib", "email.utils", "fnmatch", "inspect", "io", "logging", "os", "os.path", "pathlib",

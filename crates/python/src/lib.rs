@@ -1,7 +1,7 @@
 //! Reads and rewrites Python source code.
 //!
-//! It uses Astral's `ruff_python_parser`. The parser's API is unstable, so the only other crates that see its syntax trees
-//! are `mutants` and `inputs`.
+//! It uses Astral's `ruff_python_parser`. The parser's API is unstable, so the only other crates that see its syntax
+//! trees are `mutants` and `inputs`.
 //!
 //! - [`decode`] turns the bytes of a file into text.
 //! - [`with_module`] parses a text. The methods of [`Module`] find functions and their dependencies, and rewrite the

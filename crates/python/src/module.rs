@@ -42,7 +42,8 @@ pub struct SyntaxError {
 }
 
 impl SyntaxError {
-    /// Creates the error for a byte offset in `source`. If that line is Python 2, the error says so instead of `message`.
+    /// Creates the error for a byte offset in `source`. If that line is Python 2, the error says so instead of
+    /// `message`.
     fn at(source: &str, offset: usize, message: String) -> Self {
         let line_index = source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
         let message = match source.lines().nth(line_index).and_then(python_2_construct) {

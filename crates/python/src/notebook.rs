@@ -9,8 +9,8 @@ use crate::{
 /// A cell that starts with one of these magics, such as `%%time`, still contains Python.
 const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];
 
-/// Returns the source of a cell with `pass` in place of IPython's commands. The result is empty if the cell is in another
-/// language.
+/// Returns the source of a cell with `pass` in place of IPython's commands. The result is empty if the cell is in
+/// another language.
 ///
 /// # Errors
 /// The cell is not valid Python.

@@ -8,7 +8,8 @@ use crate::{
     with_module,
 };
 
-/// The marks of the StarCoder data, of BigCode's and BigScience's filters, of the BFG Repo-Cleaner, and of this project.
+/// The marks of the StarCoder data, of BigCode's and BigScience's filters, of the BFG Repo-Cleaner, and of this
+/// project.
 #[rustfmt::skip]
 const MARKS: [&str; 11] = [
     "<KEY>", "<NAME>", "<EMAIL>", "<PASSWORD>", "<IP_ADDRESS>", "<USERNAME>", "PI:KEY", "PI:EMAIL", "PI:IP_ADDRESS",

@@ -1,5 +1,5 @@
-//! Follows imports between the files of a repository. A function that calls a helper from another file can then carry the
-//! helper along in its *context*, which is the code that is copied in front of the function.
+//! Follows imports between the files of a repository. A function that calls a helper from another file can then carry
+//! the helper along in its *context*, which is the code that is copied in front of the function.
 
 use std::{
     collections::{BTreeSet, VecDeque},
@@ -84,8 +84,8 @@ impl ContextSearch<'_> {
         Ok(self.follow(reads, load)?.and_then(|copied| copied.context_in(self.path, self.code)))
     }
 
-    /// Follows the names to their definitions, and continues with the names that these read. Returns `None` if something
-    /// cannot be copied.
+    /// Follows the names to their definitions, and continues with the names that these read. Returns `None` if
+    /// something cannot be copied.
     fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Option<CopiedCode>, E> {
         let mut walk = NameWalk::new(self, reads);
         loop {
@@ -256,8 +256,8 @@ impl Import {
         let Some(module) = &self.module else { return Ok(None) };
         let folders: Vec<&str> = importer.split_inclusive('/').filter(|part| part.ends_with('/')).collect();
 
-        // A relative import starts at one folder: the importer's own, or a parent of it for each further dot. An absolute
-        // import may start at any folder above the importer, and the nearest is tried first.
+        // A relative import starts at one folder: the importer's own, or a parent of it for each further dot. An
+        // absolute import may start at any folder above the importer, and the nearest is tried first.
         let is_relative = self.level > 0;
         let depths = if is_relative {
             let Some(depth) = folders.len().checked_sub(self.level - 1) else { return Ok(None) };

@@ -70,8 +70,8 @@ impl CopyableDefinition {
         Self { index, source: source.into(), lines, reads: OnceLock::new(), with_needed_annotations: OnceLock::new() }
     }
 
-    /// Returns the global names that the definition reads, including builtins. Returns `None` if the definition contains
-    /// an import, which may need the repository.
+    /// Returns the global names that the definition reads, including builtins. Returns `None` if the definition
+    /// contains an import, which may need the repository.
     pub fn reads(&self) -> Option<&[String]> {
         let reads_in = |module: &Module| {
             let statement = module.statements.first()?;

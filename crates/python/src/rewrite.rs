@@ -108,8 +108,8 @@ impl Module<'_> {
         text.split_at(prefix_length)
     }
 
-    /// Renames a function and all its uses. Returns `None` if something else has the same name, or if `new_name` is used
-    /// already.
+    /// Renames a function and all its uses. Returns `None` if something else has the same name, or if `new_name` is
+    /// used already.
     pub fn renamed(&self, name: &str, new_name: &str) -> Option<String> {
         let mut uses = NameUses { name, found: Vec::new() };
         for statement in &self.statements {
@@ -154,8 +154,8 @@ fn with_edits(source: &str, mut edits: Vec<Edit>) -> String {
     text
 }
 
-/// Cleans up around each [`REMOVED`] mark. It removes lines that became empty, spaces at line ends, and superfluous blank
-/// lines.
+/// Cleans up around each [`REMOVED`] mark. It removes lines that became empty, spaces at line ends, and superfluous
+/// blank lines.
 fn without_empty_lines(text: &str) -> String {
     let mut kept: Vec<&str> = Vec::new();
     // Whether only blank lines have come since a line was removed. These blank lines cannot be part of a string.

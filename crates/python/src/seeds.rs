@@ -50,8 +50,8 @@ impl Module<'_> {
     }
 }
 
-/// Returns a hash that is equal for functions whose bodies differ only in comments, docstrings and layout. So a collected
-/// function has the same hash as its seed.
+/// Returns a hash that is equal for functions whose bodies differ only in comments, docstrings and layout. So a
+/// collected function has the same hash as its seed.
 ///
 /// The hash is that of the last function called `name`, or of the last function of the program if none has this name.
 pub fn family_of(program: &str, name: &str) -> Option<String> {
@@ -156,7 +156,7 @@ def test_total():
     #[test]
     fn a_method_with_logic_is_a_seed_without_its_prose() -> Result<(), crate::SyntaxError> {
         let seeds = with_module(SOURCE, |module| module.seeds())?;
-        let found: Vec<_> = seeds.iter().map(|it| (it.name.as_str(), it.line, it.is_boilerplate)).collect();
+        let found: Vec<_> = seeds.iter().map(|seed| (seed.name.as_str(), seed.line, seed.is_boilerplate)).collect();
         assert_eq!(found, [("__init__", 3, true), ("total", 7, false), ("test_total", 15, true)]);
         assert!(seeds[1].code.starts_with("def total(self, limit):\n    total = 0\n    for item"), "{}", seeds[1].code);
         Ok(())

@@ -89,8 +89,8 @@ fn code_page(name: &str) -> Option<Vec<Option<char>>> {
     Some(ascii_half.chain(upper_half).collect())
 }
 
-/// Looks up an encoding of Chinese, Japanese or Korean. It decodes a few punctuation marks to other characters than Python
-/// does.
+/// Looks up an encoding of Chinese, Japanese or Korean. It decodes a few punctuation marks to other characters than
+/// Python does.
 fn multi_byte_encoding(name: &str) -> Option<&'static Encoding> {
     Some(match name.replace('_', "").as_str() {
         "gbk" | "cp936" | "ms936" | "936" | "gb2312" | "gb231280" | "euccn" | "chinese" | "gb18030" => {

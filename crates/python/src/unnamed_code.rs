@@ -25,8 +25,8 @@ const TOKENS_PER_DIFFERENCE: usize = 30;
 /// This byte ends each token. UTF-8 never contains it, and no kind of token has this number.
 pub(super) const TOKEN_END: u8 = 0xfd;
 
-/// The tokens of a function and of the code that it needs, with numbers for the names of functions, variables and fields.
-/// Annotations, comments and docstrings are left out.
+/// The tokens of a function and of the code that it needs, with numbers for the names of functions, variables and
+/// fields. Annotations, comments and docstrings are left out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnnamedCode {
     pub(super) tokens: Vec<u8>,

@@ -49,8 +49,8 @@ impl Variadic {
         Some(Self { name, leading: leading.map(|parameter| parameter.name().to_string()).collect() })
     }
 
-    /// Turns the list of extra arguments and the arguments before it into positional ones. A call that lacks one of them
-    /// stays as it is.
+    /// Turns the list of extra arguments and the arguments before it into positional ones. A call that lacks one of
+    /// them stays as it is.
     pub fn spread(&self, call: &mut Call) {
         let source_of =
             |wanted: &String| call.iter().find(|(name, _)| name == wanted).map(|(_, source)| source.clone());
@@ -66,8 +66,8 @@ impl Variadic {
         call.insert(0, (POSITIONAL.to_owned(), format!("[{}]", positional.join(", "))));
     }
 
-    /// Reverses [`Self::spread`]. Returns the call with keywords twice: with the extra arguments as a list, and as a tuple.
-    /// A call without positional arguments is returned once, as it is.
+    /// Reverses [`Self::spread`]. Returns the call with keywords twice: with the extra arguments as a list, and as a
+    /// tuple. A call without positional arguments is returned once, as it is.
     pub fn gathered(&self, call: &Call) -> Vec<Call> {
         let Some(mut leading_values) = positional_values(call) else { return vec![call.clone()] };
         let extra_values = leading_values.split_off(self.leading.len().min(leading_values.len()));

@@ -75,9 +75,12 @@ mod tests {
             "f = lambda (a, b): a",
             "x = 1\nprint 'a' % (\n  x)",
         ];
-        let is_named = |source: &str| with_module(source, |_| ()).is_err_and(|it| it.message.contains("Python 2"));
+        let is_named =
+            |source: &str| with_module(source, |_| ()).is_err_and(|error| error.message.contains("Python 2"));
         old.iter().for_each(|source| assert!(is_named(source), "{source}"));
-        ["print(a b)", "def f(:", "a = 'print x' b", "```python"].iter().for_each(|it| assert!(!is_named(it), "{it}"));
+        ["print(a b)", "def f(:", "a = 'print x' b", "```python"]
+            .iter()
+            .for_each(|source| assert!(!is_named(source), "{source}"));
     }
 
     #[test]
@@ -89,7 +92,7 @@ mod tests {
     #[test]
     fn newer_syntax_is_named() {
         for source in ["def f[T](x: T): pass", "type A = int", "f\"{\"a\"}\""] {
-            assert!(super::too_new_for(source, "3.11.2").is_some_and(|it| it.contains("3.12")), "{source}");
+            assert!(super::too_new_for(source, "3.11.2").is_some_and(|syntax| syntax.contains("3.12")), "{source}");
             assert_eq!(super::too_new_for(source, "3.12.0"), None);
         }
         for source in ["t'{a}'", "try: a\nexcept KeyError, re.error: pass"] {

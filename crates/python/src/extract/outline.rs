@@ -1,4 +1,6 @@
-//! The functions and classes of a module, and what the members of a class are.
+//! Lists the functions and classes of a module, and knows how the classes inherit from each other.
+//!
+//! Everywhere in `extract`, a `class: usize` is an index into [`Outline::classes`].
 
 use std::cell::OnceCell;
 
@@ -10,26 +12,19 @@ use ruff_python_ast::{
 };
 use ruff_text_size::{Ranged, TextSize};
 
-use super::{
-    effects::{changed_values, inner_value},
-    independent::{MethodReader, object_of},
-};
+use super::{declarations::Declaration, independent::independent_methods};
 use crate::{
     Module,
     changes::changed_names,
-    literals::Literal,
-    presentation::syntax::{Nodes, assignment, last_name, variable},
-    scope::StatementFacts,
+    presentation::syntax::{last_name, variable},
     statement::{Statement, contains_statement},
 };
 
 /// The reason for a rejection, and a description.
 pub(super) type Problem = (Reason, String);
 
-/// These bases add no members, and change none.
+/// These base classes add no members, and change none.
 const EMPTY_BASES: [&str; 4] = ["object", "ABC", "Generic", "Protocol"];
-/// A literal in `__init__` is a table if it has so many different values.
-const MIN_TABLE_VALUES: usize = 3;
 
 /// A function or method that is not inside another function.
 #[derive(Clone, Copy, Debug)]
@@ -45,62 +40,47 @@ pub struct FoundFunction<'a> {
 }
 
 impl FoundFunction<'_> {
-    /// Whether it is in a class.
+    /// Whether the function is in a class.
     pub fn is_method(&self) -> bool {
         self.class.is_some()
     }
 
-    /// Says why no call of it can be an example, whatever it reads.
+    /// Says why no call of the function can be an example, whatever the function reads.
     pub fn basic_problem(&self) -> Option<Problem> {
         if self.def.is_async {
             return Some((Reason::Async, "is `async`".to_owned()));
         }
-        (!contains_statement(self.node, &Stmt::is_return_stmt)).then(|| (Reason::NoReturn, "no_return".to_owned()))
+        if !contains_statement(self.node, &Stmt::is_return_stmt) {
+            return Some((Reason::NoReturn, "no_return".to_owned()));
+        }
+        None
     }
 }
 
-/// What `self.name` means. A number is the index of the class that defines it.
-pub(super) enum Member<'a> {
-    Method(&'a Stmt, usize),
-    /// A value that all objects share, with the statement that assigns it.
-    Constant(&'a Stmt, &'a Expr, usize),
-    /// A value that may differ between objects.
-    Attribute,
-    /// Such as an inner class, or a member of an enum.
-    Other,
-}
-
-/// A statement that first sets an attribute, in `__init__` or in the body of the class.
-#[derive(Clone, Copy)]
-pub(super) struct Declaration<'a> {
-    pub node: &'a Stmt,
-    pub annotation: Option<&'a Expr>,
-    /// The assigned value. If that is a parameter of `__init__`, it is its default.
-    pub value: Option<&'a Expr>,
-    pub is_parameter: bool,
-    /// Whether every new object gets this value: it is set without a condition, and not from a variable of `__init__`.
-    is_fixed: bool,
-}
-
-pub(super) struct Class<'a> {
+pub(super) struct OutlinedClass<'a> {
     pub def: &'a StmtClassDef,
+    /// For each name, the last statement in the body of the class that binds it. Filled on demand.
     members: OnceCell<HashMap<String, &'a Stmt>>,
-    initial: OnceCell<HashMap<&'a str, Declaration<'a>>>,
+    /// For each attribute, where the class's own `__init__` first sets it. Filled on demand.
+    pub constructor_declarations: OnceCell<HashMap<&'a str, Declaration<'a>>>,
 }
 
-/// All functions and classes of a module, also those under `if` or `try`, and in other classes.
+/// All functions and classes of a module, also those under `if` or `try`, and those in other classes.
 pub struct Outline<'m, 'a> {
-    /// In the order of the source.
+    /// The functions and methods, in the order of the source.
     pub functions: Vec<FoundFunction<'a>>,
     pub(super) module: &'m Module<'a>,
-    pub(super) classes: Vec<Class<'a>>,
-    /// The top-level classes. `None` for a name that two of them have.
-    by_name: HashMap<&'a str, Option<usize>>,
-    /// How many places set or change an attribute of this name, in any object.
-    changes: OnceCell<HashMap<&'a str, usize>>,
-    independent: OnceCell<HashSet<TextSize>>,
-    /// Whether attributes must have values that `__init__` can give them. Runs of 0.7.0 take any values.
+    /// The classes, in the order of the source.
+    pub(super) classes: Vec<OutlinedClass<'a>>,
+    /// The index of each top-level class. The value is `None` for a name that two classes have.
+    classes_by_name: HashMap<&'a str, Option<usize>>,
+    /// For each name, how many places set or change an attribute of that name, in any object. Filled on demand.
+    pub(super) change_counts: OnceCell<HashMap<&'a str, usize>>,
+    /// The offsets at which the independent methods start (see [`Self::is_independent`]). Filled on demand.
+    independent_starts: OnceCell<HashSet<TextSize>>,
+    /// Whether attributes may only get values that `__init__` can give them. Runs of 0.7.0 accept any values.
     pub follows_constructors: bool,
+    /// The class whose body is being visited, while the outline is built.
     visited_class: Option<usize>,
 }
 
@@ -111,39 +91,46 @@ impl<'a> StatementVisitor<'a> for Outline<'_, 'a> {
                 let line = self.module.line(def.name.start());
                 self.functions.push(FoundFunction { name: &def.name, line, node, def, class: self.visited_class });
             }
-            Stmt::ClassDef(def) => {
-                let outer = self.visited_class.replace(self.classes.len());
-                if outer.is_none() {
-                    self.by_name.entry(&def.name).and_modify(|known| *known = None).or_insert(self.visited_class);
-                }
-                self.classes.push(Class { def, members: OnceCell::new(), initial: OnceCell::new() });
-                self.visit_body(&def.body);
-                self.visited_class = outer;
-            }
+            Stmt::ClassDef(def) => self.visit_class(def),
             _ => statement_visitor::walk_stmt(self, node),
         }
     }
 }
 
 impl<'m, 'a> Outline<'m, 'a> {
-    /// Lists them. Classes are analysed on demand.
+    /// Lists the functions and classes of a module. The members of a class are analysed on demand.
     pub fn of(module: &'m Module<'a>) -> Self {
-        let (functions, classes, by_name, changes, independent) = Default::default();
         let mut outline = Self {
-            functions,
+            functions: Vec::new(),
             module,
-            classes,
-            by_name,
-            changes,
-            independent,
+            classes: Vec::new(),
+            classes_by_name: HashMap::default(),
+            change_counts: OnceCell::new(),
+            independent_starts: OnceCell::new(),
             follows_constructors: true,
             visited_class: None,
         };
-        module.statements.iter().for_each(|statement| outline.visit_stmt(statement.node));
+        for statement in &module.statements {
+            outline.visit_stmt(statement.node);
+        }
         outline
     }
 
-    /// The source of a function as it stands in the file, with the indentation of its first line.
+    fn visit_class(&mut self, def: &'a StmtClassDef) {
+        let index = self.classes.len();
+        self.classes.push(OutlinedClass { def, members: OnceCell::new(), constructor_declarations: OnceCell::new() });
+
+        let outer_class = self.visited_class;
+        if outer_class.is_none() {
+            self.classes_by_name.entry(&def.name).and_modify(|earlier| *earlier = None).or_insert(Some(index));
+        }
+
+        self.visited_class = Some(index);
+        self.visit_body(&def.body);
+        self.visited_class = outer_class;
+    }
+
+    /// Returns the source of a function as it stands in the file, with the indentation of its first line.
     pub fn source_of(&self, function: &FoundFunction) -> String {
         let source = &self.module.source[..function.node.end().to_usize()];
         let start = source[..function.node.start().to_usize()].trim_end_matches([' ', '\t']).len();
@@ -156,37 +143,43 @@ impl<'m, 'a> Outline<'m, 'a> {
         !function.is_method() && changed_names(statements).contains(function.name)
     }
 
-    /// Whether it is a method that uses its object only to call other such methods.
+    /// Whether the function is an *independent* method: one that uses its object only to call other independent
+    /// methods.
     pub fn is_independent(&self, function: &FoundFunction) -> bool {
-        function.is_method() && self.has_independent(function.node)
+        function.is_method() && self.is_independent_method(function.node)
     }
 
-    pub(super) fn has_independent(&self, method: &Stmt) -> bool {
-        let Module { source, tokens, statements, .. } = self.module;
-        let find = || MethodReader { source, tokens }.independent_methods(statements);
-        self.independent.get_or_init(find).contains(&method.start())
+    pub(super) fn is_independent_method(&self, node: &Stmt) -> bool {
+        self.independent_starts.get_or_init(|| independent_methods(self.module)).contains(&node.start())
     }
 
-    /// The name of a method's class.
+    /// Returns the name of a method's class.
     pub fn class_of(&self, function: &FoundFunction) -> Option<&'a str> {
-        Some(self.classes[function.class?].def.name.as_str())
+        Some(self.class_name(function.class?))
     }
 
+    pub(super) fn class_name(&self, class: usize) -> &'a str {
+        self.classes[class].def.name.as_str()
+    }
+
+    /// Returns `Class.member`.
     pub(super) fn qualified(&self, class: usize, member: &str) -> String {
-        format!("{}.{member}", self.classes[class].def.name)
+        format!("{}.{member}", self.class_name(class))
     }
 
+    /// Returns the top-level class with this name, if there is exactly one.
     pub(super) fn class_named(&self, name: &str) -> Option<usize> {
-        *self.by_name.get(name)?
+        *self.classes_by_name.get(name)?
     }
 
-    fn bases(&self, class: usize) -> Vec<&'a Expr> {
+    /// Returns the base classes without their type arguments, and without the [`EMPTY_BASES`].
+    pub(super) fn bases(&self, class: usize) -> Vec<&'a Expr> {
         let bases = self.classes[class].def.bases().iter();
         let bases = bases.map(|base| base.as_subscript_expr().map_or(base, |generic| &*generic.value));
         bases.filter(|base| !EMPTY_BASES.contains(&last_name(base))).collect()
     }
 
-    /// The class and its ancestors, as long as each has one base that the module defines.
+    /// Returns the class and its ancestors, as long as each has exactly one base, which the module defines before it.
     pub(super) fn lineage(&self, class: usize) -> impl Iterator<Item = usize> {
         std::iter::successors(Some(class), |class| {
             let [base] = self.bases(*class)[..] else { return None };
@@ -194,218 +187,47 @@ impl<'m, 'a> Outline<'m, 'a> {
         })
     }
 
-    /// Whether nothing but the module decides what the class's assignments mean.
-    pub(super) fn is_plain(&self, class: usize) -> bool {
+    /// Returns the statements in the bodies of all classes of the [`Self::lineage`].
+    pub(super) fn statements_of_lineage(&self, class: usize) -> impl Iterator<Item = &'a Stmt> {
+        self.lineage(class).flat_map(|ancestor| &self.classes[ancestor].def.body)
+    }
+
+    /// Whether the [`Self::lineage`] has all ancestors of the class. An unknown base could give the assignments in the
+    /// class another meaning.
+    pub(super) fn has_only_known_bases(&self, class: usize) -> bool {
         self.lineage(class).last().is_some_and(|root| self.bases(root).is_empty())
     }
 
-    /// The last statement in the body of a class that binds this name.
+    /// Returns the last statement in the body of a class that binds this name. Inherited members do not count.
     pub(super) fn own_member(&self, class: usize, name: &str) -> Option<&'a Stmt> {
-        let Class { def, members, .. } = &self.classes[class];
-        let members = members.get_or_init(|| {
-            let mut members = HashMap::default();
-            for node in def.body.iter().filter(|node| !has_decorator(node, &["setter", "deleter"])) {
-                let statement = Statement::new(node);
-                members.extend(statement.bound_names(self.module.source).iter().map(|name| (name.to_string(), node)));
-            }
-            members
-        });
-        members.get(name).copied()
+        let OutlinedClass { def, members, .. } = &self.classes[class];
+        members.get_or_init(|| self.members_by_name(def)).get(name).copied()
     }
 
+    fn members_by_name(&self, class: &'a StmtClassDef) -> HashMap<String, &'a Stmt> {
+        let mut members = HashMap::default();
+        // The setter and the deleter of a property have the same name as its getter, and must not replace it.
+        for node in class.body.iter().filter(|node| !has_decorator(node, &["setter", "deleter"])) {
+            for name in Statement::new(node).bound_names(self.module.source) {
+                members.insert(name.to_owned(), node);
+            }
+        }
+        members
+    }
+
+    /// Returns the class's own `__init__`.
     pub(super) fn constructor(&self, class: usize) -> Option<&'a StmtFunctionDef> {
         self.own_member(class, "__init__")?.as_function_def_stmt()
     }
-
-    /// Where the `__init__` of a class or of an ancestor sets an attribute.
-    fn initial(&self, class: usize, name: &str) -> Option<Declaration<'a>> {
-        self.lineage(class).find_map(|class| self.own_initial(class, name))
-    }
-
-    fn own_initial(&self, class: usize, name: &str) -> Option<Declaration<'a>> {
-        let read = || self.own_member(class, "__init__").map(declarations_in).unwrap_or_default();
-        self.classes[class].initial.get_or_init(read).get(name).copied()
-    }
-
-    pub(super) fn declaration(&self, class: usize, name: &str) -> Option<Declaration<'a>> {
-        let member = self.lineage(class).find_map(|class| self.own_member(class, name));
-        let field = member.filter(|node| !node.is_function_def_stmt()).map(|node| Declaration {
-            node,
-            annotation: node.as_ann_assign_stmt().map(|field| &*field.annotation),
-            value: assignment(node).map(|(_, value)| value),
-            is_parameter: false,
-            is_fixed: false,
-        });
-        let Some(initial) = self.initial(class, name) else { return field };
-        Some(Declaration { annotation: field.and_then(|field| field.annotation).or(initial.annotation), ..initial })
-    }
-
-    fn times_changed(&self, attribute: &str) -> usize {
-        let changes = self.changes.get_or_init(|| {
-            let mut changes = HashMap::default();
-            for changed in changed_values(&Nodes::of_module(self.module)) {
-                let way = std::iter::successors(Some(changed), |value| inner_value(value));
-                for step in way.filter_map(Expr::as_attribute_expr) {
-                    *changes.entry(step.attr.as_str()).or_default() += 1;
-                }
-            }
-            changes
-        });
-        changes.get(attribute).copied().unwrap_or(0)
-    }
-
-    pub(super) fn member(&self, class: usize, name: &str) -> Member<'a> {
-        let mut lineage = self.lineage(class).take(if is_private(name) { 1 } else { usize::MAX });
-        let found = lineage.find_map(|home| Some((self.own_member(home, name)?, home)));
-        match (found, self.initial(class, name)) {
-            (Some((node, home)), _) if has_decorator(node, &["property"]) => Member::Method(node, home),
-            (None, Some(Declaration { node, value: Some(value), is_parameter: false, .. }))
-                if is_table(value) && self.times_changed(name) == 1 =>
-            {
-                Member::Constant(node, value, class)
-            }
-            (None, Some(Declaration { node, value: Some(value), is_fixed: true, .. }))
-                if self.follows_constructors && self.stays_constant(class, name, value) =>
-            {
-                Member::Constant(node, value, class)
-            }
-            (None, _) | (_, Some(_)) => Member::Attribute,
-            (Some((node @ Stmt::FunctionDef(_), home)), _) => Member::Method(node, home),
-            (Some((Stmt::Assign(_), home)), _) if self.is_enum(home) => Member::Other,
-            (Some((node @ (Stmt::Assign(_) | Stmt::AnnAssign(_)), home)), _) => match assignment(node) {
-                Some((_, value)) if self.is_constant(home, node, name, value) => Member::Constant(node, value, home),
-                _ => Member::Attribute,
-            },
-            _ => Member::Other,
-        }
-    }
-
-    /// How many places set or change an attribute, apart from the constructors of other classes.
-    pub(super) fn times_changed_in(&self, class: usize, name: &str) -> usize {
-        let times = self.times_changed(name);
-        if times <= 1 {
-            return times;
-        }
-        let lineage = Vec::from_iter(self.lineage(class));
-        let others = (0..self.classes.len()).filter(|other| !lineage.contains(other));
-        times.saturating_sub(others.filter(|other| self.own_initial(*other, name).is_some()).count())
-    }
-
-    /// Whether the value that `__init__` gives to every object is meant to stay.
-    fn stays_constant(&self, class: usize, name: &str, value: &Expr) -> bool {
-        let is_value = match value {
-            // A class makes an object that waits to be filled.
-            Expr::Call(call) => {
-                let called = last_name(value);
-                !call.arguments.is_empty()
-                    && !called.starts_with(char::is_uppercase)
-                    && !matches!(called, "defaultdict" | "deque")
-            }
-            Expr::Name(_) => true,
-            _ => !is_placeholder(value),
-        };
-        // Unlike a constant of the class, this value does not see the members of the class.
-        let names_member = || {
-            let mut names = Nodes::of_expression(value).expressions.into_iter().filter_map(variable);
-            names.any(|read| self.own_member(class, read).is_some())
-        };
-        is_value && self.times_changed_in(class, name) == 1 && !names_member()
-    }
-
-    fn is_enum(&self, class: usize) -> bool {
-        let mut bases = self.lineage(class).flat_map(|class| self.bases(class)).map(last_name);
-        bases.any(|base| ["Enum", "Flag", "Choices"].iter().any(|ending| base.ends_with(ending)))
-    }
-
-    fn is_constant(&self, class: usize, node: &Stmt, name: &str, value: &Expr) -> bool {
-        let is_capitals = !name.contains(char::is_lowercase);
-        let may_have_fields = !self.classes[class].def.decorator_list.is_empty() || !self.is_plain(class);
-        let is_field = node.as_ann_assign_stmt().is_some_and(|field| {
-            let head = field.annotation.as_subscript_expr().map_or(&field.annotation, |generic| &generic.value);
-            may_have_fields && last_name(head) != "ClassVar"
-        });
-        let is_value = match value {
-            // It may make a descriptor, such as the column of a database.
-            Expr::Call(_) => is_capitals || matches!(last_name(value), "compile" | "frozenset" | "split"),
-            _ => !is_placeholder(value),
-        };
-        let is_changed_in_body = || changed_names(self.classes[class].def.body.iter()).contains(name);
-        is_value && !is_field && self.times_changed(name) == 0 && !is_changed_in_body()
-    }
 }
 
-/// A function would be bound to the object, and the others wait for a subclass or an object to fill them.
-fn is_placeholder(value: &Expr) -> bool {
-    match value {
-        Expr::Lambda(_) | Expr::Name(_) | Expr::NoneLiteral(_) => true,
-        Expr::List(list) => list.is_empty(),
-        Expr::Tuple(tuple) => tuple.is_empty(),
-        Expr::Dict(dict) => dict.is_empty(),
-        Expr::StringLiteral(text) => text.value.is_empty(),
-        _ => false,
-    }
-}
-
-/// Whether Python changes this name inside a class.
+/// Whether the name is like `__x`, which Python changes to `_Class__x` inside a class.
 pub(super) fn is_private(name: &str) -> bool {
     name.starts_with("__") && !name.ends_with("__")
 }
 
+/// Whether the statement is a function with one of these decorators. Only the part after the last dot is compared.
 pub(super) fn has_decorator(node: &Stmt, names: &[&str]) -> bool {
     let mut decorators = node.as_function_def_stmt().into_iter().flat_map(|def| &def.decorator_list);
     decorators.any(|decorator| names.contains(&last_name(&decorator.expression)))
-}
-
-fn is_table(value: &Expr) -> bool {
-    let entries = match Literal::of(value) {
-        Some(Literal::List(items) | Literal::Tuple(items) | Literal::Set(items)) => items,
-        Some(Literal::Dict(pairs)) => pairs.into_iter().map(|(_, value)| value).collect(),
-        _ => return false,
-    };
-    entries.iter().map(Literal::source).collect::<HashSet<_>>().len() >= MIN_TABLE_VALUES
-}
-
-fn declarations_in(definition: &Stmt) -> HashMap<&str, Declaration<'_>> {
-    let Stmt::FunctionDef(constructor) = definition else { return HashMap::default() };
-    let object = object_of(constructor).map(|object| object.name().as_str());
-    let nodes = Nodes::of(constructor.body.iter());
-    let is_rebound =
-        |name: &str| nodes.statements.iter().filter_map(|node| assignment(node)).any(|(bound, _)| bound == name);
-    let variables = StatementFacts::of(definition).local_names;
-    let reads_variable = |node: &Stmt| {
-        let facts = StatementFacts::of(node);
-        let mut read = facts.free_names.keys().chain(&facts.builtins).filter(|name| Some(&***name) != object);
-        let expressions = Nodes::of([node]).expressions.into_iter();
-        let targets =
-            expressions.clone().filter_map(Expr::as_attribute_expr).filter(|target| target.ctx.is_store()).count();
-        let reads_object = expressions.filter(|name| variable(name) == object).count() > targets;
-        reads_object || read.any(|name| variables.contains(name))
-    };
-    let mut found = HashMap::default();
-    for node in nodes.statements.iter().copied() {
-        let (target, value, annotation) = match node {
-            Stmt::Assign(assign) => (&assign.targets[0], Some(&*assign.value), None),
-            Stmt::AnnAssign(assign) => (&*assign.target, assign.value.as_deref(), Some(&*assign.annotation)),
-            _ => continue,
-        };
-        let pairs: Vec<(&Expr, Option<&Expr>)> = match (target, value) {
-            (Expr::Tuple(targets), Some(Expr::Tuple(values))) => targets.iter().zip(values.iter().map(Some)).collect(),
-            _ => vec![(target, value)],
-        };
-        for (target, value) in pairs {
-            let Some(target) = target.as_attribute_expr().filter(|target| variable(&target.value) == object) else {
-                continue;
-            };
-            let parameter = value.and_then(variable).filter(|name| !is_rebound(name));
-            let parameter = parameter.and_then(|name| constructor.parameters.find(name));
-            found.entry(target.attr.as_str()).or_insert(Declaration {
-                node,
-                annotation: annotation.or(parameter.and_then(|parameter| parameter.annotation())),
-                value: parameter.map_or(value, |parameter| parameter.default()),
-                is_parameter: parameter.is_some(),
-                is_fixed: constructor.body.iter().any(|own| std::ptr::eq(own, node)) && !reads_variable(node),
-            });
-        }
-    }
-    found
 }

@@ -1,13 +1,13 @@
-//! How a class gives values to its attributes.
+//! Finds out how a class gives values to its attributes: which statements set them, and from which other values.
 
 use std::collections::BTreeSet;
 
-use ruff_python_ast::{Expr, Stmt, StmtFunctionDef};
+use ruff_python_ast::{Expr, ExprCall, Stmt, StmtFunctionDef};
 
 use super::{
-    effects::{changed_values, inner_value},
+    effects::{changed_values, container_of, with_containers},
     independent::object_of,
-    outline::{Member, Outline},
+    outline::Outline,
 };
 use crate::{
     presentation::syntax::{Nodes, last_name, variable},
@@ -15,7 +15,9 @@ use crate::{
 };
 
 const CONSTRUCTORS: [&str; 2] = ["__init__", "__post_init__"];
-/// These functions can return every value of their type.
+
+/// These functions can return every value of their type. So `self.a = int(a)` still lets the caller choose the
+/// attribute.
 #[rustfmt::skip]
 const CONVERSIONS: [&str; 17] = [
     "Decimal", "Fraction", "array", "asarray", "bool", "bytes", "copy", "deepcopy", "deque", "dict", "float", "frozenset",
@@ -28,21 +30,33 @@ pub(super) struct Setter<'a> {
     pub node: &'a Stmt,
 }
 
-/// The name in `self.name`.
+/// A value from which a constructor makes an attribute.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ValueSource<'a> {
+    /// A parameter of the constructor.
+    Parameter(&'a str),
+    /// Another attribute of the object.
+    Attribute(&'a str),
+}
+
+impl<'a> ValueSource<'a> {
+    pub fn parameter(self) -> Option<&'a str> {
+        match self {
+            Self::Parameter(name) => Some(name),
+            Self::Attribute(_) => None,
+        }
+    }
+}
+
+/// Returns the `name` of the expression `self.name` in a method.
 pub(super) fn attribute_of<'a>(expression: &'a Expr, method: &StmtFunctionDef) -> Option<&'a str> {
     let attribute = expression.as_attribute_expr()?;
-    (variable(&attribute.value)? == object_of(method)?.name().as_str()).then_some(&attribute.attr)
+    let is_of_object = variable(&attribute.value)? == object_of(method)?.name().as_str();
+    is_of_object.then_some(&attribute.attr)
 }
 
-/// The attributes that these nodes set or change, once for each place.
-pub(super) fn changed_attributes<'a>(nodes: &Nodes<'a>, method: &StmtFunctionDef) -> Vec<&'a str> {
-    let ways = changed_values(nodes).into_iter();
-    let steps = ways.flat_map(|changed| std::iter::successors(Some(changed), |value| inner_value(value)));
-    steps.filter_map(|step| attribute_of(step, method)).collect()
-}
-
-/// The targets of an assignment, each with its value. A tuple that is unpacked stays one target.
-pub(super) fn assignments(node: &Stmt) -> Vec<(&Expr, &Expr)> {
+/// Returns the targets of an assignment, each with its value. In `a, b = pair`, the tuple `a, b` stays one target.
+fn assignments(node: &Stmt) -> Vec<(&Expr, &Expr)> {
     match node {
         Stmt::Assign(assign) => match (&assign.targets[..], &*assign.value) {
             ([Expr::Tuple(targets)], Expr::Tuple(values)) => targets.iter().zip(values).collect(),
@@ -53,9 +67,10 @@ pub(super) fn assignments(node: &Stmt) -> Vec<(&Expr, &Expr)> {
     }
 }
 
-/// The statements of the constructors of a class and its ancestors that concern an attribute.
+/// Returns the statements that set or fill an attribute, in the constructors of a class and of its ancestors.
 pub(super) fn setters_of<'a>(outline: &Outline<'_, 'a>, class: usize, attribute: &str) -> Vec<Setter<'a>> {
     let members = outline.lineage(class).flat_map(|class| CONSTRUCTORS.map(|name| outline.own_member(class, name)));
+
     let mut setters = Vec::new();
     for constructor in members.flatten().filter_map(Stmt::as_function_def_stmt) {
         let statements = constructor.body.iter().map(|node| Setter { constructor, node });
@@ -65,21 +80,24 @@ pub(super) fn setters_of<'a>(outline: &Outline<'_, 'a>, class: usize, attribute:
 }
 
 impl<'a> Setter<'a> {
+    /// Counts the places in the statement that set or change the attribute, or a part of it.
     pub fn times_changed(&self, attribute: &str) -> usize {
-        let changed = changed_attributes(&Nodes::of([self.node]), self.constructor);
-        changed.into_iter().filter(|name| *name == attribute).count()
+        let changed = changed_values(&Nodes::of([self.node])).into_iter().flat_map(with_containers);
+        changed.filter(|value| attribute_of(value, self.constructor) == Some(attribute)).count()
     }
 
-    /// The values that it assigns to the attribute.
-    pub fn values(&self, attribute: &str) -> Vec<&'a Expr> {
+    /// Returns the values that the statement, or one inside it, assigns to the attribute.
+    fn values(&self, attribute: &str) -> Vec<&'a Expr> {
         let pairs = Nodes::of([self.node]).statements.into_iter().flat_map(assignments);
-        let own = pairs.filter(|(target, _)| attribute_of(target, self.constructor) == Some(attribute));
-        own.map(|(_, value)| value).collect()
+        let to_attribute = pairs.filter(|(target, _)| attribute_of(target, self.constructor) == Some(attribute));
+        to_attribute.map(|(_, value)| value).collect()
     }
 
-    /// The one value that it always assigns to the attribute.
+    /// Returns the value that the statement always assigns to the attribute. Returns `None` if the statement is no
+    /// plain assignment, but for example an `if`.
     pub fn only_value(&self, attribute: &str) -> Option<&'a Expr> {
-        self.values(attribute).pop().filter(|_| !assignments(self.node).is_empty())
+        let is_assignment = !assignments(self.node).is_empty();
+        if is_assignment { self.values(attribute).pop() } else { None }
     }
 
     /// Whether the constructor assigns to this variable.
@@ -88,124 +106,167 @@ impl<'a> Setter<'a> {
         names.any(|bound| bound == name)
     }
 
-    /// The parameters and the other attributes from which it makes the attribute. An attribute is written `.name`.
-    pub fn sources(&self, attribute: &str) -> BTreeSet<String> {
-        let nodes = self.only_value(attribute).map_or_else(|| Nodes::of([self.node]), Nodes::of_expression);
-        let mut sources = self.sources_in(&nodes);
-        sources.remove(&format!(".{attribute}"));
-        sources
+    /// Returns the names of the constructor's parameters, without `self`.
+    fn parameters(&self) -> impl Iterator<Item = &'a str> {
+        self.constructor.parameters.iter().skip(1).map(|parameter| parameter.name().as_str())
     }
 
-    fn sources_in(&self, nodes: &Nodes) -> BTreeSet<String> {
-        let parameters = Vec::from_iter(self.constructor.parameters.iter().skip(1).map(|own| own.name().to_string()));
+    /// Returns the parameters and the other attributes from which the statement makes the attribute.
+    pub fn sources(&self, attribute: &str) -> BTreeSet<ValueSource<'a>> {
+        let nodes = self.only_value(attribute).map_or_else(|| Nodes::of([self.node]), Nodes::of_expression);
+
         let mut sources = BTreeSet::new();
-        for expression in &nodes.expressions {
-            sources.extend(attribute_of(expression, self.constructor).map(|name| format!(".{name}")));
-            match variable(expression).map(str::to_owned) {
-                Some(name) if parameters.contains(&name) => _ = sources.insert(name),
-                // A variable may be made from any parameter.
-                Some(name) if self.binds(&name) => sources.extend(parameters.clone()),
-                _ => {}
+        for expression in nodes.expressions {
+            if let Some(other) = attribute_of(expression, self.constructor)
+                && other != attribute
+            {
+                sources.insert(ValueSource::Attribute(other));
+            }
+
+            let Some(name) = variable(expression) else { continue };
+            if self.parameters().any(|parameter| parameter == name) {
+                sources.insert(ValueSource::Parameter(name));
+            } else if self.binds(name) {
+                // A local variable may be made from any parameter.
+                sources.extend(self.parameters().map(ValueSource::Parameter));
             }
         }
         sources
     }
 
-    /// Whether the attribute only begins with a value, or takes whatever the caller gives.
+    /// Whether the statement ties the attribute to no other value. It then only sets a start value, or takes whatever
+    /// the caller gives.
     pub fn leaves_free(&self, attribute: &str) -> bool {
+        if self.sources(attribute).is_empty() {
+            return true;
+        }
+
         let values = match &assignments(self.node)[..] {
+            // In `self.x, self.y = point`, the attribute is as free as the unpacked value.
             [(Expr::Tuple(_), unpacked)] => vec![*unpacked],
             _ => self.values(attribute),
         };
         let only_assigns = values.len() == self.times_changed(attribute);
-        self.sources(attribute).is_empty() || only_assigns && self.has_given(&values, 0)
+
+        // If one of the values is the caller's, the others are defaults.
+        only_assigns && values.iter().any(|value| self.is_given(value, 0))
     }
 
-    /// Whether one of the values is the caller's. The others are then defaults.
-    fn has_given(&self, values: &[&Expr], depth: usize) -> bool {
-        values.iter().any(|value| self.is_given(value, depth))
-    }
-
-    /// `depth` counts the variables on the way.
-    fn is_given(&self, value: &Expr, depth: usize) -> bool {
-        let is_given = |inner: &Expr| self.is_given(inner, depth);
+    /// Whether the caller of the constructor can choose this value freely. `variables_followed` counts the variables
+    /// that were replaced by their assigned values on the way here.
+    fn is_given(&self, value: &Expr, variables_followed: usize) -> bool {
+        let is_given = |inner: &Expr| self.is_given(inner, variables_followed);
         match value {
-            Expr::Name(name) => {
-                let is_parameter = self.constructor.parameters.iter().skip(1).any(|own| own.name().id == name.id);
-                let pairs = self.constructor.body.iter().flat_map(assignments);
-                let mut assigned = pairs.filter(|(target, _)| variable(target) == Some(&name.id)).peekable();
-                if depth > 0 || assigned.peek().is_none() {
-                    return is_parameter;
-                }
-                assigned.all(|(_, value)| self.is_given(value, depth + 1))
-            }
+            Expr::Name(name) => self.is_variable_given(&name.id, variables_followed),
+            // `given or default`
             Expr::BoolOp(choice) => choice.op.is_or() && is_given(&choice.values[0]),
-            Expr::If(choice) => self.has_given(&[&choice.body, &choice.orelse], depth),
+            Expr::If(choice) => is_given(&choice.body) || is_given(&choice.orelse),
             Expr::Attribute(field) => is_given(&field.value),
             Expr::Subscript(item) => is_given(&item.value),
-            Expr::Call(call) => match (last_name(value), inner_value(&call.func)) {
-                ("get" | "pop" | "copy", Some(owner)) if is_given(owner) => true,
-                (name, _) => CONVERSIONS.contains(&name) && call.arguments.args.first().is_some_and(is_given),
-            },
+            Expr::Call(call) => {
+                let called = last_name(value);
+                let is_lookup =
+                    matches!(called, "get" | "pop" | "copy") && container_of(&call.func).is_some_and(is_given);
+                let is_conversion =
+                    || CONVERSIONS.contains(&called) && call.arguments.args.first().is_some_and(is_given);
+                is_lookup || is_conversion()
+            }
             _ => false,
         }
     }
 
-    /// The attribute that holds a parameter as it is.
+    /// A variable that the constructor assigns is given if all its values are. Only one such step is followed, so that
+    /// `a = int(a)` does not recurse forever.
+    fn is_variable_given(&self, name: &str, variables_followed: usize) -> bool {
+        let pairs = self.constructor.body.iter().flat_map(assignments);
+        let mut assigned = pairs.filter(|(target, _)| variable(target) == Some(name)).peekable();
+        if variables_followed > 0 || assigned.peek().is_none() {
+            return self.parameters().any(|parameter| parameter == name);
+        }
+        assigned.all(|(_, value)| self.is_given(value, variables_followed + 1))
+    }
+
+    /// Returns the attribute that holds a parameter as it is, such as `size` after `self.size = parameter`.
     pub fn holder_of(&self, parameter: &str) -> Option<&'a str> {
         let pairs = self.constructor.body.iter().flat_map(assignments);
         let mut holders = pairs.filter(|(_, value)| variable(value) == Some(parameter));
         holders.find_map(|(target, _)| attribute_of(target, self.constructor))
     }
 
-    /// Whether a subclass chooses this parameter for its caller, as in `super().__init__(side, side)`.
+    /// Whether a subclass chooses the value of this parameter, instead of passing on that of its own caller. An example
+    /// is `super().__init__(side, side)`.
     pub fn is_chosen_by_subclass(&self, outline: &Outline, class: usize, parameter: &str) -> bool {
         let Some(position) = self.constructor.parameters.index(parameter) else { return false };
-        let constructors = outline.lineage(class).filter_map(|class| outline.constructor(class));
-        let Some(caller) = constructors.take_while(|own| !std::ptr::eq(*own, self.constructor)).last() else {
-            return false;
-        };
+
+        // The constructor of the nearest subclass is the one that calls this constructor.
+        let constructors = outline.lineage(class).filter_map(|ancestor| outline.constructor(ancestor));
+        let of_subclasses = constructors.take_while(|constructor| !std::ptr::eq(*constructor, self.constructor));
+        let Some(caller) = of_subclasses.last() else { return false };
+
         let expressions = Nodes::of(&caller.body).expressions.into_iter();
         let mut calls = expressions.filter(|call| last_name(call) == "__init__").filter_map(Expr::as_call_expr);
-        calls.any(|call| {
-            let is_super = inner_value(&call.func).is_some_and(Expr::is_call_expr);
-            let argument = call.arguments.find_argument_value(parameter, position.saturating_sub(is_super.into()));
-            let all = call.arguments.args.iter().chain(call.arguments.keywords.iter().map(|keyword| &keyword.value));
-            argument.is_some_and(|own| {
-                !own.is_name_expr() || all.filter(|other| variable(other) == variable(own)).count() > 1
-            })
-        })
+        calls.any(|call| chooses_argument(call, parameter, position))
     }
 }
 
-/// Two of these attributes that a method keeps in step, such as a list and its length.
+/// Whether a call of `__init__` passes anything but a variable of its own for the parameter at `position`: an
+/// expression, or a variable that it passes twice.
+fn chooses_argument(call: &ExprCall, parameter: &str, position: usize) -> bool {
+    // `Base.__init__(self, a)` passes `self` as an argument, and `super().__init__(a)` does not.
+    let is_through_super = container_of(&call.func).is_some_and(Expr::is_call_expr);
+    let argument_position = if is_through_super { position.saturating_sub(1) } else { position };
+    let Some(argument) = call.arguments.find_argument_value(parameter, argument_position) else { return false };
+    let Some(name) = variable(argument) else { return true };
+
+    let arguments = call.arguments.args.iter().chain(call.arguments.keywords.iter().map(|keyword| &keyword.value));
+    arguments.filter(|other| variable(other) == Some(name)).count() > 1
+}
+
+/// Returns two of these attributes that a method keeps in step, such as a list and its length.
 pub(super) fn linked_pair<'a>(outline: &Outline<'_, 'a>, class: usize, attributes: &[&str]) -> Option<[&'a str; 2]> {
-    let members = outline.lineage(class).flat_map(|class| &outline.classes[class].def.body);
-    let methods =
-        members.filter_map(Stmt::as_function_def_stmt).filter(|def| !CONSTRUCTORS.contains(&def.name.as_str()));
-    for method in methods.take_while(|_| attributes.len() > 1) {
+    if attributes.len() < 2 {
+        return None;
+    }
+
+    let methods = outline.statements_of_lineage(class).filter_map(Stmt::as_function_def_stmt);
+    methods.filter(|method| !CONSTRUCTORS.contains(&method.name.as_str())).find_map(|method| {
         let nodes = Nodes::of(&method.body);
-        let own = |expression: &'a Expr| attribute_of(expression, method).filter(|name| attributes.contains(name));
-        for (target, value) in nodes.statements.iter().copied().flat_map(assignments) {
-            let Some(target) = own(target) else { continue };
-            let read = Vec::from_iter(Nodes::of_expression(value).expressions.into_iter().filter_map(own));
-            // `self.health = self.max_health` only resets a value, and one that reads itself has a life of its own.
-            if let Some(source) = read.first().filter(|_| own(value).is_none() && !read.contains(&target)) {
-                return Some([target, source]);
-            }
+        let attribute_in =
+            |expression: &'a Expr| attribute_of(expression, method).filter(|name| attributes.contains(name));
+        derived_pair(&nodes, attribute_in).or_else(|| counter_and_collection(&nodes, attribute_in))
+    })
+}
+
+/// Finds an assignment such as `self.size = len(self.items)`, and returns its target and its source. `attribute_in`
+/// returns the name of an expression that is one of the attributes in question.
+fn derived_pair<'a>(nodes: &Nodes<'a>, attribute_in: impl Fn(&'a Expr) -> Option<&'a str>) -> Option<[&'a str; 2]> {
+    for (target, value) in nodes.statements.iter().copied().flat_map(assignments) {
+        let Some(assigned) = attribute_in(target) else { continue };
+        let read = Vec::from_iter(Nodes::of_expression(value).expressions.into_iter().filter_map(&attribute_in));
+
+        // `self.health = self.max_health` only resets a value. An attribute that is made from its own earlier value
+        // does not follow from the other attribute either.
+        let is_reset = attribute_in(value).is_some();
+        if is_reset || read.contains(&assigned) {
+            continue;
         }
-        let counted = nodes.statements.iter().find_map(|node| own(&node.as_aug_assign_stmt()?.target));
-        let is_resize = |call: &&Expr| call.is_call_expr() && matches!(last_name(call), "append" | "add" | "insert");
-        let mut resizes = nodes.expressions.iter().copied().filter(is_resize).filter_map(Expr::as_call_expr);
-        let filled = resizes.find_map(|call| own(inner_value(&call.func)?));
-        if let Some(pair) = counted.zip(filled).filter(|(counted, filled)| counted != filled) {
-            return Some(pair.into());
+        if let Some(source) = read.first() {
+            return Some([assigned, source]);
         }
     }
     None
 }
 
-/// Whether the name is that of a value that differs between objects.
-pub(super) fn is_attribute(outline: &Outline, class: usize, name: &str) -> bool {
-    matches!(outline.member(class, name), Member::Attribute)
+/// Finds a method that has both `self.count += 1` and `self.items.append(item)`, and returns these two attributes.
+fn counter_and_collection<'a>(
+    nodes: &Nodes<'a>,
+    attribute_in: impl Fn(&'a Expr) -> Option<&'a str>,
+) -> Option<[&'a str; 2]> {
+    let counter = nodes.statements.iter().find_map(|node| attribute_in(&node.as_aug_assign_stmt()?.target))?;
+
+    let adds_entry = |expression: &&Expr| matches!(last_name(expression), "append" | "add" | "insert");
+    let mut additions = nodes.expressions.iter().copied().filter(adds_entry).filter_map(Expr::as_call_expr);
+    let collection = additions.find_map(|call| attribute_in(container_of(&call.func)?))?;
+
+    (counter != collection).then_some([counter, collection])
 }

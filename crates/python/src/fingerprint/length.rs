@@ -2,8 +2,8 @@
 
 use ruff_python_ast::{AnyNodeRef as Node, Expr, OperatorPrecedence};
 
-/// Returns how many tokens a node has in its usual spelling, without the tokens of its children. For example, a list has
-/// two brackets and its commas, and a `for` statement has `for`, `in` and `:`.
+/// Returns how many tokens a node has in its usual spelling, without the tokens of its children. For example, a list
+/// has two brackets and its commas, and a `for` statement has `for`, `in` and `:`.
 pub(super) fn own_tokens(node: Node) -> usize {
     // Two brackets, and a separator between each two items.
     let in_brackets = |items: usize| 2 + items.saturating_sub(1);

@@ -1,9 +1,9 @@
-//! Decides whether two functions are the same. The checks for duplicates and benchmarks, `--exclude` and `select` all use
-//! this module.
+//! Decides whether two functions are the same. The checks for duplicates and benchmarks, `--exclude` and `select` all
+//! use this module.
 //!
-//! A function is written as its syntax tree, followed by the helpers and constants that it reaches, in the order in which
-//! it reaches them. This *canonical* form leaves out layout, comments, docstrings, annotations, the names that the code
-//! binds, and a class around the function.
+//! A function is written as its syntax tree, followed by the helpers and constants that it reaches, in the order in
+//! which it reaches them. This *canonical* form leaves out layout, comments, docstrings, annotations, the names that
+//! the code binds, and a class around the function.
 
 mod globals;
 mod length;
@@ -40,8 +40,8 @@ impl CanonicalFunction {
         self.hash_with(&[fields])
     }
 
-    /// Returns a hash that is equal for two functions if a dataset needs only one of them. Short functions must also have
-    /// the same names.
+    /// Returns a hash that is equal for two functions if a dataset needs only one of them. Short functions must also
+    /// have the same names.
     pub fn duplicate_key(&self) -> Fingerprint {
         if self.is_short() { self.with_names(&self.name) } else { self.fingerprint() }
     }
@@ -51,7 +51,8 @@ impl CanonicalFunction {
         self.hash_with(&[&self.fields, &self.names, name])
     }
 
-    /// Returns the code by which functions are found that differ in only a few tokens. Returns `None` for a short function.
+    /// Returns the code by which functions are found that differ in only a few tokens. Returns `None` for a short
+    /// function.
     pub fn into_unnamed(self) -> Option<UnnamedCode> {
         (!self.is_short()).then_some(self.code)
     }
@@ -96,8 +97,8 @@ impl Module<'_> {
         CanonicalFunction::of(self.statement(definition.index).node, &globals).expect("a definition is a function")
     }
 
-    /// Returns each function and method in a function's context, and last the function itself. The functions inside each
-    /// of them come directly before it.
+    /// Returns each function and method in a function's context, and last the function itself. The functions inside
+    /// each of them come directly before it.
     pub fn canonical_with_helpers(
         &self,
         definition: &Definition,

@@ -1,7 +1,7 @@
 //! Writes a function and its helpers as a sequence of tokens, with numbers in place of the names that the code binds.
 //!
-//! A token starts with the kind of a node or with a [`Tag`], and ends with [`TOKEN_END`]. A *helper* is a function, class
-//! or constant of the program that the function uses, directly or indirectly.
+//! A token starts with the kind of a node or with a [`Tag`], and ends with [`TOKEN_END`]. A *helper* is a function,
+//! class or constant of the program that the function uses, directly or indirectly.
 
 use foldhash::HashMap;
 use ruff_python_ast::{
@@ -157,7 +157,8 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         }
     }
 
-    /// Writes the attribute or string that starts at `offset`: as a number if it names a field, and else as text with `tag`.
+    /// Writes the attribute or string that starts at `offset`: as a number if it names a field, and else as text with
+    /// `tag`.
     fn write_field_or_text(&mut self, offset: TextSize, tag: Tag, text: &'a str) {
         self.add_to_length(1);
         if self.locals.field_offsets.contains(&offset) {
