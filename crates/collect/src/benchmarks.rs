@@ -1,29 +1,49 @@
-use std::{collections::HashMap, path::PathBuf};
+//! Finds the functions that occur in a benchmark (`--decontaminate`).
+//!
+//! A function occurs there if the benchmark has a function with the same fingerprint, which is a hash of the code's
+//! canonical form. It also occurs there if both share an *n-gram*: a sequence of [`NGRAM_WORDS`] words.
 
-use python::{CanonicalFunction, Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
+use std::{collections::HashMap, io, path::PathBuf};
+
+use python::{CanonicalFunction, Fingerprint, Module, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
 use records::Rejection;
-use remote::{Named, hub::Commits};
-use runtime::{error::Failure, output_folder::SampleFiles};
+use remote::hub::Commits;
+use runtime::error::Failure;
 use serde_json::Value;
 
-use super::{Input, input::InputKind};
+use super::{
+    Input,
+    benchmark_tables::{MatchedFolders, tables_of},
+};
+
+const COLUMNS: [&str; 6] = ["prompt", "canonical_solution", "code", "original_code", "text", "task_id"];
 
 /// Prompts and solutions of benchmarks (`--decontaminate`).
 #[derive(Debug, Default)]
 pub struct Benchmarks {
     names: Vec<String>,
-    /// The position of each task's benchmark, and the task's name. The tables below lead to the first task that fits.
-    tasks: Vec<(usize, String)>,
-    /// N-grams of prompts and solutions.
+    /// The tasks of all benchmarks. Each map below gives the position here of the first task that has a hash.
+    tasks: Vec<BenchmarkTask>,
+    /// The hashes of the n-grams in prompts and solutions.
     ngrams: HashMap<u64, usize>,
+    /// The fingerprints of the functions in solutions.
     fingerprints: HashMap<Fingerprint, usize>,
-    /// What runs of 0.7.0 and older compare in place of fingerprints.
+    /// The hashes that runs of 0.7.0 and older compare in place of fingerprints.
     structures: HashMap<Fingerprint, usize>,
+}
+
+/// One row of a benchmark.
+#[derive(Debug)]
+struct BenchmarkTask {
+    /// The position of its benchmark in [`Benchmarks::names`].
+    benchmark: usize,
+    /// Its name in messages, such as `task 12` or `row 3`.
+    name: String,
 }
 
 /// What a function has in common with a benchmark.
 pub struct Overlap {
-    /// The position of the benchmark.
+    /// The position of the benchmark in [`Benchmarks::names`].
     pub benchmark: usize,
     /// A description for a rejection.
     pub detail: String,
@@ -37,86 +57,105 @@ impl Benchmarks {
     /// [`Failure::Unavailable`] if a file cannot be read. [`Failure::Usage`] if a row has other columns.
     pub fn read(files: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
         let mut benchmarks = Self { names: records::benchmark_names(files), ..Self::default() };
-        let mut tables = Vec::new();
-        for (position, argument) in files.chunks(1).enumerate() {
-            tables.extend(tables_of(argument, commits, true)?.into_iter().map(|table| (position, table)));
+
+        // Each argument is one benchmark, and may stand for several tables.
+        let mut tables_by_benchmark = Vec::new();
+        for argument in files {
+            tables_by_benchmark.push(tables_of(std::slice::from_ref(argument), commits, MatchedFolders::Read)?);
         }
-        for (position, file) in tables {
-            let name = file.display_path();
-            let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
-            let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
-            let options =
-                tables::Options::new(&["prompt", "canonical_solution", "code", "original_code", "text", "task_id"]);
-            let mut is_empty = true;
-            let table = file
-                .object
-                .as_ref()
-                .map_or_else(|| tables::open_path(&file.path, &options), |it| it.open_table(&options));
-            for row in table.map_err(unavailable)? {
-                let tables::Row { number, columns, .. } = row.map_err(unavailable)?;
-                let columns = columns.map_err(|error| usage(format!("row {number}: {error}")))?;
-                let id = columns.get("task_id").map(|id| format!("task {:.80}", id.to_string().trim_matches('"')));
-                benchmarks.tasks.push((position, id.unwrap_or_else(|| format!("row {number}"))));
-                if !benchmarks.add_row(&Value::Object(columns)) {
-                    return Err(usage(format!(
-                        "row {number} does not have the columns of HumanEval (prompt, canonical_solution), MBPP (text \
-                         or prompt, code) or a Case2Code test (code)"
-                    )));
-                }
-                is_empty = false;
-            }
-            if is_empty {
-                return Err(usage("it has no rows".into()));
+
+        for (benchmark, tables) in tables_by_benchmark.into_iter().enumerate() {
+            for table in tables {
+                benchmarks.add_table(benchmark, &table)?;
             }
         }
         Ok(benchmarks)
     }
 
-    /// Returns false if the row does not have the columns of a benchmark. It belongs to the last of the tasks.
-    fn add_row(&mut self, row: &Value) -> bool {
+    /// Adds each row of a table as a task of the benchmark at the position `benchmark`.
+    fn add_table(&mut self, benchmark: usize, file: &Input) -> Result<(), Failure> {
+        let path = file.display_path();
+        let unavailable = |error: io::Error| Failure::Unavailable(format!("--decontaminate {path}: {error}"));
+        let usage = |message: String| Failure::Usage(format!("--decontaminate {path}: {message}"));
+
+        let options = tables::Options::new(&COLUMNS);
+        let table = match &file.object {
+            Some(object) => object.open_table(&options),
+            None => tables::open_path(&file.path, &options),
+        };
+
+        let tasks_before = self.tasks.len();
+        for row in table.map_err(unavailable)? {
+            let tables::Row { number, columns, .. } = row.map_err(unavailable)?;
+            let columns = columns.map_err(|error| usage(format!("row {number}: {error}")))?;
+            let name = match columns.get("task_id") {
+                Some(id) => format!("task {:.80}", id.to_string().trim_matches('"')),
+                None => format!("row {number}"),
+            };
+
+            let task = self.tasks.len();
+            self.tasks.push(BenchmarkTask { benchmark, name });
+            let has_known_columns = self.add_row(task, &Value::Object(columns));
+            if !has_known_columns {
+                return Err(usage(format!(
+                    "row {number} does not have the columns of HumanEval (prompt, canonical_solution), MBPP (text \
+                     or prompt, code) or a Case2Code test (code)"
+                )));
+            }
+        }
+
+        if self.tasks.len() == tasks_before {
+            return Err(usage("it has no rows".into()));
+        }
+        Ok(())
+    }
+
+    /// Adds the prompt and the solution of a task. Returns false if the row does not have the columns of a benchmark.
+    fn add_row(&mut self, task: usize, row: &Value) -> bool {
         let column = |name: &str| row[name].as_str();
+
+        // In HumanEval, the prompt is the start of the code.
         if let (Some(prompt), Some(solution)) = (column("prompt"), column("canonical_solution")) {
-            self.add_words(&word_hashes(prompt));
-            self.add_code(&format!("{prompt}{solution}"));
+            self.add_words(task, &word_hashes(prompt));
+            self.add_code(task, &format!("{prompt}{solution}"));
             return true;
         }
+
         let Some(code) = column("code") else { return false };
-        self.add_code(code);
-        if let Some(original) = column("original_code") {
-            self.add_code(original);
+        self.add_code(task, code);
+        if let Some(original_code) = column("original_code") {
+            self.add_code(task, original_code);
         }
-        if row.get("task_id").is_some() {
-            for text in [column("text"), column("prompt")].into_iter().flatten() {
-                self.add_words(&word_hashes(text));
+
+        let is_from_mbpp = row.get("task_id").is_some();
+        if is_from_mbpp {
+            for description in [column("text"), column("prompt")].into_iter().flatten() {
+                self.add_words(task, &word_hashes(description));
             }
         }
         true
     }
 
-    fn add_words(&mut self, words: &[u64]) {
+    fn add_words(&mut self, task: usize, words: &[u64]) {
         for ngram in ngram_hashes(words) {
-            self.ngrams.entry(ngram).or_insert(self.tasks.len() - 1);
+            self.ngrams.entry(ngram).or_insert(task);
         }
     }
 
-    fn add_code(&mut self, code: &str) {
-        let task = self.tasks.len() - 1;
-        let read = python::with_module(&python::normalize(code), |module| {
-            let definitions = module.definitions();
-            let hashes =
-                Vec::from_iter(definitions.iter().map(|definition| module.similarity_hashes(definition, None)));
-            // A seed has no context.
-            let mut functions = Vec::from_iter(definitions.iter().map(|definition| module.canonical(definition, None)));
-            functions.extend(module.canonical_functions());
-            (hashes, functions)
-        });
-        let (hashes, functions) = read.unwrap_or_default();
+    fn add_code(&mut self, task: usize, code: &str) {
+        let parsed = python::with_module(&python::normalize(code), hashes_and_functions_of);
+        let (hashes, functions) = parsed.unwrap_or_default();
+
         // A class, or code that does not parse, is compared as text.
         if hashes.is_empty() {
-            self.add_words(&word_hashes(code));
+            self.add_words(task, &word_hashes(code));
         }
+
         for SimilarityHashes { code_words, docstring_words, structure, .. } in hashes {
-            [code_words].iter().chain(&docstring_words).for_each(|words| self.add_words(words));
+            self.add_words(task, &code_words);
+            for words in &docstring_words {
+                self.add_words(task, words);
+            }
             self.structures.entry(structure).or_insert(task);
         }
         for function in functions {
@@ -134,88 +173,65 @@ impl Benchmarks {
         &self.names
     }
 
-    /// What a program has in common with a benchmark. `functions` gives its helpers, and last its own function.
+    /// Returns what a program has in common with a benchmark.
+    ///
+    /// `functions` returns the helpers of the program, followed by its main function. It is only called if there is a
+    /// benchmark.
     pub fn overlap(
         &self,
         words: &SimilarityHashes,
         functions: impl FnOnce() -> Vec<CanonicalFunction>,
     ) -> Option<Overlap> {
-        self.tasks.first()?;
+        if self.is_empty() {
+            return None;
+        }
+
         for (position, function) in functions().iter().rev().enumerate() {
             if let Some(task) = self.fingerprints.get(&function.fingerprint()) {
-                let subject = if position == 0 { "it".to_owned() } else { format!("its helper `{}`", function.name) };
-                return Some(self.with_task(*task, &format!("{subject} is a function of")));
+                let is_main_function = position == 0;
+                let subject =
+                    if is_main_function { "it".to_owned() } else { format!("its helper `{}`", function.name) };
+                return Some(self.overlap_with(*task, &format!("{subject} is a function of")));
             }
         }
-        self.shared_words(words)
+        self.overlap_in_words(words)
     }
 
-    /// The same by the rules of 0.7.0 and older.
+    /// Like [`Self::overlap`], by the rules of 0.7.0 and older.
     pub(super) fn older_overlap(&self, function: &SimilarityHashes) -> Option<Overlap> {
-        self.shared_words(function)
-            .or_else(|| Some(self.with_task(*self.structures.get(&function.structure)?, "it is a function of")))
+        if let Some(overlap) = self.overlap_in_words(function) {
+            return Some(overlap);
+        }
+        let task = self.structures.get(&function.structure)?;
+        Some(self.overlap_with(*task, "it is a function of"))
     }
 
-    fn shared_words(&self, function: &SimilarityHashes) -> Option<Overlap> {
-        let docstrings = function.docstring_words.iter().map(|words| ("a docstring", words));
-        [("its code", &function.code_words)].into_iter().chain(docstrings).find_map(|(place, words)| {
+    /// Looks for a shared n-gram, first in the code of a function and then in its docstrings.
+    fn overlap_in_words(&self, function: &SimilarityHashes) -> Option<Overlap> {
+        let search = |place: &str, words: &[u64]| {
             let task = ngram_hashes(words).find_map(|ngram| self.ngrams.get(&ngram))?;
-            Some(self.with_task(*task, &format!("{NGRAM_WORDS} consecutive words of {place} occur in")))
-        })
+            Some(self.overlap_with(*task, &format!("{NGRAM_WORDS} consecutive words of {place} occur in")))
+        };
+
+        search("its code", &function.code_words)
+            .or_else(|| function.docstring_words.iter().find_map(|words| search("a docstring", words)))
     }
 
-    fn with_task(&self, task: usize, start: &str) -> Overlap {
-        let (benchmark, task) = &self.tasks[task];
-        let detail = format!("{start} {task}{}{}", Rejection::BENCHMARK, self.names[*benchmark]);
+    /// Describes an overlap. The names of the task and of its benchmark complete the sentence.
+    fn overlap_with(&self, task: usize, sentence_start: &str) -> Overlap {
+        let BenchmarkTask { benchmark, name } = &self.tasks[task];
+        let detail = format!("{sentence_start} {name}{}{}", Rejection::BENCHMARK, self.names[*benchmark]);
         Overlap { benchmark: *benchmark, detail }
     }
 }
 
-/// The tables that `--decontaminate` names. A folder stands for the tables in it. With `has_subfolders`, so does
-/// one that the pattern of a URL matches.
-pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits, has_subfolders: bool) -> Result<Vec<Input>, Failure> {
-    let mut tables = Vec::new();
-    for argument in arguments {
-        if let Some(url) = argument.to_str().filter(|text| remote::is_url(text)) {
-            let (found, before) = (remote::find(url, commits)?, tables.len());
-            let subfolders = found.subfolders.into_iter().filter(|_| has_subfolders);
-            for object in found.objects.into_iter().chain(subfolders.flat_map(|it| it.objects)) {
-                let (kind, name) = (InputKind::of_name(&object.key), object.key.clone());
-                let below = &name[found.folder.len()..];
-                let is_other = !SampleFiles::may_hold_samples(below) || below.ends_with(".md");
-                let is_table = matches!(kind, InputKind::Rows | InputKind::Data) || found.named == Named::Pattern;
-                if found.named == Named::File || is_table && !is_other {
-                    tables.push(Input {
-                        origin: None,
-                        path: object.url.clone().into(),
-                        name,
-                        kind,
-                        object: Some(object),
-                        version: None,
-                    });
-                } else if !is_other {
-                    runtime::print_note!(
-                        "--decontaminate: {} does not have the name of a table, so it is not read",
-                        object.url
-                    );
-                }
-            }
-            if tables.len() == before {
-                return Err(Failure::Unavailable(format!("--decontaminate {url}: it has no table")));
-            }
-            continue;
-        }
-        let files = match argument.is_dir() {
-            true => SampleFiles::find(argument)?.files.into_iter().map(|file| file.path).collect(),
-            false => vec![argument.clone()],
-        };
-        for file in files {
-            let metadata = file
-                .metadata()
-                .map_err(|error| Failure::Unavailable(format!("--decontaminate {}: {error}", file.display())));
-            let metadata = if file.as_os_str() == "-" { None } else { Some(metadata?) };
-            tables.push(Input::local(file, String::new(), metadata.as_ref()));
-        }
-    }
-    Ok(tables)
+/// Returns the hashes and the canonical forms of the functions in a solution.
+fn hashes_and_functions_of(module: &Module) -> (Vec<SimilarityHashes>, Vec<CanonicalFunction>) {
+    let definitions = module.definitions();
+    let hashes = Vec::from_iter(definitions.iter().map(|definition| module.similarity_hashes(definition, None)));
+
+    // Each function counts both without and with its context, because the seeds of `--derive` have no context.
+    let mut functions = Vec::from_iter(definitions.iter().map(|definition| module.canonical(definition, None)));
+    functions.extend(module.canonical_functions());
+    (hashes, functions)
 }

@@ -1,55 +1,74 @@
-//! Makes an item of each function in a piece of raw code.
+//! Finds the functions in a piece of raw code, and checks each of them.
+//!
+//! The result for one function is a *candidate*: the accepted function, or its rejection. The *context* of a function
+//! is the other code that it needs, such as imports and helpers.
 
 use std::sync::Arc;
 
 use inputs::calls::{CallIndex, FileCalls};
-use python::{Definition, SyntaxError, extract::Outline};
-use records::{Function, RawCode, Rejection, reason::Reason};
+use python::{
+    AllowedImports, Definition, Module, SyntaxError,
+    extract::{FoundFunction, Outline},
+};
+use records::{Function, RawCode, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
     CollectProfile, CollectSettings,
     benchmarks::Benchmarks,
-    checker::{FunctionChecker, definitions_in},
-    columns::origin,
+    checker::{CheckResult, FunctionChecker, definitions_in},
+    columns::repository_and_path,
     entry::LocatedCode,
     extractor::Extractor,
-    parsed::{Candidate, Hashes, ParsedFunction, Source},
-    seeds,
+    parsed::{Candidate, EnclosingSource, ParsedFunction},
+    repository::RepositoryPath,
+    repository_folder::project_of,
+    seeds, subjects,
 };
 
-/// A function is compared with so many before it.
+/// In the search for a near twin, a function is compared with this many candidates before it.
 const MAX_TWIN_DISTANCE: usize = 100;
 
-/// Finds and checks the functions in a piece of raw code, which has these `secrets`. There is at least one candidate.
+/// Returns the candidates of a piece of raw code. There is at least one. `secrets` are the secrets that the code names.
 ///
 /// # Errors
 /// Another file of the repository cannot be read.
 pub(super) fn candidates_of(
-    code: LocatedCode,
+    located: LocatedCode,
     secrets: &[String],
     benchmarks: &Benchmarks,
     settings: &CollectSettings,
 ) -> Result<Vec<Candidate>, Failure> {
-    let LocatedCode { location, code, repository } = code;
-    let source = match code {
-        Ok(raw) => {
-            let masks_at_once = !settings.has_current_rules();
-            Arc::new(Source { raw, location, secrets: secrets.to_vec(), masks_at_once })
-        }
+    let LocatedCode { location, code, repository } = located;
+    let raw = match code {
+        Ok(raw) => raw,
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
+    let masks_at_once = !settings.has_current_rules();
+    let source = Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once });
+
     if source.raw.is_subject {
-        return Ok(vec![super::subjects::seed_of(&source)]);
+        return Ok(vec![subjects::seed_of(&source)]);
     }
     if settings.derive > 0 {
         return Ok(seeds::seeds_of(&source, benchmarks, settings));
     }
     if let Some(function) = &source.raw.collected {
-        return Ok(vec![checked_again(function, &source, benchmarks, settings)?]);
+        return Ok(vec![candidate_of_record(function, &source, benchmarks, settings)?]);
     }
-    let Source { raw, location, .. } = &*source;
-    let reject_all = |reason, detail| Ok(vec![Err(Box::new(Rejection::new(&raw.id, reason, detail, raw)))]);
+    candidates_of_module(&source, repository.as_ref(), benchmarks, settings)
+}
+
+/// Parses ordinary raw code, and returns a candidate for each of its functions.
+fn candidates_of_module(
+    source: &Arc<EnclosingSource>,
+    repository: Option<&RepositoryPath>,
+    benchmarks: &Benchmarks,
+    settings: &CollectSettings,
+) -> Result<Vec<Candidate>, Failure> {
+    let EnclosingSource { raw, location, .. } = &**source;
+    let reject_all = |reason, detail| Ok(vec![Err(source.reject_all(reason, detail))]);
+
     let header = match import_header(raw, settings) {
         Ok(header) => header,
         Err(error) => {
@@ -58,136 +77,112 @@ pub(super) fn candidates_of(
     };
     let header_lines = u32::try_from(header.matches('\n').count()).unwrap_or(u32::MAX);
     let text = header + &python::normalize(&raw.content);
+
     let allowed_imports = settings.allowed_imports();
-    let candidates = python::with_module_for(&text, &allowed_imports, |module| {
-        if let Some(error) = module.newer_syntax.as_ref().filter(|_| settings.is_older()) {
+    let parsed = python::with_module_for(&text, &allowed_imports, |module| {
+        if settings.is_older()
+            && let Some(error) = &module.newer_syntax
+        {
             return reject_all(Reason::SyntaxError, location.syntax_error_detail(error, header_lines));
         }
-        let definitions = definitions_in(module, settings);
-        let own: Vec<Definition> = definitions.into_iter().filter(|def| def.line > header_lines).collect();
-        let has_candidates = own.iter().any(|definition| definition.reasons.is_empty());
-        let needs_bindings = has_candidates && settings.collect != CollectProfile::Reference;
-        let bindings = needs_bindings.then(|| module.bindings(&allowed_imports));
-        let (source, repository) = (&source, repository.as_ref());
-        if let Some(repository) = repository.filter(|_| has_candidates && header_lines == 0) {
-            repository.add_parsed(module);
-        }
-        let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines, repository };
-        let mut candidates = candidates_in(&checker, &own, source)?;
-        find_calls(&checker, &source.secrets, &mut candidates);
-        Ok(candidates)
+        let checker = FunctionChecker { benchmarks, settings, module, bindings: None, header_lines, repository };
+        check_module(checker, &allowed_imports, source)
     });
-    match candidates {
-        Err(error) => reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, header_lines)),
-        Ok(Ok(candidates)) if candidates.is_empty() => {
-            reject_all(Reason::NoFunction, location.detail("no top-level def"))
-        }
-        Ok(candidates) => candidates,
+
+    let candidates = match parsed {
+        Ok(checked) => checked?,
+        Err(error) => return reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, header_lines)),
+    };
+    if candidates.is_empty() {
+        return reject_all(Reason::NoFunction, location.detail("no top-level def"));
     }
+    Ok(candidates)
 }
 
-/// The candidate for a record of `collect`. The user may have edited it, so it must pass the checks of this run.
-fn checked_again(
-    collected: &Function,
-    source: &Arc<Source>,
-    benchmarks: &Benchmarks,
-    settings: &CollectSettings,
-) -> Result<Candidate, Failure> {
-    let Source { raw, location, .. } = &**source;
-    let allowed_imports = settings.allowed_imports();
-    let program = collected.program();
-    let context_lines = program.lines().count() - collected.code.lines().count();
-    let checked = python::with_module_for(&program, &allowed_imports, |module| {
-        let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
-        let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
-        match definitions_in(module, settings).pop().filter(|definition| definition.line as usize > context_lines) {
-            Some(definition) => checker.check_copy(&definition),
-            None => Ok(Err((Reason::NoFunction, "no top-level def".to_owned()))),
-        }
-    });
-    Ok(match checked.unwrap_or_else(|error| Ok(Err((Reason::SyntaxError, error.message))))? {
-        Ok((mut function, hashes)) => {
-            // The record's context may also have imports that only its calls need.
-            if function.code == collected.code {
-                function.context.clone_from(&collected.context);
-            }
-            let Function { calls, extraction, validation, .. } = collected.clone();
-            let function =
-                Function { id: raw.id.clone(), meta: raw.meta.clone(), calls, extraction, validation, ..function };
-            let function = finished(function, settings);
-            Ok(Box::new(ParsedFunction {
-                function,
-                hashes,
-                source: Arc::clone(source),
-                line: 1,
-                path_in_project: None,
-            }))
-        }
-        Err((reason, message)) => Err(Box::new(Rejection::new(&raw.id, reason, location.detail(message), raw))),
-    })
-}
-
-/// The imports in the column `import_code`. They are put in front of the source, so that they can be part of a context.
-/// The published dataset and `--collect reference` ignore them.
+/// Returns the imports in the column `import_code`. They are put in front of the source, so that they can be part of a
+/// context. The published dataset and `--collect reference` ignore them.
 fn import_header(raw: &RawCode, settings: &CollectSettings) -> Result<String, SyntaxError> {
-    let mut text = String::new();
-    if settings.collect != CollectProfile::Reference && !raw.import_code.is_empty() {
-        // A name that is bound twice cannot be part of a context, so skip imports that the source repeats.
-        let is_repeated = |line: &str| raw.content.lines().any(|own| own.trim_end() == line.trim_end());
-        for line in raw.import_code.iter().filter(|line| !is_repeated(line)) {
-            text.push_str(&python::normalize(line));
-            text.push('\n');
-        }
-        // Parse the imports alone, so that an open bracket in them cannot affect the function.
-        python::with_module(&text, |_| ())?;
+    let mut header = String::new();
+    if settings.collect == CollectProfile::Reference || raw.import_code.is_empty() {
+        return Ok(header);
     }
-    Ok(text)
+
+    // A name that is bound twice cannot be part of a context, so skip imports that the source repeats.
+    let is_repeated = |import: &str| raw.content.lines().any(|line| line.trim_end() == import.trim_end());
+    for import in raw.import_code.iter().filter(|import| !is_repeated(import)) {
+        header.push_str(&python::normalize(import));
+        header.push('\n');
+    }
+
+    // Parse the imports alone, so that an open bracket in them cannot affect the function.
+    python::with_module(&header, |_| ())?;
+    Ok(header)
 }
 
-/// One candidate for each function and method. Those in `definitions` are first tried as they stand.
-fn candidates_in(
+/// Checks all functions of the checker's module. The checker comes without bindings: they are only computed if a
+/// function meets the basic requirements.
+fn check_module<'m>(
+    mut checker: FunctionChecker<'m, '_>,
+    allowed_imports: &'m AllowedImports,
+    source: &Arc<EnclosingSource>,
+) -> Result<Vec<Candidate>, Failure> {
+    let FunctionChecker { settings, module, header_lines, repository, .. } = checker;
+    let mut definitions = definitions_in(module, settings);
+    definitions.retain(|definition| definition.line > header_lines);
+
+    let may_accept_a_function = definitions.iter().any(|definition| definition.reasons.is_empty());
+    if may_accept_a_function {
+        if settings.collect != CollectProfile::Reference {
+            checker.bindings = Some(module.bindings(allowed_imports));
+        }
+        // With a header, the module differs from the file that the repository has.
+        if header_lines == 0
+            && let Some(file) = repository
+        {
+            file.add_parsed(module);
+        }
+    }
+
+    let mut candidates = check_functions(&checker, &definitions, source)?;
+    find_calls(&checker, &source.secrets, &mut candidates);
+    Ok(candidates)
+}
+
+/// Returns one candidate for each function and method. `definitions` are the top-level functions, of which a plain copy
+/// is tried first.
+fn check_functions(
     checker: &FunctionChecker,
     definitions: &[Definition],
-    source: &Arc<Source>,
+    source: &Arc<EnclosingSource>,
 ) -> Result<Vec<Candidate>, Failure> {
     let FunctionChecker { settings, module, header_lines, .. } = *checker;
     let raw = &source.raw;
     let mut outline = Outline::of(module);
     outline.follows_constructors = !settings.is_older();
     let extractor = Extractor::new(checker, &outline);
-    let has_one_function = definitions.len() == 1;
-    // In a loose file, somebody may have put such pairs together on purpose.
-    let is_from_project = origin(&raw.meta).is_some();
-    let mut definitions = definitions.iter().peekable();
+
+    // In a file that belongs to no repository, somebody may have put similar functions together on purpose.
+    let rejects_near_twins = repository_and_path(&raw.meta).is_some() && settings.is_enabled(Reason::Duplicate);
+
+    let mut remaining_definitions = definitions.iter().peekable();
     let mut candidates = Vec::new();
     for found in outline.functions.iter().filter(|found| found.line > header_lines) {
-        let definition = definitions.next_if(|definition| definition.line == found.line);
-        let copy = definition.map(|definition| checker.check_copy(definition)).transpose()?;
-        let checked = match copy {
-            _ if settings.counts_all_functions() || extractor.is_independent(found) => extractor.check(found, copy)?,
-            Some(copy) => copy,
-            None => continue,
-        };
-        let checked = checked.and_then(|(function, hashes)| match near_twin(&hashes, &candidates) {
-            Some(twin) if is_from_project && settings.is_enabled(Reason::Duplicate) => {
-                Err((Reason::NearDuplicate, format!("differs from `{twin}` only in names and a few tokens")))
-            }
-            _ => Ok((function, hashes)),
-        });
+        let definition = remaining_definitions.next_if(|definition| definition.line == found.line);
+        let Some(mut checked) = check_function(checker, &extractor, found, definition)? else { continue };
+        if rejects_near_twins {
+            checked = reject_near_twin(checked, &candidates);
+        }
+
+        // The only function of a row or file gets its id. Otherwise the line tells the functions apart.
         let line = found.line - header_lines;
-        let is_only_function =
-            !found.is_method() && (has_one_function && definition.is_some() || outline.functions.len() == 1);
+        let is_only_definition = definitions.len() == 1 && definition.is_some();
+        let is_only_function = !found.is_method() && (is_only_definition || outline.functions.len() == 1);
         let id = if is_only_function { raw.id.clone() } else { format!("{}#{line}", raw.id) };
+
         candidates.push(match checked {
             Ok((function, hashes)) => {
                 let function = finished(Function { id, meta: raw.meta.clone(), ..function }, settings);
-                Ok(Box::new(ParsedFunction {
-                    function,
-                    hashes,
-                    source: Arc::clone(source),
-                    line,
-                    path_in_project: None,
-                }))
+                Ok(ParsedFunction::boxed(function, hashes, source, line))
             }
             Err((reason, message)) => {
                 let code = definition.map_or_else(|| extractor.source_of(found), |definition| definition.code.clone());
@@ -199,45 +194,130 @@ fn candidates_in(
     Ok(candidates)
 }
 
-/// The name of an accepted function, a little earlier in the file, that has nearly the same code.
-fn near_twin<'c>(hashes: &Hashes, earlier: &'c [Candidate]) -> Option<&'c str> {
-    let own = hashes.unnamed.as_ref()?;
-    let mut accepted = earlier.iter().rev().take(MAX_TWIN_DISTANCE).flatten();
-    let twin = accepted.find(|other| other.hashes.unnamed.as_ref().is_some_and(|other| own.is_near_twin_of(other)))?;
-    Some(&twin.function.name)
+/// Checks one function or method. Only a top-level function has a `definition`. Returns `None` if the settings do not
+/// count the function as an item.
+fn check_function<'a>(
+    checker: &FunctionChecker,
+    extractor: &Extractor<'_, 'a>,
+    found: &FoundFunction<'a>,
+    definition: Option<&Definition>,
+) -> Result<Option<CheckResult>, Failure> {
+    let checked_copy = definition.map(|definition| checker.check_copy(definition)).transpose()?;
+    if checker.settings.counts_all_functions() || extractor.is_independent(found) {
+        return extractor.check(found, checked_copy).map(Some);
+    }
+    Ok(checked_copy)
 }
 
-/// Adds the imports that inputs need, and reformats the code if the settings say so.
+/// Rejects a function if it has a *near twin*: an accepted function with nearly the same code, a little earlier in the
+/// same file.
+fn reject_near_twin(checked: CheckResult, earlier: &[Candidate]) -> CheckResult {
+    let (function, hashes) = checked?;
+    let Some(code) = &hashes.unnamed else { return Ok((function, hashes)) };
+
+    for other in earlier.iter().rev().take(MAX_TWIN_DISTANCE).flatten() {
+        if other.hashes.unnamed.as_ref().is_some_and(|other_code| code.is_near_twin_of(other_code)) {
+            let twin = &other.function.name;
+            return Err((Reason::NearDuplicate, format!("differs from `{twin}` only in names and a few tokens")));
+        }
+    }
+    Ok((function, hashes))
+}
+
+/// Returns the candidate for a record that `collect` has printed. The user may have edited the record, so its function
+/// must pass the checks of this run.
+fn candidate_of_record(
+    collected: &Function,
+    source: &Arc<EnclosingSource>,
+    benchmarks: &Benchmarks,
+    settings: &CollectSettings,
+) -> Result<Candidate, Failure> {
+    let allowed_imports = settings.allowed_imports();
+    let program = collected.program();
+    let context_lines = program.lines().count() - collected.code.lines().count();
+
+    let check = |module: &Module| {
+        let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
+        let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
+        match definitions_in(module, settings).pop() {
+            Some(definition) if definition.line as usize > context_lines => checker.check_copy(&definition),
+            _ => Ok(Err((Reason::NoFunction, "no top-level def".to_owned()))),
+        }
+    };
+    let checked = match python::with_module_for(&program, &allowed_imports, check) {
+        Ok(checked) => checked?,
+        Err(error) => Err((Reason::SyntaxError, error.message)),
+    };
+
+    Ok(match checked {
+        Ok((function, hashes)) => {
+            let function = finished(with_fields_of_record(function, collected, &source.raw), settings);
+            Ok(ParsedFunction::boxed(function, hashes, source, 1))
+        }
+        Err((reason, message)) => Err(source.reject_all(reason, source.location.detail(message))),
+    })
+}
+
+/// Gives a function that was checked again the fields that only its record knows.
+fn with_fields_of_record(mut function: Function, collected: &Function, raw: &RawCode) -> Function {
+    // The record's context may also have imports that only its calls need.
+    if function.code == collected.code {
+        function.context.clone_from(&collected.context);
+    }
+
+    let Function { calls, extraction, validation, .. } = collected.clone();
+    Function { id: raw.id.clone(), meta: raw.meta.clone(), calls, extraction, validation, ..function }
+}
+
+/// Adds the imports that the inputs of a function will need, and reformats the code if the settings say so.
 fn finished(mut function: Function, settings: &CollectSettings) -> Function {
     if settings.collect == CollectProfile::Broad {
         let imports = inputs::imports_for_inputs(&function, &settings.imports);
-        // An import from `__future__` must stay the first statement.
-        let lines = function.context.split_inclusive('\n');
-        let is_future = |line: &&str| line.starts_with("from __future__") && !line.contains(['(', '\\']);
-        let at = lines.take_while(is_future).map(str::len).sum();
-        let at = if function.context[at..].contains("__future__") { function.context.len() } else { at };
-        function.context.insert_str(at, &imports);
+        let offset = offset_for_imports(&function.context);
+        function.context.insert_str(offset, &imports);
     }
+
     if settings.normalize {
         for text in [&mut function.code, &mut function.context] {
-            *text = python::reformatted(text).unwrap_or(std::mem::take(text));
+            if let Some(reformatted) = python::reformatted(text) {
+                *text = reformatted;
+            }
         }
     }
     function
 }
 
-/// Tells the module's project about its calls. The accepted functions get theirs from there later. Without a project,
-/// they get those in their own file now.
+/// Returns the byte offset at which imports can be inserted into a context. Imports from `__future__` must stay first.
+fn offset_for_imports(context: &str) -> usize {
+    let is_one_line_future_import = |line: &&str| line.starts_with("from __future__") && !line.contains(['(', '\\']);
+    let offset = context.split_inclusive('\n').take_while(is_one_line_future_import).map(str::len).sum();
+
+    // Another such import may follow a comment or span several lines. The end of the context is safe then.
+    if context[offset..].contains("__future__") { context.len() } else { offset }
+}
+
+/// Finds existing calls of the accepted functions.
+///
+/// If the module belongs to a project, its calls are handed to that project, and the parser's second pass gives each
+/// function its calls from all files. Otherwise each function gets the calls in its own module now.
 fn find_calls(checker: &FunctionChecker, secrets: &[String], candidates: &mut [Candidate]) {
-    let mut accepted = candidates.iter_mut().flatten().peekable();
-    if let Some((file, project)) = checker.repository.and_then(|file| Some((file, file.project()?))) {
+    if let Some(file) = checker.repository
+        && let Some(project) = project_of(file)
+    {
         if checker.header_lines == 0 {
-            project.add_parsed(checker.module, &file.path, secrets);
+            project.add_calls(checker.module, &file.path, secrets);
         }
-        accepted.for_each(|parsed| parsed.path_in_project = Some(file.path.clone()));
-    } else if checker.settings.collect != CollectProfile::Reference && accepted.peek().is_some() {
-        let index = CallIndex::new(vec![FileCalls::of(checker.module, "", false, secrets)], 1);
-        for parsed in accepted {
+        for parsed in candidates.iter_mut().flatten() {
+            parsed.path_in_project = Some(file.path.clone());
+        }
+        return;
+    }
+
+    if checker.settings.collect != CollectProfile::Reference && candidates.iter().any(Result::is_ok) {
+        let is_test_file = false;
+        let threads = 1;
+        let index = CallIndex::new(vec![FileCalls::of(checker.module, "", is_test_file, secrets)], threads);
+        for parsed in candidates.iter_mut().flatten() {
             parsed.add_calls(index.calls_of(&parsed.function, "", parsed.line + checker.header_lines));
         }
     }

@@ -1,4 +1,6 @@
-//! Checks whether a copy of a function can run, with copies of the statements that it needs.
+//! Checks whether a plain copy of a function can run outside its module.
+//!
+//! The copy takes along its *context*: copies of the statements that it needs, such as imports, constants and helpers.
 
 use python::{Bindings, Definition, Dependencies, Module};
 use records::{Function, Rejection, reason::Reason};
@@ -11,31 +13,33 @@ use super::{
     repository::RepositoryPath,
 };
 
-/// Statements in the context of a function. Among 57,000 functions of real modules, 72 were the maximum.
-const MAX_CONTEXT_STATEMENTS: usize = 300;
+/// The search for a context gives up after this many statements. Among 57,000 functions of real modules, the longest
+/// context had 72.
+const MAX_SEARCHED_STATEMENTS: usize = 300;
 
-/// Statements in the context of a function that is collected. A large table counts as several.
-const MAX_CONTEXT_LENGTH: usize = 40;
-/// The context may be at most this many times as long as the function.
+/// The context of an accepted function has at most this many statements. A large literal counts as several.
+const MAX_CONTEXT_STATEMENTS: usize = 40;
+
+/// The context may have at most this many times as many statements as the function.
 const MAX_CONTEXT_RATIO: usize = 3;
 
-/// A function that has passed, still without its id and its `meta`. Or why it is rejected.
-pub(super) type Checked = Result<(Function, Hashes), Problem>;
+/// A function that has passed the checks, or why it is rejected. The function does not have its id and its `meta` yet.
+pub(super) type CheckResult = Result<(Function, Hashes), Problem>;
 
 /// Checks the functions of one module.
 pub(super) struct FunctionChecker<'m, 'a> {
     pub benchmarks: &'m Benchmarks,
     pub settings: &'m CollectSettings,
     pub module: &'m Module<'a>,
-    /// None with `--collect reference`, which accepts undefined names.
+    /// The names that the module defines. `None` with `--collect reference`, which accepts undefined names.
     pub bindings: Option<Bindings<'m, 'a>>,
-    /// Lines of the imports from the column `import_code`.
+    /// How many lines at the start of the module are imports from the column `import_code`.
     pub header_lines: u32,
-    /// The path of the module. Only if functions may use code from other files.
+    /// The module's place in its repository. `None` unless functions may use code from other files.
     pub repository: Option<&'m RepositoryPath>,
 }
 
-/// The top-level functions of a module, each with the basic requirements that it fails in this run.
+/// Returns the top-level functions of a module. The `reasons` of each are the basic requirements that it fails.
 pub(super) fn definitions_in(module: &Module, settings: &CollectSettings) -> Vec<Definition> {
     if settings.has_current_rules() && settings.collect != CollectProfile::Reference {
         module.definitions_with_all_parameters()
@@ -45,89 +49,121 @@ pub(super) fn definitions_in(module: &Module, settings: &CollectSettings) -> Vec
 }
 
 impl FunctionChecker<'_, '_> {
-    /// Checks a function with the code that it needs from its module, or else from its repository.
+    /// Checks a function with a context from its module. If names are missing there, tries a context from its repository.
     ///
     /// # Errors
     /// Another file of the repository cannot be read.
-    pub fn check_copy(&self, definition: &Definition) -> Result<Checked, Failure> {
-        let checked = self.check(definition);
-        if let Err((Reason::UndefinedGlobal, _)) = &checked
-            && let Some(repository) = self.repository
-            && let Some(context) = repository.context_of(self.module, definition)?
-        {
-            return Ok(match self.check_program(&(context + &definition.code)) {
-                None | Some(Err((Reason::UndefinedGlobal, _))) => checked,
-                Some(checked) => {
-                    checked.map(|(function, hashes)| (Function { code: definition.code.clone(), ..function }, hashes))
-                }
-            });
+    pub fn check_copy(&self, definition: &Definition) -> Result<CheckResult, Failure> {
+        let in_module = self.check(definition);
+        if !lacks_names(&in_module) {
+            return Ok(in_module);
         }
-        Ok(checked)
+
+        let Some(file) = self.repository else { return Ok(in_module) };
+        let Some(context) = file.context_of(self.module, definition)? else { return Ok(in_module) };
+        let Some(in_repository) = self.check_program(&(context + &definition.code)) else { return Ok(in_module) };
+        if lacks_names(&in_repository) {
+            return Ok(in_module);
+        }
+
+        Ok(in_repository.map(|(function, hashes)| (Function { code: definition.code.clone(), ..function }, hashes)))
     }
 
-    /// Checks the last function of a program. `None` if that does not parse.
-    pub fn check_program(&self, program: &str) -> Option<Checked> {
+    /// Checks the last function of a program. Returns `None` if the program does not parse, or has no function.
+    pub fn check_program(&self, program: &str) -> Option<CheckResult> {
         let Self { benchmarks, settings, .. } = *self;
         let allowed_imports = settings.allowed_imports();
-        let check = |module: &Module| {
+
+        let check_last_function = |module: &Module| {
             let bindings = Some(module.bindings(&allowed_imports));
             let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
-            Some(checker.check(&definitions_in(module, settings).pop()?))
+            let last_function = definitions_in(module, settings).pop()?;
+            Some(checker.check(&last_function))
         };
-        python::with_module_for(program, &allowed_imports, check).ok()?
+        python::with_module_for(program, &allowed_imports, check_last_function).ok()?
     }
 
-    /// Checks a function and finds the code that it needs.
-    fn check(&self, definition: &Definition) -> Checked {
-        if let Some(reason) = definition.reasons.first() {
-            let all: Vec<&str> = definition.reasons.iter().map(|reason| reason.as_str()).collect();
-            let has_only_imports = definition.reasons == [Reason::ImportInside];
-            let flag = has_only_imports.then(|| self.module.flag_for_inner_imports(definition)).flatten();
-            return Err((*reason, all.join(", ") + &self.hint(flag)));
-        }
+    /// Checks a function, and finds its context in the module.
+    fn check(&self, definition: &Definition) -> CheckResult {
+        self.check_basic_requirements(definition)?;
+
         let mut context = String::new();
-        let dependencies = self.bindings.as_ref().map(|it| it.needs(definition, MAX_CONTEXT_STATEMENTS));
-        if let (Some(bindings), Some(dependencies)) = (&self.bindings, &dependencies) {
-            self.check_dependencies(definition, bindings, dependencies)?;
-            let mut failed = bindings.failed_screens(definition, dependencies).into_iter();
-            if let Some(problem) = failed.find(|(reason, _)| self.settings.is_enabled(*reason)) {
-                return Err(problem);
-            }
-            context = bindings.context(dependencies);
-            self.check_length(definition, dependencies, &context)?;
-            self.check_texts(&[&*context, &definition.code].concat())?;
+        let mut dependencies = None;
+        if let Some(bindings) = &self.bindings {
+            let needed = bindings.needs(definition, MAX_SEARCHED_STATEMENTS);
+            context = self.checked_context(definition, bindings, &needed)?;
+            dependencies = Some(needed);
         }
+
         let hashes = Hashes::of(self.module, definition, dependencies.as_ref(), self.benchmarks, self.settings)?;
         let Definition { name, parameters, code, .. } = definition.clone();
         Ok((Function { name, parameters, code, context, ..Function::default() }, hashes))
     }
 
-    /// The end of a rejection's detail. It does not suggest importing a module of the corpus itself.
-    pub fn hint(&self, flag: Option<String>) -> String {
-        let is_own = |name| self.repository.is_some_and(|file| file.is_near_module(name));
-        let flag = flag.as_deref().filter(|flag| !flag.split([' ', ',']).any(is_own));
-        flag.map(|flag| [Rejection::FLAG_HINT, flag].concat()).unwrap_or_default()
+    /// The first requirement that a function fails is the reason for its rejection. The message lists all of them.
+    fn check_basic_requirements(&self, definition: &Definition) -> Result<(), Problem> {
+        let Some(first_reason) = definition.reasons.first() else { return Ok(()) };
+
+        let all_reasons: Vec<&str> = definition.reasons.iter().map(|reason| reason.as_str()).collect();
+        let fails_only_for_imports = definition.reasons == [Reason::ImportInside];
+        let flag = if fails_only_for_imports { self.module.flag_for_inner_imports(definition) } else { None };
+        Err((*first_reason, all_reasons.join(", ") + &self.flag_hint(flag)))
     }
 
-    /// Checks that the function can run outside its module.
+    /// Runs the checks that depend on what a function needs, and returns its context.
+    fn checked_context(
+        &self,
+        definition: &Definition,
+        bindings: &Bindings,
+        dependencies: &Dependencies,
+    ) -> Result<String, Problem> {
+        self.check_dependencies(definition, bindings, dependencies)?;
+
+        // A *screen* is a check that `--without-screens` can switch off.
+        for (reason, message) in bindings.failed_screens(definition, dependencies) {
+            if self.settings.is_enabled(reason) {
+                return Err((reason, message));
+            }
+        }
+
+        let context = bindings.context(dependencies);
+        self.check_length(definition, dependencies, &context)?;
+        self.check_texts(&[&*context, &definition.code].concat())?;
+        Ok(context)
+    }
+
+    /// Returns the end of a rejection's detail, which suggests a flag such as `--imports numpy`. It is empty if the flag
+    /// names a module of the corpus itself.
+    pub fn flag_hint(&self, flag: Option<String>) -> String {
+        let Some(flag) = flag else { return String::new() };
+
+        let is_module_of_corpus = |name| self.repository.is_some_and(|file| file.is_near_module(name));
+        if flag.split([' ', ',']).any(is_module_of_corpus) {
+            return String::new();
+        }
+        [Rejection::FLAG_HINT, &flag].concat()
+    }
+
+    /// Checks that every name that the function reads will be defined outside its module.
     fn check_dependencies(
         &self,
         definition: &Definition,
         bindings: &Bindings,
         dependencies: &Dependencies,
     ) -> Result<(), Problem> {
-        let profile = self.settings.collect;
-        if dependencies.is_truncated && profile != CollectProfile::SelfContained {
-            let message = format!("needs more than {MAX_CONTEXT_STATEMENTS} statements of its module");
+        let allows_context = self.settings.collect != CollectProfile::SelfContained;
+        if dependencies.is_truncated && allows_context {
+            let message = format!("needs more than {MAX_SEARCHED_STATEMENTS} statements of its module");
             return Err((Reason::TooLarge, message));
         }
-        let undefined =
-            if profile == CollectProfile::SelfContained { &dependencies.free } else { &dependencies.missing };
-        if !undefined.is_empty() {
-            let flag = bindings.flag_for(definition, dependencies).filter(|_| profile != CollectProfile::SelfContained);
-            let hint = self.hint(flag);
-            return Err((Reason::UndefinedGlobal, format!("reads {}{hint}", undefined.join(", "))));
+
+        let undefined_names = if allows_context { &dependencies.missing } else { &dependencies.free };
+        if !undefined_names.is_empty() {
+            let flag = if allows_context { bindings.flag_for(definition, dependencies) } else { None };
+            let hint = self.flag_hint(flag);
+            return Err((Reason::UndefinedGlobal, format!("reads {}{hint}", undefined_names.join(", "))));
         }
+
         if let Some(line) = dependencies.circular_lines.first() {
             let line = line.saturating_sub(self.header_lines);
             let message = format!("needs line {line}, which uses the function before it is defined");
@@ -136,10 +172,14 @@ impl FunctionChecker<'_, '_> {
         Ok(())
     }
 
-    /// Checks that the results of a program depend on no text that differs from its author's.
+    /// Rejects a program that computes with a text which its author did not have: a mark that the corpus has put in
+    /// place of personal data, or the name of a module.
     fn check_texts(&self, program: &str) -> Result<(), Problem> {
         let applies = |reason| self.settings.has_current_rules() && self.settings.is_enabled(reason);
-        if let Some(mark) = python::redaction_mark(program).filter(|_| applies(Reason::Redacted)) {
+
+        if applies(Reason::Redacted)
+            && let Some(mark) = python::redaction_mark(program)
+        {
             return Err((Reason::Redacted, format!("computes with the mark {mark}")));
         }
         if applies(Reason::ReadsOutside) && python::reads_module_name(program) {
@@ -150,16 +190,20 @@ impl FunctionChecker<'_, '_> {
 
     fn check_length(&self, definition: &Definition, dependencies: &Dependencies, context: &str) -> Result<(), Problem> {
         let CollectSettings { max_code_chars, min_lines, .. } = *self.settings;
+
         let chars = definition.code.chars().count() + context.chars().count();
         if chars > max_code_chars {
             return Err((Reason::TooLong, format!("{chars} characters, over --max-code-chars {max_code_chars}")));
         }
-        let (own, needed) = self.module.statement_counts(definition, dependencies);
-        let is_context_too_long = needed > (MAX_CONTEXT_RATIO * own).min(MAX_CONTEXT_LENGTH);
-        if is_context_too_long && self.settings.is_enabled(Reason::ContextTooLong) {
+
+        let (code_statements, context_statements) = self.module.statement_counts(definition, dependencies);
+        let max_context_statements = (MAX_CONTEXT_RATIO * code_statements).min(MAX_CONTEXT_STATEMENTS);
+        if context_statements > max_context_statements && self.settings.is_enabled(Reason::ContextTooLong) {
             let hint = [Rejection::FLAG_HINT, "--without-screens context_too_long"].concat();
-            return Err((Reason::ContextTooLong, format!("{needed} statements of context for {own} of code{hint}")));
+            let message = format!("{context_statements} statements of context for {code_statements} of code{hint}");
+            return Err((Reason::ContextTooLong, message));
         }
+
         if min_lines > 0 {
             let lines = self.module.code_lines(definition);
             if lines < min_lines {
@@ -168,4 +212,9 @@ impl FunctionChecker<'_, '_> {
         }
         Ok(())
     }
+}
+
+/// Whether a function was rejected because it reads names that are not defined.
+fn lacks_names(checked: &CheckResult) -> bool {
+    matches!(checked, Err((Reason::UndefinedGlobal, _)))
 }

@@ -1,4 +1,7 @@
-//! Reads the records of `collect` as input, so that a user's own filter fits between `collect` and `run`.
+//! Reads the output of `case2code collect` as input, so that a user's own filter fits between `collect` and `run`.
+//!
+//! A *record* is one row of that output, and holds one function. The module `record` describes its columns. The user's
+//! filter may have dropped columns, or stored the records in another format.
 
 use std::sync::Once;
 
@@ -14,125 +17,193 @@ use super::{
     size_limit::{MAX_DEPTH, depth},
 };
 
-/// The columns of a record besides `id` and `code`, and the one that tells a sample from it.
+/// The columns of a record besides `id` and `code`. No record has `function_name`: it is read to tell samples from records.
 pub(super) const COLUMNS: [&str; 9] =
     ["name", "parameters", "context", "meta", "calls", "extraction", "validation", PACKED, "function_name"];
 
-/// Whether rows can be records. A run of an older release has taken them for raw code, and keeps its items.
+/// Whether this run recognises records. A run that began with 0.8.0 or older took them for raw code. It goes on doing
+/// so, because its items must not change.
 pub(super) fn are_read(settings: &CollectSettings) -> bool {
     settings.item_rules > ItemRules::V3 && matches!(settings.content_column.as_str(), "content" | "code")
 }
 
-/// Whether a row is a record. A filter may have dropped columns, and CSV and Parquet leave out empty cells.
+/// Whether a row is a record. It need not have all columns, also because CSV and Parquet leave out empty cells.
 pub(super) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
-    let has = |name: &&str| row.get(*name).is_some_and(|value| !value.is_null());
-    let text = |name: &str| row.get(name).and_then(Value::as_str);
-    let Some(code) = text("code").filter(|_| are_read(settings) && !has(&"content")) else { return false };
+    let Some(code) = text_in(row, "code") else { return false };
+    if !are_read(settings) || has_value(row, "content") {
+        return false;
+    }
 
-    let has_parameters = has(&"parameters") && nested::<Vec<Value>>(row, "parameters").is_ok();
-    let has_name = text("name").is_some_and(|name| code.contains(name));
-    if has_parameters && has_name && ["context", "meta"].iter().any(has) {
+    let has_parameters = has_value(row, "parameters") && nested::<Vec<Value>>(row, "parameters").is_ok();
+    let has_name = text_in(row, "name").is_some_and(|name| code.contains(name));
+    if has_parameters && has_name && has_any_value(row, &["context", "meta"]) {
         return true;
     }
+
+    // Runs of 0.9.0 do not recognise records that have lost more columns.
     if !settings.has_current_rules() {
         return false;
     }
-    if text(PACKED).and_then(Packed::read).is_some() {
+    if text_in(row, PACKED).and_then(Packed::read).is_some() {
         return true;
     }
 
-    // Other tables use these names too, so their content must fit.
-    let has_own_columns = ["context", "calls", "extraction", "validation"].iter().any(has)
-        || has(&"meta") && (has_parameters || has_name);
-    has_own_columns
-        && !["import_code", "function_name"].iter().any(has)
+    let has_meta_of_function = has_value(row, "meta") && (has_parameters || has_name);
+    let has_columns_of_record =
+        has_any_value(row, &["context", "calls", "extraction", "validation"]) || has_meta_of_function;
+    has_columns_of_record && has_content_of_record(row, code)
+}
+
+/// Whether the cells of a row are like those of a record. Other tables use the same names for their columns.
+fn has_content_of_record(row: &Columns, code: &str) -> bool {
+    let is_one_function = |module: &python::Module| module.statements.len() == 1 && module.definitions().len() == 1;
+
+    !has_any_value(row, &["import_code", "function_name"])
         && nested::<Meta>(row, "meta").is_ok()
         && nested::<Vec<KnownCall>>(row, "calls").is_ok()
-        && text("context").is_none_or(may_be_context)
-        && python::with_module(code, |module| module.statements.len() == 1 && module.definitions().len() == 1)
-            == Ok(true)
+        && text_in(row, "context").is_none_or(may_be_context)
+        && python::with_module(code, is_one_function) == Ok(true)
 }
 
-/// A word or a number in another table's column `context` is Python too, but defines nothing.
+/// Whether a text is empty, or is Python that defines something. A single word or number would be valid Python too.
 fn may_be_context(text: &str) -> bool {
-    let defines = |module: &python::Module| module.statements.iter().any(|statement| !statement.node.is_expr_stmt());
-    text.is_empty() || python::with_module(text, defines) == Ok(true)
+    let defines_something =
+        |module: &python::Module| module.statements.iter().any(|statement| !statement.node.is_expr_stmt());
+    text.is_empty() || python::with_module(text, defines_something) == Ok(true)
 }
 
-/// The columns that a table of records needs and lacks. Empty for any other table. `has` says whether it has a column.
-pub(super) fn lost_columns(has: impl Fn(&str) -> bool) -> Vec<&'static str> {
-    let own = ["parameters", "context", "calls", "extraction", "validation"];
-    let has_key = has("name") || has("id") && has("context");
-    let signs = own.into_iter().filter(|name| has(name)).count() + usize::from(has_key && has("code"));
-    if has("content") || !has(PACKED) && signs < 2 {
+/// Returns the columns that a table of records needs and lacks. Returns none for any other table.
+pub(super) fn lost_columns(has_column: impl Fn(&str) -> bool) -> Vec<&'static str> {
+    if !looks_like_records(&has_column) {
         return Vec::new();
     }
 
-    let needed: &[&str] = if has(PACKED) { &["code", "context"] } else { &["code", "context", "meta"] };
-    needed.iter().copied().filter(|name| !has(name)).collect()
+    // The column `packed` contains `meta`.
+    let needed: &[&str] = if has_column(PACKED) { &["code", "context"] } else { &["code", "context", "meta"] };
+    needed.iter().copied().filter(|name| !has_column(name)).collect()
+}
+
+/// Whether a table has the column `packed`, or two other signs of records.
+fn looks_like_records(has_column: impl Fn(&str) -> bool) -> bool {
+    if has_column("content") {
+        return false;
+    }
+
+    let typical_columns = ["parameters", "context", "calls", "extraction", "validation"];
+    let names_its_functions = has_column("name") || (has_column("id") && has_column("context"));
+    let has_named_code = names_its_functions && has_column("code");
+    let signs = typical_columns.into_iter().filter(|name| has_column(name)).count() + usize::from(has_named_code);
+    has_column(PACKED) || signs >= 2
 }
 
 /// Says once which columns a table of records has lost. Its functions can still be read.
-pub(super) fn warn_of_lost_columns(has: impl Fn(&str) -> bool) {
+pub(super) fn warn_of_lost_columns(has_column: impl Fn(&str) -> bool) {
     static WARNING: Once = Once::new();
-    let loss_of = |column| match column {
+    let describe_loss = |column| match column {
         "context" => "lacks `context`, so its functions lose their imports and helpers".to_owned(),
         "meta" => "lacks `meta` and `packed`, so its functions lose their licences".to_owned(),
         other => format!("lacks `{other}`"),
     };
-    let losses = Vec::from_iter(lost_columns(has).into_iter().map(loss_of));
+
+    let losses = Vec::from_iter(lost_columns(has_column).into_iter().map(describe_loss));
     if !losses.is_empty() {
         WARNING.call_once(|| tracing::warn!("a table looks like records of `collect`, but {}", losses.join(", and ")));
     }
 }
 
-/// Adds what a record knows to its raw code. An error names a column that is not as `collect` writes it.
+/// Adds the function in a record to the record's raw code. An error names a column that is not as `collect` writes it.
 pub(super) fn complete(mut raw: RawCode, row: &Columns) -> Result<RawCode, String> {
-    let text = |name: &str| row.get(name).and_then(Value::as_str).unwrap_or_default();
     let mut code = python::normalize(&raw.content).to_string();
     if !code.ends_with('\n') {
         code.push('\n');
     }
-    let mut function =
-        Function { code, context: python::normalize(text("context")).to_string(), ..Function::default() };
+    let context = python::normalize(text_in(row, "context").unwrap_or_default()).to_string();
+    let mut function = Function { code, context, ..Function::default() };
 
-    // Columns beside `meta`, such as `license`, win over its entries.
-    let columns = std::mem::take(&mut raw.meta).into_iter().filter(|(_, value)| !value.is_null());
-    if text(PACKED).is_empty() {
-        function.calls = nested(row, "calls")?;
-        function.extraction = nested(row, "extraction")?;
-        function.extraction.iter_mut().for_each(|extraction| _ = extraction.method.take_if(|name| name.is_empty()));
-        raw.meta = nested(row, "meta")?;
-        raw.meta.extend(columns);
-    } else {
-        let packed = Packed::read(text(PACKED)).ok_or(format!("column `{PACKED}` is not as `collect` writes it"))?;
-        let mut meta: Meta = nested(row, "meta").unwrap_or_default();
-        meta.extend(columns);
-        let calls = row.get("calls").filter(|cell| !cell.is_null()).and_then(|_| nested(row, "calls").ok());
-        packed.restore(&mut function, meta, calls);
-        raw.meta = std::mem::take(&mut function.meta);
+    // So far, `raw.meta` has the columns beside `meta`, such as `license`. They win over the entries of `meta`.
+    let kept_columns = std::mem::take(&mut raw.meta).into_iter().filter(|(_, value)| !value.is_null());
+    match text_in(row, PACKED).filter(|text| !text.is_empty()) {
+        Some(packed) => restore_from_packed(&mut function, packed, row, kept_columns)?,
+        None => restore_from_columns(&mut function, row, kept_columns)?,
     }
+    raw.meta = std::mem::take(&mut function.meta);
 
-    // A table may have made a text or a number of it.
     if let Some(cell) = row.get("validation").filter(|cell| !cell.is_null()) {
-        let is_true_as_text = ["true", "1", "1.0"].contains(&text("validation").to_lowercase().as_str());
-        function.validation = *cell == true || *cell == 1.0 || is_true_as_text;
+        function.validation = is_true(cell);
     }
 
-    raw.import_code = Vec::from_iter(Some(function.context.clone()).filter(|context| !context.is_empty()));
+    raw.import_code = if function.context.is_empty() { Vec::new() } else { vec![function.context.clone()] };
     raw.collected = Some(Box::new(function));
     Ok(raw)
 }
 
-/// Reads a list or an object. CSV has it as text, and Arrow fills the fields that it lacks with null.
+/// Gives a function the nested values in the column `packed`, with the user's edits in the other columns.
+fn restore_from_packed(
+    function: &mut Function,
+    packed: &str,
+    row: &Columns,
+    kept_columns: impl Iterator<Item = (String, Value)>,
+) -> Result<(), String> {
+    let packed = Packed::read(packed).ok_or(format!("column `{PACKED}` is not as `collect` writes it"))?;
+
+    let mut meta: Meta = nested(row, "meta").unwrap_or_default();
+    meta.extend(kept_columns);
+    let calls = if has_value(row, "calls") { nested(row, "calls").ok() } else { None };
+
+    packed.restore(function, meta, calls);
+    Ok(())
+}
+
+/// Gives a function the nested values of a record that has lost the column `packed`.
+fn restore_from_columns(
+    function: &mut Function,
+    row: &Columns,
+    kept_columns: impl Iterator<Item = (String, Value)>,
+) -> Result<(), String> {
+    function.calls = nested(row, "calls")?;
+
+    function.extraction = nested(row, "extraction")?;
+    if let Some(extraction) = &mut function.extraction {
+        // The column has an empty name if the function was no method.
+        extraction.method.take_if(|name| name.is_empty());
+    }
+
+    function.meta = nested(row, "meta")?;
+    function.meta.extend(kept_columns);
+    Ok(())
+}
+
+/// Whether a cell says `true`. A table library may have made a text or a number of it.
+fn is_true(cell: &Value) -> bool {
+    let is_true_as_text = cell.as_str().is_some_and(|text| ["true", "1", "1.0"].contains(&&*text.to_lowercase()));
+    *cell == true || *cell == 1.0 || is_true_as_text
+}
+
+/// Reads a cell with a list or an object. An empty cell gives the default.
 fn nested<T: DeserializeOwned + Default>(row: &Columns, name: &str) -> Result<T, String> {
     let Some(cell) = row.get(name).filter(|cell| !cell.is_null() && *cell != "") else { return Ok(T::default()) };
+
+    // CSV has the value as text.
     let mut value = cell.as_str().and_then(tables::nested_value).unwrap_or_else(|| cell.clone());
     if depth(&value) > MAX_DEPTH + 1 {
         return Err(format!("column `{name}` is nested more than {MAX_DEPTH} deep"));
     }
+
+    // Arrow fills the fields that an object lacks with null.
     if let Value::Object(fields) = &mut value {
         fields.retain(|_, field| !field.is_null());
     }
     serde_json::from_value(value).map_err(|error| format!("column `{name}` is not as `collect` writes it: {error}"))
+}
+
+fn text_in<'a>(row: &'a Columns, column: &str) -> Option<&'a str> {
+    row.get(column).and_then(Value::as_str)
+}
+
+fn has_value(row: &Columns, column: &str) -> bool {
+    row.get(column).is_some_and(|value| !value.is_null())
+}
+
+fn has_any_value(row: &Columns, columns: &[&str]) -> bool {
+    columns.iter().any(|column| has_value(row, column))
 }

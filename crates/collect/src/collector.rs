@@ -1,10 +1,12 @@
-//! Numbers the parsed items in the order of the input.
+//! Turns the parser's candidates into *items*: accepted functions and rejections, numbered in the order of the input.
 //!
-//! Only the checks that depend on earlier functions happen here, so the number of threads changes nothing. Parts take
-//! items by their numbers, so a run keeps the rules with which it began (`item_rules` in its identity).
+//! The checks that depend on earlier functions happen here, on one thread. So the number of threads that parse changes
+//! nothing. The parts of a run choose their items by number, so a run keeps the rules with which it began (`item_rules`
+//! in its identity).
 
 use std::{ops::Range, path::PathBuf, sync::Arc};
 
+use python::Fingerprint;
 use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 
@@ -13,13 +15,15 @@ use super::{
     benchmarks::Benchmarks,
     excluded::Excluded,
     index::{Checkpoint, Index, Kind},
-    near_duplicates::MinHashIndex,
+    location::Position,
+    near_duplicates::{MinHashIndex, Neighbour, highest_similarity},
     parsed::{Candidate, Hashes, ParsedFunction, Similarity, short},
-    parser::{self, Parsed},
+    parser::{self, ParserEvent},
+    progress::FinishedFiles,
     reader,
     secrets::KnownSecrets,
-    size_limit::limited,
-    splits,
+    size_limit::reject_if_too_large,
+    splits::{self, DatasetSplit},
 };
 
 /// An accepted function, or the rejection of a function, row or file.
@@ -36,27 +40,30 @@ pub struct Item {
 pub(crate) enum Found {
     /// An item, with its hashes if it is a function.
     Item(Item, Option<Hashes>),
-    /// A function that a run of `--exclude` has finished. It is no item, and has a number of its own.
+    /// A function that an earlier run in `--exclude` has finished. It is no item, so it is numbered among the functions
+    /// that are left out.
     Finished(u64, Box<ParsedFunction>),
 }
 
 /// Iterates over the items of the input files. The same inputs and settings always give the same items.
 pub struct Collector {
     settings: CollectSettings,
-    candidates: Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send>,
+    events: Box<dyn Iterator<Item = Result<ParserEvent, Failure>> + Send>,
     index: Index,
     near_duplicates: MinHashIndex,
     excluded: Arc<Excluded>,
+    /// The number of the next item.
     next_index: u64,
-    /// See [`Checkpoint::left_out`].
+    /// How many functions `--exclude` has left out.
     left_out: u64,
+    /// How many items are accepted functions.
     accepted: u64,
     skipped: SkippedRows,
-    /// For each input file, the share of the bytes that come before it.
+    /// For each input file, the share of the input's bytes that comes before it.
     shares_before: Vec<f64>,
-    file: usize,
-    /// See [`Progress`].
-    finished: (f64, u64),
+    /// The number of the input file that the parser has reached.
+    current_file: usize,
+    finished_files: FinishedFiles,
 }
 
 impl Collector {
@@ -85,7 +92,8 @@ impl Collector {
         Self::of_files(inputs, files, settings, index, item)
     }
 
-    /// Like [`Self::resume`], for some of the inputs. Their functions may still use code from the others.
+    /// Like [`Self::resume`], but collects only from the inputs with the numbers in `files`. Their functions may still
+    /// use code from the other inputs.
     pub(crate) fn of_files(
         inputs: Inputs,
         files: Range<usize>,
@@ -95,18 +103,19 @@ impl Collector {
     ) -> Result<Self, Failure> {
         let benchmarks = Benchmarks::read(&settings.decontaminate, &settings.commits)?;
         let excluded = Arc::new(Excluded::read(settings)?);
+
         let Checkpoint { mut position, items, left_out, accepted, skipped } = index.checkpoint_before(item);
         position.file = position.file.max(files.start);
+
         let repository = reader::repository_of(&inputs, settings);
-        let sizes = || inputs.iter().take(files.end).map(|input| input.size_bytes());
-        let total = sizes().sum::<u64>().max(1) as f64;
-        let add = |share: &mut f64, bytes| Some(std::mem::replace(share, *share + bytes as f64 / total));
-        let shares_before = sizes().scan(0.0, add).collect();
-        index.set_progress(Progress { skipped, items, accepted, finished: (0.0, 0) });
-        let inputs = inputs.iter_from(position.file).take(files.end.saturating_sub(position.file));
-        let codes = reader::read_with(repository, inputs, settings, index.clone(), position);
+        let shares_before = shares_before_files(&inputs, files.end);
+        let finished_files = FinishedFiles::default();
+        index.set_progress(Progress { skipped, items, accepted, finished_files });
+
+        let remaining_inputs = inputs.iter_from(position.file).take(files.end.saturating_sub(position.file));
+        let rows = reader::read_rows(repository, remaining_inputs, settings, index.clone(), position);
         Ok(Self {
-            candidates: parser::parse_all(codes, benchmarks, Arc::clone(&excluded), settings),
+            events: parser::parse_all(rows, benchmarks, Arc::clone(&excluded), settings),
             excluded,
             left_out,
             settings: settings.clone(),
@@ -116,12 +125,12 @@ impl Collector {
             accepted,
             skipped,
             shares_before,
-            file: position.file,
-            finished: (0.0, 0),
+            current_file: position.file,
+            finished_files,
         })
     }
 
-    /// The rows that were no items, so far.
+    /// The rows so far that were skipped, and gave no item.
     pub fn skipped_rows(&self) -> SkippedRows {
         self.skipped
     }
@@ -131,71 +140,23 @@ impl Collector {
         self.next_index
     }
 
-    /// Rejects a function that duplicates an accepted one, and chooses the split of the others.
-    fn without_duplicates(&mut self, parsed: &mut ParsedFunction) -> anyhow::Result<Result<(), Box<Rejection>>> {
-        let (index, item) = (&self.index, self.next_index + self.left_out);
-        if self.settings.is_enabled(Reason::Duplicate)
-            && index.claim(Kind::Fingerprint, short(parsed.hashes.fingerprint), item)?.is_some()
-        {
-            return Ok(Err(parsed.reject(Reason::Duplicate, "an earlier function has the same code and context")));
-        }
-        let Some(Similarity { signature, shape }) = &parsed.hashes.similarity else { return Ok(Ok(())) };
-        let bands = self.near_duplicates.bands(signature)?;
-        let neighbours = self.near_duplicates.neighbours(signature, &bands, item)?;
-        let closest = neighbours.iter().map(|it| it.similarity).max_by(f64::total_cmp);
-        if let Some((similarity, _)) = closest.zip(self.settings.near_duplicates).filter(|(it, limit)| it >= limit) {
-            let message = format!("similarity of about {similarity:.2} to an earlier function");
-            return Ok(Err(parsed.reject(Reason::NearDuplicate, &message)));
-        }
-        let mut split = None;
-        let is_collected = parsed.source.raw.collected.is_some() && self.settings.validation.is_none();
-        if parsed.source.raw.ancestor.is_some() || is_collected {
-            // A sample has its split, and so has a record of `collect`.
-            split = Some(parsed.function.validation);
-        } else if let Some(share) = self.settings.validation {
-            let shapes = index.list(Kind::Shape, short(*shape))?;
-            let first = shapes.before(item).next();
-            let same_shape = first.map(|first| self.near_duplicates.split_of(first)).transpose()?.flatten();
-            split = splits::choose(&neighbours, same_shape, *shape, share);
-            if split.is_some() && first.is_none() {
-                index.append(shapes, item);
-            }
-        }
-        self.near_duplicates.add(signature, bands, item, split);
-        if self.settings.validation.is_some() && split.is_none() {
-            let message = "both splits of --validation have functions that are similar to this one";
-            return Ok(Err(parsed.reject(Reason::NearDuplicate, message)));
-        }
-        parsed.function.validation = split == Some(true);
-        Ok(Ok(()))
-    }
-
-    fn tell_progress(&self) {
-        let Self { skipped, next_index: items, accepted, finished, .. } = *self;
-        self.index.set_progress(Progress { skipped, items, accepted, finished });
-    }
-
-    /// The next item or finished function.
+    /// Returns the next item or finished function. Returns `None` at the end of the input, and at `--max-functions`.
     pub(crate) fn find_next(&mut self) -> Result<Option<Found>, Failure> {
         if self.settings.max_functions.is_some_and(|max| self.accepted >= max) {
             return Ok(None);
         }
-        while let Some(parsed) = self.candidates.next().transpose()? {
-            let found = match parsed {
-                Parsed::Candidate(candidate, secrets) => self.item_of(candidate, &secrets)?,
-                Parsed::Finished(function) => self.note_finished(function)?,
-                Parsed::Skipped(rows) => {
+
+        while let Some(event) = self.events.next().transpose()? {
+            let found = match event {
+                ParserEvent::Candidate(candidate, secrets) => self.item_of(candidate, &secrets)?,
+                ParserEvent::Finished(function) => self.note_finished(function)?,
+                ParserEvent::Skipped(rows) => {
                     self.skipped += rows;
-                    self.tell_progress();
+                    self.publish_progress();
                     None
                 }
-                Parsed::Reached(position) => {
-                    let Self { next_index: items, left_out, accepted, skipped, .. } = *self;
-                    self.index.offer(Checkpoint { position, items, left_out, accepted, skipped })?;
-                    if std::mem::replace(&mut self.file, position.file) != position.file {
-                        self.finished = (self.shares_before[position.file], items);
-                    }
-                    self.tell_progress();
+                ParserEvent::Reached(position) => {
+                    self.note_position(position)?;
                     None
                 }
             };
@@ -206,40 +167,146 @@ impl Collector {
         Ok(None)
     }
 
-    /// `None` for a function whose rejection a run of `--exclude` has already.
+    /// Makes an item of a candidate. Returns `None` if the function is rejected here, and an earlier run in `--exclude`
+    /// has stored that rejection already.
     fn item_of(&mut self, candidate: Candidate, secrets: &KnownSecrets) -> anyhow::Result<Option<Found>> {
-        let (outcome, hashes) = match candidate {
-            Ok(mut parsed) => {
-                let (outcome, hashes) = match self.without_duplicates(&mut parsed)? {
-                    Ok(()) => (limited(parsed.function), Some(parsed.hashes)),
-                    Err(rejection) => (Err(rejection), None),
-                };
-                let outcome = outcome.map_err(|rejection| secrets.mask(rejection, &self.settings));
-                let is_stored = outcome.as_ref().is_err_and(|rejection| self.excluded.has_rejection(rejection));
-                if is_stored && self.settings.has_current_rules() {
-                    self.left_out += 1;
-                    return Ok(None);
-                }
-                (outcome, hashes)
-            }
-            Err(rejection) => (Err(rejection), None),
+        let mut parsed = match candidate {
+            Ok(parsed) => parsed,
+            Err(rejection) => return Ok(Some(self.numbered(Err(rejection), None))),
         };
 
+        let (outcome, hashes) = match self.compare_with_earlier(&mut parsed)? {
+            None => (reject_if_too_large(parsed.function), Some(parsed.hashes)),
+            Some(rejection) => (Err(rejection), None),
+        };
+        let outcome = outcome.map_err(|rejection| secrets.mask(rejection, &self.settings));
+
+        let was_rejected_before = outcome.as_ref().is_err_and(|rejection| self.excluded.has_rejection(rejection));
+        if was_rejected_before && self.settings.has_current_rules() {
+            self.left_out += 1;
+            return Ok(None);
+        }
+        Ok(Some(self.numbered(outcome, hashes)))
+    }
+
+    /// Gives an outcome the next number.
+    fn numbered(&mut self, outcome: Result<Function, Box<Rejection>>, hashes: Option<Hashes>) -> Found {
         let index = self.next_index;
         self.next_index += 1;
         self.accepted += u64::from(outcome.is_ok());
-        Ok(Some(Found::Item(Item { index, outcome }, hashes)))
+        Found::Item(Item { index, outcome }, hashes)
     }
 
-    /// Adds a finished function to the index, as a new run would. `None` if it is a copy itself.
+    /// Adds a function that an earlier run has finished to the index, so that its copies are rejected as they would be
+    /// without `--exclude`. Returns `None` if the function is a copy itself.
     fn note_finished(&mut self, mut function: Box<ParsedFunction>) -> anyhow::Result<Option<Found>> {
         if !self.settings.has_current_rules() {
             return Ok(None);
         }
-        let is_original = self.without_duplicates(&mut function)?.is_ok();
+
+        let is_original = self.compare_with_earlier(&mut function)?.is_none();
         self.left_out += 1;
         Ok(is_original.then_some(Found::Finished(self.left_out, function)))
     }
+
+    /// Offers the index a checkpoint at a position that the parser has reached, and updates the progress.
+    fn note_position(&mut self, position: Position) -> anyhow::Result<()> {
+        let Self { next_index: items, left_out, accepted, skipped, .. } = *self;
+        self.index.offer(Checkpoint { position, items, left_out, accepted, skipped })?;
+
+        if position.file != self.current_file {
+            self.current_file = position.file;
+            self.finished_files = FinishedFiles { share: self.shares_before[position.file], items };
+        }
+        self.publish_progress();
+        Ok(())
+    }
+
+    fn publish_progress(&self) {
+        let Self { skipped, next_index: items, accepted, finished_files, .. } = *self;
+        self.index.set_progress(Progress { skipped, items, accepted, finished_files });
+    }
+
+    /// Compares a function with the earlier ones, adds it to the index, and sets its split. Returns a rejection if the
+    /// function is a duplicate, or fits into neither split.
+    fn compare_with_earlier(&mut self, parsed: &mut ParsedFunction) -> anyhow::Result<Option<Box<Rejection>>> {
+        // The index numbers the functions that are left out too.
+        let number = self.next_index + self.left_out;
+
+        if self.settings.is_enabled(Reason::Duplicate) {
+            let earlier_copy = self.index.claim(Kind::Fingerprint, short(parsed.hashes.fingerprint), number)?;
+            if earlier_copy.is_some() {
+                return Ok(Some(parsed.reject(Reason::Duplicate, "an earlier function has the same code and context")));
+            }
+        }
+
+        let Some(Similarity { signature, shape }) = &parsed.hashes.similarity else { return Ok(None) };
+        let bands = self.near_duplicates.bands(signature)?;
+        let neighbours = self.near_duplicates.neighbours(signature, &bands, number)?;
+        if let Some(limit) = self.settings.near_duplicates
+            && let Some(similarity) = highest_similarity(&neighbours)
+            && similarity >= limit
+        {
+            let message = format!("similarity of about {similarity:.2} to an earlier function");
+            return Ok(Some(parsed.reject(Reason::NearDuplicate, &message)));
+        }
+
+        let split = self.choose_split(parsed, *shape, &neighbours, number)?;
+        self.near_duplicates.add(signature, bands, number, split);
+        if self.settings.validation.is_some() && split.is_none() {
+            let message = "both splits of --validation have functions that are similar to this one";
+            return Ok(Some(parsed.reject(Reason::NearDuplicate, message)));
+        }
+        parsed.function.validation = split == Some(DatasetSplit::Validation);
+        Ok(None)
+    }
+
+    /// Chooses the split of the function that has this `number` in the index. Returns `None` if the run has no splits,
+    /// or if both splits have similar functions.
+    fn choose_split(
+        &mut self,
+        parsed: &ParsedFunction,
+        shape: Fingerprint,
+        neighbours: &[Neighbour],
+        number: u64,
+    ) -> anyhow::Result<Option<DatasetSplit>> {
+        // A sample keeps its split. A record of `collect` does too, unless `--validation` asks for new splits.
+        let raw = &parsed.source.raw;
+        let is_record_with_split = raw.collected.is_some() && self.settings.validation.is_none();
+        if raw.ancestor.is_some() || is_record_with_split {
+            return Ok(Some(DatasetSplit::validation_if(parsed.function.validation)));
+        }
+        let Some(share) = self.settings.validation else { return Ok(None) };
+
+        let functions_of_shape = self.index.list(Kind::Shape, short(shape))?;
+        let first_of_shape = functions_of_shape.before(number).next();
+        let split_of_shape = match first_of_shape {
+            Some(first) => self.near_duplicates.split_of(first)?,
+            None => None,
+        };
+
+        let similar_functions = neighbours.iter().filter(|neighbour| neighbour.similarity >= splits::MIN_SIMILARITY);
+        let related_splits = similar_functions.filter_map(|neighbour| neighbour.split).chain(split_of_shape);
+        let split = splits::choose(related_splits, shape, share);
+        if split.is_some() && first_of_shape.is_none() {
+            self.index.append(functions_of_shape, number);
+        }
+        Ok(split)
+    }
+}
+
+/// Returns for each of the first `count` inputs which share of their bytes comes before it.
+fn shares_before_files(inputs: &Inputs, count: usize) -> Vec<f64> {
+    let sizes = || inputs.iter().take(count).map(|input| input.size_bytes());
+    let total_bytes = sizes().sum::<u64>().max(1) as f64;
+
+    let mut shares = Vec::new();
+    let mut share = 0.0;
+    for bytes in sizes() {
+        shares.push(share);
+        share += bytes as f64 / total_bytes;
+    }
+    shares
 }
 
 impl Iterator for Collector {
@@ -252,7 +319,7 @@ impl Iterator for Collector {
                 Ok(Found::Item(item, _)) => return Some(Ok(item)),
                 Ok(Found::Finished(..)) => {}
                 Err(failure) => {
-                    self.candidates = Box::new(std::iter::empty());
+                    self.events = Box::new(std::iter::empty());
                     return Some(Err(failure));
                 }
             }

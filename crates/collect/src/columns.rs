@@ -7,7 +7,7 @@ use tables::Columns;
 
 use super::{CollectSettings, ancestor, collected};
 
-/// The default name of a column, and its other names. They count if there is no column with the default name.
+/// The default name of a column, and its other names. Another name counts only if no column has the default name.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
     ("content", &["code", "func_code_string", "whole_func_string", "text"]),
     ("id", &["hexsha", "blob_id"]),
@@ -61,54 +61,76 @@ const OTHER_NAMES: [(&str, &[&str]); 7] = [
     (VENDORED, &["metadata.is_vendor", "meta.is_vendor"]),
 ];
 
+/// The column with the programming language of a row.
 pub(super) const LANGUAGE: &str = "language";
+/// The column that marks a file as a copy from another project.
 pub(super) const VENDORED: &str = "is_vendor";
-/// The id of a file at Software Heritage, and its encoding.
+/// The column with the id of a file at Software Heritage.
 pub(super) const BLOB_ID: &str = "blob_id";
+/// The column with the encoding of a file at Software Heritage.
 pub(super) const BLOB_ENCODING: &str = "src_encoding";
 
-/// Columns with the name of a repository, and with the path of a file in it.
-const REPOSITORY: [&str; 2] = ["repo_name", "max_stars_repo_name"];
-const PATH: [&str; 2] = ["path", "max_stars_repo_path"];
+// The next three lists have the *origin columns*, which say where code comes from. They are always copied to `meta`,
+// under the name that they have in the row. Each list begins with the default name.
 
+/// Columns with the name of a repository.
+const REPOSITORY: [&str; 2] = ["repo_name", "max_stars_repo_name"];
+/// Columns with the path of a file in its repository.
+const PATH: [&str; 2] = ["path", "max_stars_repo_path"];
 /// Columns with the licence of a row.
 pub(super) const LICENSE: [&str; 4] = ["license", "licenses", "max_stars_repo_licenses", "detected_licenses"];
+
+/// A path or the name of a repository is ignored if it is longer than this.
+const MAX_PATH_BYTES: usize = 4096;
 
 fn other_names(column: &str) -> &'static [&'static str] {
     OTHER_NAMES.iter().find(|(name, _)| *name == column).map_or(&[], |(_, others)| others)
 }
 
-/// The name under which a row has this column. `has` says whether it has a column.
-pub(super) fn name_of(column: &str, has: impl Fn(&str) -> bool) -> &str {
-    let other = || other_names(column).iter().copied().find(|name| has(name));
-    if has(column) { column } else { other().unwrap_or(column) }
+/// Returns the name under which a row or table has this column. If it lacks the column, returns `column` itself.
+pub(super) fn name_of(column: &str, has_column: impl Fn(&str) -> bool) -> &str {
+    if has_column(column) {
+        return column;
+    }
+    other_names(column).iter().copied().find(|name| has_column(name)).unwrap_or(column)
 }
 
-/// The value of a column, which may have another name in the row.
-pub(super) fn value_of<'a>(columns: &'a Columns, name: &str) -> Option<&'a Value> {
-    let value = |name: &str| columns.get(name).filter(|value| !value.is_null());
-    value(name_of(name, |name| value(name).is_some()))
+/// Returns the value of a column, which may have another name in the row. A null counts as no value.
+pub(super) fn value_of<'a>(row: &'a Columns, column: &str) -> Option<&'a Value> {
+    let value_named = |name: &str| row.get(name).filter(|value| !value.is_null());
+    let name_in_row = name_of(column, |name| value_named(name).is_some());
+    value_named(name_in_row)
 }
 
-/// The licence, repository and path, if the row has them only under a name that is not copied as it is.
-pub(super) fn other_origin(columns: &Columns) -> impl Iterator<Item = (&'static str, &Value)> {
-    let is_copied = |name| [&LICENSE[..], &REPOSITORY, &PATH].iter().any(|names| names.contains(&name));
-    let is_elsewhere = move |name: &&'static str| !is_copied(name_of(name, |name| columns.contains_key(name)));
-    let names = [LICENSE[0], REPOSITORY[0], PATH[0]].into_iter().filter(is_elsewhere);
-    names.filter_map(|name| Some((name, value_of(columns, name)?)))
+/// Returns the licence, the repository and the path, as far as the row has them outside the origin columns. Each value
+/// comes with its default name. For example, the value in `metadata.license` comes with `license`.
+pub(super) fn origin_under_other_names(row: &Columns) -> impl Iterator<Item = (&'static str, &Value)> {
+    [LICENSE[0], REPOSITORY[0], PATH[0]].into_iter().filter_map(|default_name| {
+        let name_in_row = name_of(default_name, |name| row.contains_key(name));
+        if is_origin_column(name_in_row) {
+            return None;
+        }
+        Some((default_name, value_of(row, default_name)?))
+    })
+}
+
+fn is_origin_column(name: &str) -> bool {
+    LICENSE.contains(&name) || REPOSITORY.contains(&name) || PATH.contains(&name)
+}
+
+/// Returns the repository that the `meta` of a row names, and the path in it.
+pub(super) fn repository_and_path(meta: &Meta) -> Option<(&str, &str)> {
+    let text_in = |columns: [&str; 2]| {
+        let text = columns.iter().find_map(|name| meta.get(*name)?.as_str())?;
+        let is_usable = !text.is_empty() && text.len() <= MAX_PATH_BYTES;
+        is_usable.then_some(text)
+    };
+    Some((text_in(REPOSITORY)?, text_in(PATH)?))
 }
 
 impl CollectSettings {
-    /// How tables are read. A row need not have all of the columns.
+    /// Returns the options with which the tables of the input are read.
     pub(super) fn table_options(&self) -> tables::Options {
-        let mut columns = vec![self.content_column.as_str(), &self.id_column, &self.license_column, "import_code"];
-        columns.extend(self.kept_columns().chain([LANGUAGE, VENDORED, BLOB_ID, BLOB_ENCODING]));
-        columns.extend(ancestor::SAMPLE_COLUMNS.into_iter().filter(|_| self.derive > 0));
-        columns.extend(collected::COLUMNS.into_iter().filter(|_| collected::are_read(self)));
-        let others: Vec<&str> = columns.iter().flat_map(|column| other_names(column)).copied().collect();
-        columns.extend(others);
-        columns.sort_unstable();
-        columns.dedup();
         let content = self.content_column.as_str();
         tables::Options {
             synonyms: OTHER_NAMES.iter().map(|(name, others)| [&[*name], *others].concat()).collect(),
@@ -116,22 +138,31 @@ impl CollectSettings {
             list_columns: &["import_code", "license", "licenses", "max_stars_repo_licenses", "detected_licenses"],
             max_row_bytes: self.max_line_bytes,
             repairs_text: false,
-            ..tables::Options::new(&columns)
+            ..tables::Options::new(&self.columns_to_read())
         }
     }
 
-    /// The columns to copy to `meta`. Those that say where code comes from are always copied.
+    /// Lists every column that this run may use, under all its names. A row need not have all of them.
+    fn columns_to_read(&self) -> Vec<&str> {
+        let mut columns = vec![self.content_column.as_str(), &self.id_column, &self.license_column, "import_code"];
+        columns.extend(self.kept_columns());
+        columns.extend([LANGUAGE, VENDORED, BLOB_ID, BLOB_ENCODING]);
+        if self.derive > 0 {
+            columns.extend(ancestor::SAMPLE_COLUMNS);
+        }
+        if collected::are_read(self) {
+            columns.extend(collected::COLUMNS);
+        }
+
+        let synonyms: Vec<&str> = columns.iter().flat_map(|column| other_names(column)).copied().collect();
+        columns.extend(synonyms);
+        columns.sort_unstable();
+        columns.dedup();
+        columns
+    }
+
+    /// Lists the columns to copy to `meta`: those of `--keep-columns`, and the origin columns.
     pub(super) fn kept_columns(&self) -> impl Iterator<Item = &str> {
         self.keep_columns.iter().map(String::as_str).chain(LICENSE).chain(REPOSITORY).chain(PATH)
     }
-}
-
-/// Longer paths are ignored.
-const MAX_PATH_BYTES: usize = 4096;
-
-/// The repository that a row names, and the path in it.
-pub(super) fn origin(meta: &Meta) -> Option<(&str, &str)> {
-    let is_usable = |text: &&str| !text.is_empty() && text.len() <= MAX_PATH_BYTES;
-    let text = |names: [&str; 2]| names.iter().find_map(|name| meta.get(*name)?.as_str()).filter(is_usable);
-    Some((text(REPOSITORY)?, text(PATH)?))
 }

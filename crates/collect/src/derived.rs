@@ -1,6 +1,6 @@
-//! Gives derived and mended functions the checks of collected ones.
+//! Checks the functions that a model has derived or mended, in the same way as collected functions.
 //!
-//! worker-exec hands this check to the review's machine, so the crate `review` does not depend on this one.
+//! worker-exec passes [`function_in`] to the crate `review` as a value, so that `review` does not depend on this crate.
 
 use std::path::PathBuf;
 
@@ -15,46 +15,60 @@ use super::{
     entry::LocatedCode,
     index::Kind,
     location::SourceLocation,
-    near_duplicates::{self, MinHashIndex},
-    parsed::{short, without_secret},
+    near_duplicates::{self, MinHashIndex, highest_similarity},
+    parsed::{Problem, reject_if_secret, short},
     secrets::{self, KnownSecrets},
 };
 
-/// The function `name` of a program that a model has written.
+/// Collects the function `name` from a program that a model has written.
 ///
 /// # Errors
-/// The reason why a collector would reject it, and a sentence.
+/// The reason why a collector would reject the function, and a sentence that explains it.
 pub fn function_in(program: &str, name: &str, imports: &[String]) -> Result<Function, (Reason, String)> {
     let settings = CollectSettings { imports: imports.to_vec(), ..CollectSettings::default() };
     let raw = RawCode { content: program.to_owned(), ..RawCode::default() };
     let code = LocatedCode { location: SourceLocation::of_file("answer"), code: Ok(raw), repository: None };
-    let of_file = secrets::values_in(program, &settings);
-    let candidates = candidates_of(code, &of_file, &Benchmarks::default(), &settings);
-    let mut problem = (Reason::NoFunction, "no function".to_owned());
-    for candidate in candidates.map_err(|failure| (Reason::Unreadable, failure.to_string()))? {
-        match without_secret(candidate, &settings) {
+    let secrets = secrets::values_in(program, &settings);
+    let candidates = candidates_of(code, &secrets, &Benchmarks::default(), &settings)
+        .map_err(|failure| (Reason::Unreadable, failure.to_string()))?;
+
+    let mut reason = Reason::NoFunction;
+    let mut sentence = "no function".to_owned();
+    for candidate in candidates {
+        match reject_if_secret(candidate, &settings) {
             Ok(parsed) if parsed.function.name == name => return Ok(Function { calls: Vec::new(), ..parsed.function }),
-            // A helper need not make a sample itself, but the fault of the function itself counts most.
-            Err(rejection) if problem.0 == Reason::NoFunction || rejection.record["name"] == name => {
-                let Rejection { reason, detail, .. } = *KnownSecrets::of_file(&of_file).mask(rejection, &settings);
-                let sentence = detail.split_once(": ").map_or(&*detail, |(_, sentence)| sentence);
-                problem = (reason, sentence.split(Rejection::FLAG_HINT).next().unwrap_or_default().to_owned());
+            // A rejected helper does no harm. The first rejection is reported, unless a later one names the function.
+            Err(rejection) if reason == Reason::NoFunction || rejection.record["name"] == name => {
+                let masked = KnownSecrets::of_file(&secrets).mask(rejection, &settings);
+                reason = masked.reason;
+                sentence = sentence_in(&masked.detail).to_owned();
             }
             _ => {}
         }
     }
-    Err(problem)
+    Err((reason, sentence))
 }
 
-/// Equal for programs that a collector takes for duplicates. `None` if the run keeps those.
+/// Returns the detail of a rejection without the position at its start, and without the hint at a flag at its end.
+fn sentence_in(detail: &str) -> &str {
+    let after_position = detail.split_once(": ").map_or(detail, |(_, rest)| rest);
+    after_position.split(Rejection::FLAG_HINT).next().unwrap_or_default()
+}
+
+/// Returns a hash that is equal for programs that a collector takes for duplicates. Returns `None` if the run keeps
+/// duplicates.
 pub fn duplicate_key(program: &str, run: &Identity) -> Option<u64> {
     let without_screens = Vec::deserialize(run.settings().get("without_screens")?).ok()?;
     let settings = CollectSettings { without_screens, ..CollectSettings::default() };
-    let function = python::CanonicalFunction::of_program(program).filter(|_| settings.is_enabled(Reason::Duplicate))?;
+    if !settings.is_enabled(Reason::Duplicate) {
+        return None;
+    }
+
+    let function = python::CanonicalFunction::of_program(program)?;
     Some(short(function.duplicate_key()))
 }
 
-/// Compares derived functions with the benchmarks, and with those of earlier items.
+/// Compares derived functions with the benchmarks, and with the derived functions of earlier items.
 pub struct Comparer {
     settings: CollectSettings,
     benchmarks: Benchmarks,
@@ -63,7 +77,7 @@ pub struct Comparer {
 }
 
 impl Comparer {
-    /// Compares as the settings of this run say.
+    /// Makes a comparer with the settings of this run.
     ///
     /// # Errors
     /// A benchmark cannot be read.
@@ -75,16 +89,18 @@ impl Comparer {
             #[serde(default)]
             commits: Commits,
         }
+
         let Stored { near_duplicates, without_screens, commits } = run.read_as()?;
-        let files = run.settings().get("decontaminate").and_then(|files| InputIdentity::deserialize(files).ok());
-        let files: Vec<PathBuf> = files.into_iter().flat_map(|it| it.arguments).map(Into::into).collect();
-        let (benchmarks, index) = (Benchmarks::read(&files, &commits)?, Index::default());
+        let benchmarks = Benchmarks::read(&benchmark_files_of(run), &commits)?;
+        let index = Index::default();
         let settings = CollectSettings { near_duplicates, without_screens, ..CollectSettings::default() };
         Ok(Self { settings, benchmarks, near_duplicates: MinHashIndex::new(index.clone()), index })
     }
 
-    /// Says why the program of an item is rejected, or else remembers it. One that is not `is_accepted` otherwise is only
-    /// compared with the benchmarks. Items must come in order, but may come again.
+    /// Says why the program of an item is rejected, or else remembers the program.
+    ///
+    /// `is_accepted` says that the program has passed all other checks. If it has not, it is only compared with the
+    /// benchmarks. Items must come in order, but may come again.
     ///
     /// # Errors
     /// The index cannot be read.
@@ -99,27 +115,44 @@ impl Comparer {
             return Ok(None);
         };
         let fingerprint = functions.last().map_or(hashes.structure, python::CanonicalFunction::fingerprint);
+
         if let Some(overlap) = self.benchmarks.overlap(&hashes, || functions) {
             return Ok(Some((Reason::Contaminated, overlap.detail)));
         }
         if !is_accepted {
             return Ok(None);
         }
-        if self.settings.is_enabled(Reason::Duplicate)
-            && self.index.claim(Kind::Fingerprint, short(fingerprint), item)?.is_some()
-        {
-            return Ok(Some((Reason::Duplicate, "an earlier derived function differs only in its names".into())));
+
+        if self.settings.is_enabled(Reason::Duplicate) {
+            let earlier_copy = self.index.claim(Kind::Fingerprint, short(fingerprint), item)?;
+            if earlier_copy.is_some() {
+                return Ok(Some((Reason::Duplicate, "an earlier derived function differs only in its names".into())));
+            }
         }
+        self.check_near_duplicates(item, &hashes.code_words)
+    }
+
+    /// With `--near-duplicates`, rejects a program that is too similar to an earlier one, or else remembers it.
+    fn check_near_duplicates(&mut self, item: u64, code_words: &[u64]) -> anyhow::Result<Option<Problem>> {
         let Some(limit) = self.settings.near_duplicates else { return Ok(None) };
-        let signature = near_duplicates::signature(&hashes.code_words);
+
+        let signature = near_duplicates::signature(code_words);
         let bands = self.near_duplicates.bands(&signature)?;
-        let similarities =
-            self.near_duplicates.neighbours(&signature, &bands, item)?.into_iter().map(|it| it.similarity);
-        if let Some(similarity) = similarities.max_by(f64::total_cmp).filter(|it| *it >= limit) {
+        let neighbours = self.near_duplicates.neighbours(&signature, &bands, item)?;
+        if let Some(similarity) = highest_similarity(&neighbours)
+            && similarity >= limit
+        {
             let message = format!("similarity of about {similarity:.2} to an earlier derived function");
             return Ok(Some((Reason::NearDuplicate, message)));
         }
+
         self.near_duplicates.add(&signature, bands, item, None);
         Ok(None)
     }
+}
+
+/// Returns the arguments of a run's `--decontaminate`.
+fn benchmark_files_of(run: &Identity) -> Vec<PathBuf> {
+    let stored = run.settings().get("decontaminate").and_then(|value| InputIdentity::deserialize(value).ok());
+    stored.into_iter().flat_map(|identity| identity.arguments).map(PathBuf::from).collect()
 }

@@ -1,4 +1,4 @@
-//! Identifies files by their bytes, whatever their time or folder.
+//! Identifies files by a hash of their bytes, so that they are recognised after they were touched or moved.
 
 use std::{fs::File, io, os::unix::fs::FileExt as _};
 
@@ -7,23 +7,30 @@ use serde::{Deserialize, Serialize};
 
 use super::{Input, Inputs};
 
-/// Each part of a run reads this much at its start. In a larger input, large files are only sampled.
+/// An input up to this size is hashed whole, which each part of a run does at its start. In a larger input, large files
+/// are *sampled*: only some blocks of them are read.
 const MAX_WHOLE_INPUT_BYTES: u64 = 4 << 30;
+
+/// How many blocks of a sampled file are read.
 const SAMPLED_BLOCKS: u64 = 64;
 const BLOCK_BYTES: usize = 64 << 10;
-/// A thread takes so many files at once.
+
+/// A thread takes this many files at once.
 const FILES_PER_JOB: usize = 64;
+
+/// The start of a file's BLAKE3 hash.
+type ShortHash = [u8; 8];
 
 /// What a run remembers of an input file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileDigest {
-    /// Its name in ids.
+    /// The name that the file has in ids.
     pub name: String,
     /// Its size.
     pub bytes: u64,
     /// A hash of its bytes or its ETag, and of the licence that its folders give it.
     pub hash: String,
-    /// If only blocks of it were read: its modification time, in seconds since 1970.
+    /// Its modification time, in seconds since 1970. It is stored only if the hash does not cover the whole file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sampled_at: Option<i64>,
 }
@@ -32,61 +39,94 @@ pub struct FileDigest {
 #[derive(Clone, Debug, Default)]
 pub struct Digests {
     inputs: Inputs,
-    hashes: Vec<[u8; 8]>,
+    /// One hash for each input.
+    hashes: Vec<ShortHash>,
 }
 
 impl Digests {
+    /// Hashes all inputs.
+    ///
     /// # Errors
     /// A file cannot be read.
     pub(super) fn of(inputs: &Inputs, threads: usize) -> Result<Self, Failure> {
-        let (mut files, mut hashes) = (inputs.iter(), Vec::with_capacity(inputs.len()));
-        let next_job = || Some(Vec::from_iter(files.by_ref().take(FILES_PER_JOB))).filter(|job| !job.is_empty());
-        let of_files = |files: Vec<Input>| files.iter().map(|file| hash_of(file, inputs)).collect();
-        let take = |more: Result<Vec<_>, Failure>| more.map(|more| hashes.extend(more));
-        parallel::for_each_in_order_on(Some(threads), next_job, of_files, take)?;
+        let mut files = inputs.iter();
+        let mut hashes = Vec::with_capacity(inputs.len());
+
+        let next_job = || {
+            let job = Vec::from_iter(files.by_ref().take(FILES_PER_JOB));
+            if job.is_empty() { None } else { Some(job) }
+        };
+        let hash_job = |job: Vec<Input>| job.iter().map(|file| hash_of(file, inputs)).collect();
+        let keep_hashes = |job_hashes: Result<Vec<ShortHash>, Failure>| {
+            hashes.extend(job_hashes?);
+            Ok::<(), Failure>(())
+        };
+        parallel::for_each_in_order_on(Some(threads), next_job, hash_job, keep_hashes)?;
+
         Ok(Self { inputs: inputs.clone(), hashes })
     }
 
-    /// In the order of the files.
+    /// Returns the digests in the order of the files.
     pub fn iter(&self) -> impl Iterator<Item = FileDigest> {
-        self.inputs.iter().zip(&self.hashes).map(|(input, hash)| FileDigest {
-            bytes: input.size_bytes(),
-            hash: format!("{:016x}", u64::from_be_bytes(*hash)),
-            sampled_at: input.version.filter(|_| is_sampled(&input, &self.inputs)).map(|version| version.modified.0),
-            name: input.name,
+        self.inputs.iter().zip(&self.hashes).map(|(input, hash)| {
+            let modified_s = input.version.map(|version| version.modified_s);
+            FileDigest {
+                bytes: input.size_bytes(),
+                hash: format!("{:016x}", u64::from_be_bytes(*hash)),
+                sampled_at: if is_sampled(&input, &self.inputs) { modified_s } else { None },
+                name: input.name,
+            }
         })
     }
 }
 
-fn is_sampled(input: &Input, all: &Inputs) -> bool {
-    all.bytes() > MAX_WHOLE_INPUT_BYTES && input.size_bytes() > SAMPLED_BLOCKS * BLOCK_BYTES as u64
+fn is_sampled(input: &Input, all_inputs: &Inputs) -> bool {
+    all_inputs.bytes() > MAX_WHOLE_INPUT_BYTES && input.size_bytes() > SAMPLED_BLOCKS * BLOCK_BYTES as u64
 }
 
-fn hash_of(input: &Input, all: &Inputs) -> Result<[u8; 8], Failure> {
+fn hash_of(input: &Input, all_inputs: &Inputs) -> Result<ShortHash, Failure> {
     let mut hasher = blake3::Hasher::new();
-    let read = match &input.object {
-        Some(object) => hasher.update_reader(object.version.as_bytes()).map(drop),
-        // It is a broken link, or stdin.
-        None if input.version.is_none() => Ok(()),
-        None if is_sampled(input, all) => add_blocks(input, &mut hasher),
-        None => input.open().and_then(|file| hasher.update_reader(file).map(drop)),
-    };
-    // The reader rejects a file that it may not read.
-    if let Some(error) = read.err().filter(|error| error.kind() != io::ErrorKind::PermissionDenied) {
+
+    // Missing permission does not end the run, because the reader rejects such a file later.
+    if let Err(error) = hash_content(input, all_inputs, &mut hasher)
+        && error.kind() != io::ErrorKind::PermissionDenied
+    {
         return Err(input.unavailable(&error));
     }
-    // A later commit is as true of unchanged files, so only the licence counts.
+
+    // Of the file's origin, only the licence counts. The commit does not, because a later one has the same file.
     let license = input.origin.as_ref().and_then(|origin| origin.license.as_deref());
-    let hash = hasher.update(license.unwrap_or_default().as_bytes()).finalize();
-    Ok(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"))
+    hasher.update(license.unwrap_or_default().as_bytes());
+
+    Ok(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }
 
-/// The blocks are spread evenly, from the file's first byte to its last.
-fn add_blocks(input: &Input, hasher: &mut blake3::Hasher) -> io::Result<()> {
+fn hash_content(input: &Input, all_inputs: &Inputs, hasher: &mut blake3::Hasher) -> io::Result<()> {
+    if let Some(object) = &input.object {
+        hasher.update(object.version.as_bytes());
+        return Ok(());
+    }
+
+    // A broken link and stdin have no version, and nothing to hash.
+    if input.version.is_none() {
+        return Ok(());
+    }
+
+    if is_sampled(input, all_inputs) {
+        return hash_blocks(input, hasher);
+    }
+    hasher.update_reader(input.open()?)?;
+    Ok(())
+}
+
+/// Hashes blocks that are spread evenly from the file's first byte to its last.
+fn hash_blocks(input: &Input, hasher: &mut blake3::Hasher) -> io::Result<()> {
     let file = File::open(&input.path)?;
+    let last_offset = input.size_bytes() - BLOCK_BYTES as u64;
+
     let mut block = vec![0; BLOCK_BYTES];
     for number in 0..SAMPLED_BLOCKS {
-        file.read_exact_at(&mut block, (input.size_bytes() - BLOCK_BYTES as u64) * number / (SAMPLED_BLOCKS - 1))?;
+        file.read_exact_at(&mut block, last_offset * number / (SAMPLED_BLOCKS - 1))?;
         hasher.update(&block);
     }
     Ok(())

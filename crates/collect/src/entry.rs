@@ -2,43 +2,56 @@
 
 use records::{SkippedRows, json_size};
 
-use super::{CollectSettings, location::SourceLocation, repository::RepositoryPath, row::Code};
+use super::{CollectSettings, location::SourceLocation, repository::RepositoryPath, row::CodeOrRejection};
 
-/// A row or Python file.
-#[derive(Clone, Debug)]
-pub(super) struct LocatedCode {
-    pub location: SourceLocation,
-    pub code: Code,
-    /// Where the code can find other files of its repository. Only if the settings need them.
-    pub repository: Option<RepositoryPath>,
-}
+/// A row counts as at least this size towards the limits on memory.
+pub(super) const MIN_ROW_BYTES: usize = 1 << 10;
 
-/// What the reader has found next.
-pub(super) enum Entry {
+/// The entries of one row or Python file. A notebook has several if some of its cells are rejected.
+pub(super) type RowEntries = Vec<RowEntry>;
+
+/// A piece of raw code, or the note that a row was skipped.
+pub(super) enum RowEntry {
     Code(Box<LocatedCode>),
     Skipped(SkippedRows),
 }
 
-impl Entry {
-    pub fn code(&self) -> Option<&Code> {
-        if let Self::Code(located) = self { Some(&located.code) } else { None }
+/// The raw code of a row or Python file, and where it is in the input.
+#[derive(Clone, Debug)]
+pub(super) struct LocatedCode {
+    pub location: SourceLocation,
+    pub code: CodeOrRejection,
+    /// The code's place in its repository. `None` unless functions may use code from other files.
+    pub repository: Option<RepositoryPath>,
+}
+
+impl RowEntry {
+    pub fn code(&self) -> Option<&CodeOrRejection> {
+        match self {
+            Self::Code(located) => Some(&located.code),
+            Self::Skipped(_) => None,
+        }
     }
 
-    /// Approximate size.
+    /// Returns the approximate size in memory.
     pub fn size_bytes(&self) -> usize {
-        let size =
-            |code: &Code| code.as_ref().map_or_else(|it| json_size::of_value(&it.record), |raw| raw.content.len());
-        self.code().map_or(0, size)
+        match self.code() {
+            Some(Ok(raw)) => raw.content.len(),
+            Some(Err(rejection)) => json_size::of_value(&rejection.record),
+            None => 0,
+        }
     }
 }
 
 /// Whether `--sample` selects an id. This depends on seed and id alone, so it stays the same when the input grows.
 pub(super) fn is_sampled(id: &str, settings: &CollectSettings) -> bool {
     let Some(fraction) = settings.sample else { return true };
+
     let mut hasher = blake3::Hasher::new();
     hasher.update(&settings.seed.to_le_bytes()).update(id.as_bytes());
     let mut bytes = [0; 8];
     hasher.finalize_xof().fill(&mut bytes);
+
     // 53 bits fit into a float exactly. The position is below 1, so a fraction of 1.0 selects everything.
     let position = (u64::from_le_bytes(bytes) >> 11) as f64 / (1u64 << 53) as f64;
     position < fraction

@@ -1,4 +1,6 @@
-use std::{io::Write, path::PathBuf};
+//! The command `case2code collect --explain`, which prints what each function needs from its module.
+
+use std::{io::Write, iter, path::PathBuf};
 
 use anyhow::Context as _;
 use python::{
@@ -9,11 +11,20 @@ use python::{
 use runtime::error::Failure;
 
 use super::{
-    CollectSettings, Input,
-    entry::{Entry, LocatedCode},
+    CollectSettings, Index, Input,
+    entry::{LocatedCode, RowEntry},
+    location::Position,
     reader,
     repository::RepositoryPath,
 };
+
+/// What is printed about one function.
+struct FunctionDecision {
+    definition: Definition,
+    dependencies: Dependencies,
+    /// Whether other files of the repository define the names that the module lacks.
+    is_found_in_repository: bool,
+}
 
 /// Runs `case2code collect --explain PATH…`: writes a line of JSON for every function, with the names that it
 /// reads and the lines that it needs.
@@ -24,104 +35,160 @@ use super::{
 /// # Errors
 /// The input cannot be read, or the output cannot be written.
 pub fn explain(arguments: &[PathBuf], settings: &CollectSettings, out: &mut dyn Write) -> Result<(), Failure> {
-    let (inputs, imports) = (Input::discover(arguments, settings)?, settings.allowed_imports());
-    let files = reader::repository_of(&inputs, settings);
+    let inputs = Input::discover(arguments, settings)?;
+    let imports = settings.allowed_imports();
+    let repository = reader::repository_of(&inputs, settings);
+
     for input in inputs.iter() {
         let path = input.display_path();
         let rows =
-            reader::read_with(files.clone(), std::iter::once(input), settings, Default::default(), Default::default());
-        for entry in
-            rows.flat_map(|row| row.map_or_else(|it| vec![Err(it)], |(row, _)| row.into_iter().map(Ok).collect()))
-        {
-            let Entry::Code(located) = entry? else { continue };
-            let LocatedCode { location, code, repository } = *located;
-            let Ok(code) = code.inspect_err(|rejection| tracing::warn!("{}", rejection.detail)) else { continue };
-            let path = if location.row.is_some() { &code.id } else { &path };
-            let source = python::normalize(&code.content);
-            let write = |module: &Module| write_decisions(path, module, &imports, repository.as_ref(), out);
-            match python::with_module_for(&source, &imports, write) {
-                Ok(written) => written?,
-                Err(error) => tracing::warn!("{}", location.syntax_error_detail(&error, 0)),
+            reader::read_rows(repository.clone(), iter::once(input), settings, Index::default(), Position::default());
+        for row in rows {
+            for entry in row?.entries {
+                if let RowEntry::Code(located) = entry {
+                    explain_code(*located, &path, &imports, out)?;
+                }
             }
         }
     }
     Ok(out.flush().context("writing decisions")?)
 }
 
-fn write_decisions(
-    path: &str,
+/// Explains the functions of one row or file. Code that cannot be read or parsed gives only a warning.
+fn explain_code(
+    located: LocatedCode,
+    file_path: &str,
+    imports: &AllowedImports,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let LocatedCode { location, code, repository } = located;
+    let raw = match code {
+        Ok(raw) => raw,
+        Err(rejection) => {
+            tracing::warn!("{}", rejection.detail);
+            return Ok(());
+        }
+    };
+    let path = if location.row.is_some() { &raw.id } else { file_path };
+
+    let decide = |module: &Module| decisions_in(module, imports, repository.as_ref());
+    match python::with_module_for(&python::normalize(&raw.content), imports, decide) {
+        Ok(decisions) => {
+            for decision in decisions? {
+                decision.write(path, out).context("writing decisions")?;
+            }
+        }
+        Err(error) => tracing::warn!("{}", location.syntax_error_detail(&error, 0)),
+    }
+    Ok(())
+}
+
+/// Decides on the functions and methods of a module, in the order of their lines.
+fn decisions_in(
     module: &Module,
     imports: &AllowedImports,
     repository: Option<&RepositoryPath>,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    let list =
-        |texts: &[String]| format!("[{}]", texts.iter().map(|text| json_ascii(text)).collect::<Vec<_>>().join(", "));
+) -> Result<Vec<FunctionDecision>, Failure> {
     let bindings = module.bindings(imports);
-    let mut decisions = of_methods(module, imports, repository)?;
+    let mut decisions = decisions_on_methods(module, imports, repository)?;
+
     for definition in module.definitions() {
         let dependencies = bindings.needs(&definition, usize::MAX);
-        let repository = repository.filter(|_| !dependencies.missing.is_empty());
-        let context = repository.map(|it| it.context_of(module, &definition)).transpose()?.flatten();
-        decisions.push((definition, dependencies, context.is_some()));
+        let is_found_in_repository = match repository {
+            Some(file) if !dependencies.missing.is_empty() => file.context_of(module, &definition)?.is_some(),
+            _ => false,
+        };
+        decisions.push(FunctionDecision { definition, dependencies, is_found_in_repository });
     }
-    decisions.sort_by_key(|(definition, ..)| definition.line);
-    for (definition, dependencies, is_found) in decisions {
+
+    decisions.sort_by_key(|decision| decision.definition.line);
+    Ok(decisions)
+}
+
+/// Decides on the methods that need no object. Only `--collect broad` takes them.
+fn decisions_on_methods(
+    module: &Module,
+    imports: &AllowedImports,
+    repository: Option<&RepositoryPath>,
+) -> Result<Vec<FunctionDecision>, Failure> {
+    if !imports.is_broad {
+        return Ok(Vec::new());
+    }
+    let outline = Outline::of(module);
+    let names = RepositoryFile::new(module, imports);
+
+    let mut decisions = Vec::new();
+    for method in outline.functions.iter().filter(|found| outline.is_independent(found)) {
+        if let Ok(extract) = Extract::of(&outline, method) {
+            decisions.extend(decision_on_method(&extract, module, &names, imports, repository)?);
+        }
+    }
+    Ok(decisions)
+}
+
+/// Decides on a method as if it were a function at the end of its module. Returns `None` if it is not valid there.
+fn decision_on_method(
+    extract: &Extract,
+    module: &Module,
+    names: &RepositoryFile,
+    imports: &AllowedImports,
+    repository: Option<&RepositoryPath>,
+) -> Result<Option<FunctionDecision>, Failure> {
+    let written = extract.write(names, Annotations::All);
+    let extended_source = format!("{}\n{}", module.source, written.source);
+    let decided = python::with_module_for(&extended_source, imports, |extended| {
+        let definition = extended.definitions().pop()?;
+        Some((extended.bindings(imports).needs(&definition, usize::MAX), definition))
+    });
+    let Ok(Some((mut dependencies, mut definition))) = decided else { return Ok(None) };
+
+    // Replace the appended lines by the original ones. The method's line comes first, and then those of what it uses.
+    let original_lines = extract.lines();
+    let last_line_of_module = module.source.lines().count();
+    definition.line = original_lines[0];
+    dependencies.free.retain(|name| !written.names.contains(name));
+    dependencies.context_lines.retain(|line| *line as usize <= last_line_of_module);
+    dependencies.context_lines.extend(&original_lines[1..]);
+    dependencies.context_lines.sort_unstable();
+
+    let mut is_found_in_repository = false;
+    if let Some(file) = repository
+        && !dependencies.missing.is_empty()
+    {
+        let search = ContextSearch {
+            path: &file.path,
+            function: &definition.name,
+            own_names: &written.names,
+            code: &written.source,
+            annotations: None,
+        };
+        is_found_in_repository = search.context(&written.reads, &|path| file.load(path))?.is_some();
+    }
+    Ok(Some(FunctionDecision { definition, dependencies, is_found_in_repository }))
+}
+
+impl FunctionDecision {
+    /// Writes the decision as a line of JSON.
+    fn write(&self, path: &str, out: &mut dyn Write) -> std::io::Result<()> {
+        let Self { definition, dependencies, is_found_in_repository } = self;
         let reasons: Vec<String> = definition.reasons.iter().map(ToString::to_string).collect();
-        let found = if is_found { r#", "found_in_repository": true"# } else { "" };
+        let found = if *is_found_in_repository { r#", "found_in_repository": true"# } else { "" };
+
         writeln!(
             out,
             r#"{{"path": {}, "line": {}, "name": {}, "reasons": {}, "free": {}, "missing": {}, "closure": {:?}{found}}}"#,
             json_ascii(path),
             definition.line,
             json_ascii(&definition.name),
-            list(&reasons),
-            list(&dependencies.free),
-            list(&dependencies.missing),
+            json_list(&reasons),
+            json_list(&dependencies.free),
+            json_list(&dependencies.missing),
             dependencies.context_lines,
-        ).context("writing decisions")?;
+        )
     }
-    Ok(())
 }
 
-/// Decides on each independent method as if it were a function at the end of its module. The flag says whether the
-/// repository has what it lacks.
-fn of_methods(
-    module: &Module,
-    imports: &AllowedImports,
-    repository: Option<&RepositoryPath>,
-) -> Result<Vec<(Definition, Dependencies, bool)>, Failure> {
-    let outline = Outline::of(module);
-    let file = RepositoryFile::new(module, imports);
-    let methods = outline.functions.iter().filter(|found| imports.is_broad && outline.is_independent(found));
-    let mut decisions = Vec::new();
-    for extract in methods.filter_map(|method| Extract::of(&outline, method).ok()) {
-        let written = extract.write(&file, Annotations::All);
-        let decide = |longer: &Module| {
-            let definition = longer.definitions().pop()?;
-            Some((longer.bindings(imports).needs(&definition, usize::MAX), definition))
-        };
-        let decided = python::with_module_for(&format!("{}\n{}", module.source, written.source), imports, decide);
-        let Ok(Some((mut dependencies, mut definition))) = decided else { continue };
-        let lines = extract.lines();
-        let last_line = module.source.lines().count();
-        definition.line = lines[0];
-        dependencies.free.retain(|name| !written.names.contains(name));
-        dependencies.context_lines.retain(|line| *line as usize <= last_line);
-        dependencies.context_lines.extend(&lines[1..]);
-        dependencies.context_lines.sort_unstable();
-        let mut is_found = false;
-        if let Some(own) = repository.filter(|_| !dependencies.missing.is_empty()) {
-            let search = ContextSearch {
-                path: &own.path,
-                function: &definition.name,
-                own_names: &written.names,
-                code: &written.source,
-                annotations: None,
-            };
-            is_found = search.context(&written.reads, &|path| own.load(path))?.is_some();
-        }
-        decisions.push((definition, dependencies, is_found));
-    }
-    Ok(decisions)
+fn json_list(texts: &[String]) -> String {
+    let quoted: Vec<_> = texts.iter().map(|text| json_ascii(text)).collect();
+    format!("[{}]", quoted.join(", "))
 }

@@ -1,6 +1,7 @@
-//! Checks the functions of which a plain copy cannot run. They leave their class, and lose what they do not need.
+//! Checks the functions of which a plain copy cannot run, such as methods.
 //!
-//! The result is a program of its own, and passes the same checks as a plain copy.
+//! Such a function is *extracted*: it is written anew at the top level, without its class and without the code that it
+//! does not need. The result is a program of its own, and must pass the same checks as a plain copy.
 
 use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
 
@@ -13,18 +14,29 @@ use runtime::error::Failure;
 
 use super::{
     CollectProfile,
-    checker::{Checked, FunctionChecker},
+    checker::{CheckResult, FunctionChecker},
     parsed::Problem,
 };
 
-/// A function may be rejected for these because of code that it does not need.
+/// A plain copy may be rejected for these reasons because of code that it does not need. Extraction is tried then.
 const REASONS_OF_CONTEXT: [Reason; 5] =
     [Reason::UndefinedGlobal, Reason::ContextTooLong, Reason::ReadsOutside, Reason::ChangedGlobal, Reason::TooLong];
 
+/// Extracts and checks the functions of one module.
 pub(super) struct Extractor<'m, 'a> {
     checker: &'m FunctionChecker<'m, 'a>,
     outline: &'m Outline<'m, 'a>,
+    /// The names that the module defines. They are found when they are first needed.
     file: OnceCell<Arc<RepositoryFile>>,
+}
+
+/// Why a function is extracted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ExtractionCause {
+    /// A plain copy was rejected.
+    CopyRejected,
+    /// The function cannot have a plain copy, for example because it is a method.
+    NoCopy,
 }
 
 impl<'m, 'a> Extractor<'m, 'a> {
@@ -32,125 +44,191 @@ impl<'m, 'a> Extractor<'m, 'a> {
         Self { checker, outline, file: OnceCell::new() }
     }
 
-    /// `copy` is the result for a plain copy, if the function can have one.
+    /// Returns the final result for a function. `checked_copy` is the result for a plain copy, if it can have one.
     ///
     /// # Errors
     /// Another file of the repository cannot be read.
-    pub fn check(&self, found: &FoundFunction<'a>, copy: Option<Checked>) -> Result<Checked, Failure> {
-        let takes_all = self.checker.settings.collect == CollectProfile::Broad;
-        Ok(match copy {
-            Some(Ok(accepted)) => Ok(accepted),
-            Some(Err(problem)) if !takes_all || !REASONS_OF_CONTEXT.contains(&problem.0) => Err(problem),
-            Some(Err(problem)) => self.extract(found, true)?.or(Err(problem)),
-            _ if let Some(problem) = found.basic_problem() => Err(problem),
-            _ if takes_all => self.extract(found, false)?,
-            _ if found.is_method() => Err((Reason::NeedsSelf, "only --collect broad takes methods".into())),
-            _ => Err((Reason::NestedDef, "only --collect broad takes a function inside another statement".into())),
-        })
-    }
-
-    /// Whether it is a method that counts as a function.
-    pub fn is_independent(&self, found: &FoundFunction) -> bool {
-        self.checker.settings.collect == CollectProfile::Broad && self.outline.is_independent(found)
-    }
-
-    /// The code for the record of a rejection.
-    pub fn source_of(&self, found: &FoundFunction<'a>) -> String {
-        let extract = self.is_independent(found).then(|| Extract::of(self.outline, found).ok()).flatten();
-        extract.map_or_else(|| self.outline.source_of(found), |extract| extract.function_source(self.file()))
-    }
-
-    /// Whether the context has the method's class. A prompt would show that class, and with it the answer.
-    fn has_own_class(&self, found: &FoundFunction, function: &Function) -> bool {
-        let class = self.outline.class_of(found).filter(|class| function.context.contains(class));
-        class.is_some_and(|class| python::with_module(&function.context, |module| module.binds(class)) == Ok(true))
-    }
-
-    fn file(&self) -> &Arc<RepositoryFile> {
-        let FunctionChecker { settings, module, header_lines, repository, .. } = *self.checker;
-        self.file.get_or_init(|| {
-            let shared = repository.filter(|_| header_lines == 0).and_then(|repository| repository.add_parsed(module));
-            shared.unwrap_or_else(|| Arc::new(RepositoryFile::new(module, &settings.allowed_imports())))
-        })
-    }
-
-    fn screened(&self, found: &FoundFunction<'a>) -> Result<Extract<'m, 'a>, Problem> {
-        let settings = self.checker.settings;
-        let extract = Extract::of(self.outline, found)?;
-        // The values of further packages have methods of their own.
-        let applies = |(reason, _): &Problem| {
-            !self.is_independent(found)
-                && settings.is_enabled(*reason)
-                && (*reason != Reason::CallsObject || settings.imports.is_empty())
-        };
-        if self.outline.class_of(found).is_some_and(|class| extract.reads().contains(class)) {
-            return Err(needs_class());
+    pub fn check(&self, found: &FoundFunction<'a>, checked_copy: Option<CheckResult>) -> Result<CheckResult, Failure> {
+        match checked_copy {
+            Some(Err((reason, message))) if self.may_extract() && REASONS_OF_CONTEXT.contains(&reason) => {
+                // If extraction fails too, the problem of the plain copy is reported.
+                let extracted = self.extract(found, ExtractionCause::CopyRejected)?;
+                Ok(extracted.or(Err((reason, message))))
+            }
+            Some(checked) => Ok(checked),
+            None => self.check_without_copy(found),
         }
-        extract.failed_screens().into_iter().find(applies).map_or(Ok(extract), Err)
     }
 
-    /// Checks the function without its optional annotations first, because most functions already fail that check.
-    fn extract(&self, found: &FoundFunction<'a>, has_failed: bool) -> Result<Checked, Failure> {
-        let extract = match self.screened(found) {
+    fn check_without_copy(&self, found: &FoundFunction<'a>) -> Result<CheckResult, Failure> {
+        if let Some(problem) = found.basic_problem() {
+            return Ok(Err(problem));
+        }
+        if self.may_extract() {
+            return self.extract(found, ExtractionCause::NoCopy);
+        }
+
+        Ok(Err(if found.is_method() {
+            (Reason::NeedsSelf, "only --collect broad takes methods".into())
+        } else {
+            (Reason::NestedDef, "only --collect broad takes a function inside another statement".into())
+        }))
+    }
+
+    fn may_extract(&self) -> bool {
+        self.checker.settings.collect == CollectProfile::Broad
+    }
+
+    /// Whether this is a method that needs no object, and so counts as a function.
+    pub fn is_independent(&self, found: &FoundFunction) -> bool {
+        self.may_extract() && self.outline.is_independent(found)
+    }
+
+    /// Returns the code that the rejection of a function shows.
+    pub fn source_of(&self, found: &FoundFunction<'a>) -> String {
+        if self.is_independent(found)
+            && let Ok(extract) = Extract::of(self.outline, found)
+        {
+            return extract.function_source(self.file());
+        }
+        self.outline.source_of(found)
+    }
+
+    /// Extracts a function and checks it. It keeps its optional annotations if it is accepted with them.
+    fn extract(&self, found: &FoundFunction<'a>, cause: ExtractionCause) -> Result<CheckResult, Failure> {
+        let extract = match self.screened_extract(found) {
             Ok(extract) => extract,
             Err(problem) => return Ok(Err(problem)),
         };
-        let lean = self.check_extract(found, &extract, Annotations::Needed)?;
-        if lean.is_err() || has_failed && !extract.uses_members() || !extract.has_optional_annotations(self.file()) {
-            return Ok(lean);
+
+        // The check without optional annotations comes first, because most functions already fail it.
+        let with_needed_annotations = self.check_extract(found, &extract, Annotations::Needed)?;
+        if with_needed_annotations.is_err() {
+            return Ok(with_needed_annotations);
         }
-        Ok(self.check_extract(found, &extract, Annotations::All)?.or(lean))
+
+        let has_failed_with_annotations = cause == ExtractionCause::CopyRejected && !extract.uses_members();
+        if has_failed_with_annotations || !extract.has_optional_annotations(self.file()) {
+            return Ok(with_needed_annotations);
+        }
+        let with_all_annotations = self.check_extract(found, &extract, Annotations::All)?;
+        Ok(with_all_annotations.or(with_needed_annotations))
     }
 
+    /// Takes a function out of its surroundings, and runs the checks that need no context.
+    fn screened_extract(&self, found: &FoundFunction<'a>) -> Result<Extract<'m, 'a>, Problem> {
+        let extract = Extract::of(self.outline, found)?;
+
+        let reads_own_class = self.outline.class_of(found).is_some_and(|class| extract.reads().contains(class));
+        if reads_own_class {
+            return Err(needs_class());
+        }
+
+        for (reason, message) in extract.failed_screens() {
+            if self.applies_screen(reason, found) {
+                return Err((reason, message));
+            }
+        }
+        Ok(extract)
+    }
+
+    /// Whether a function is rejected if it fails the optional check with this reason.
+    fn applies_screen(&self, reason: Reason, found: &FoundFunction) -> bool {
+        let settings = self.checker.settings;
+
+        // With `--imports`, an unknown method may belong to a value of one of those packages.
+        let is_excused_by_imports = reason == Reason::CallsObject && !settings.imports.is_empty();
+        !self.is_independent(found) && settings.is_enabled(reason) && !is_excused_by_imports
+    }
+
+    /// Writes an extracted function with its context, and checks that program.
     fn check_extract(
         &self,
         found: &FoundFunction,
         extract: &Extract,
         annotations: Annotations,
-    ) -> Result<Checked, Failure> {
+    ) -> Result<CheckResult, Failure> {
         let written = extract.write(self.file(), annotations);
-        let repository = self.checker.repository;
-        let path = repository.map_or("", |own| &own.path);
-        let load = |other: &str| match repository {
-            _ if other == path => Ok(Some(Arc::clone(self.file()))),
-            Some(repository) => repository.load(other),
-            None => Ok(None),
-        };
         let search = ContextSearch {
-            path,
+            path: self.own_path(),
             function: &written.names[0],
             own_names: &written.names,
             code: &written.source,
             annotations: Some(annotations),
         };
-        let Some(context) = search.context(&written.reads, &load)? else {
-            return Ok(Err(self.undefined(&written.reads)));
+        let Some(context) = search.context(&written.reads, &|path| self.load(path))? else {
+            return Ok(Err(self.undefined_names(&written.reads)));
         };
-        let checked = self.checker.check_program(&(context + &written.source));
-        Ok(match checked {
-            Some(Ok((function, _))) if self.has_own_class(found, &function) => Err(needs_class()),
-            Some(Ok(_))
-                if self.checker.settings.is_enabled(Reason::ChangedGlobal) && self.outline.is_changed(found) =>
-            {
-                Err((Reason::ChangedGlobal, format!("the module changes `{}` after its definition", found.name)))
-            }
-            Some(Ok((mut function, hashes))) => {
-                let (extraction, arguments) = extract.describe(&written);
-                function.extraction = (extraction != Extraction::default()).then(|| Box::new(extraction));
-                function.calls.extend((!arguments.is_empty()).then_some(KnownCall::hint(arguments)));
-                Ok((function, hashes))
-            }
-            Some(rejected) => rejected,
-            None => Err((Reason::SyntaxError, "is not valid Python at the top level".into())),
-        })
+
+        let (mut function, hashes) = match self.checker.check_program(&(context + &written.source)) {
+            Some(Ok(accepted)) => accepted,
+            Some(Err(problem)) => return Ok(Err(problem)),
+            None => return Ok(Err((Reason::SyntaxError, "is not valid Python at the top level".into()))),
+        };
+        if let Err(problem) = self.check_against_module(found, &function) {
+            return Ok(Err(problem));
+        }
+
+        let (extraction, hinted_arguments) = extract.describe(&written);
+        function.extraction = (extraction != Extraction::default()).then(|| Box::new(extraction));
+        if !hinted_arguments.is_empty() {
+            function.calls.push(KnownCall::hint(hinted_arguments));
+        }
+        Ok(Ok((function, hashes)))
     }
 
-    fn undefined(&self, reads: &BTreeSet<&str>) -> Problem {
+    /// Runs the checks of an extracted function that need to know the module from which it comes.
+    fn check_against_module(&self, found: &FoundFunction, function: &Function) -> Result<(), Problem> {
+        if self.has_own_class_in_context(found, function) {
+            return Err(needs_class());
+        }
+        if self.checker.settings.is_enabled(Reason::ChangedGlobal) && self.outline.is_changed(found) {
+            return Err((Reason::ChangedGlobal, format!("the module changes `{}` after its definition", found.name)));
+        }
+        Ok(())
+    }
+
+    /// Whether the context of a method defines its class. A prompt would show that class, and with it the answer.
+    fn has_own_class_in_context(&self, found: &FoundFunction, function: &Function) -> bool {
+        let Some(class) = self.outline.class_of(found) else { return false };
+        function.context.contains(class)
+            && python::with_module(&function.context, |context| context.binds(class)) == Ok(true)
+    }
+
+    /// Describes the problem of a function for which no context was found.
+    fn undefined_names(&self, reads: &BTreeSet<&str>) -> Problem {
         let names: Vec<&str> = reads.iter().copied().filter(|name| !self.file().is_standard(name)).collect();
-        (
-            Reason::UndefinedGlobal,
-            format!("reads {}{}", names.join(", "), self.checker.hint(self.file().flag_for(&names))),
-        )
+        let hint = self.checker.flag_hint(self.file().flag_for(&names));
+        (Reason::UndefinedGlobal, format!("reads {}{hint}", names.join(", ")))
+    }
+
+    /// The path of the module in its repository. It is empty without a repository.
+    fn own_path(&self) -> &str {
+        self.checker.repository.map_or("", |file| &file.path)
+    }
+
+    /// Returns the names in a file from which the context may take code.
+    fn load(&self, path: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
+        if path == self.own_path() {
+            return Ok(Some(Arc::clone(self.file())));
+        }
+        match self.checker.repository {
+            Some(file) => file.load(path),
+            None => Ok(None),
+        }
+    }
+
+    fn file(&self) -> &Arc<RepositoryFile> {
+        let FunctionChecker { settings, module, header_lines, repository, .. } = *self.checker;
+        self.file.get_or_init(|| {
+            // With a header of imports, the module differs from the file that the repository has.
+            if header_lines == 0
+                && let Some(shared) = repository.and_then(|file| file.add_parsed(module))
+            {
+                return shared;
+            }
+            Arc::new(RepositoryFile::new(module, &settings.allowed_imports()))
+        })
     }
 }
 

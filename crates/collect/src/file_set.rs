@@ -1,6 +1,8 @@
-//! The Python files or the notebooks of a repository, by their paths. The input may have ten million, so only hashes of the paths are kept.
+//! Finds the Python files or the notebooks of a repository by their paths, and knows the sizes of their folders.
+//!
+//! The input may have ten million files, so only hashes of the paths are kept.
 
-use std::{hash::BuildHasher as _, ops::Range, path};
+use std::{cmp::Reverse, hash::BuildHasher as _, ops::Range, path};
 
 use foldhash::{HashMap, quality::FixedState};
 
@@ -9,102 +11,158 @@ use super::{Input, Inputs, input::InputKind};
 /// For the size of a folder, each file counts as at least this.
 const MIN_FILE_BYTES: u64 = 4 << 10;
 
-/// Files are known by their positions here.
+const ALL_POSITIONS: Range<u32> = 0..u32::MAX;
+
+/// Stored as bytes, because a `u64` would add padding to each [`PathEntry`].
+type PathHash = [u8; 8];
+
+/// Where the files of a set are stored. The *position* of a file is its index in this list.
 #[derive(Debug)]
-pub(super) enum Files {
-    /// Those of one kind among the inputs.
+pub(super) enum FileStorage {
+    /// The inputs that are of this kind.
     Inputs(Inputs, InputKind),
-    /// The paths and the source code of rows.
-    Texts(Vec<(String, String)>),
+    /// Rows of a table, each of which holds a file.
+    Rows(Vec<FileInRow>),
 }
 
+/// The file that a row of a table holds.
+#[derive(Debug)]
+pub(super) struct FileInRow {
+    pub path: String,
+    pub source: String,
+}
+
+/// Files that can be found by their paths.
 #[derive(Debug)]
 pub(super) struct FileSet {
-    pub files: Files,
-    /// The hash of each path with the position of its file, in order.
-    by_path: Vec<([u8; 8], u32)>,
-    /// By the hashes of their paths.
-    folders: HashMap<[u8; 8], Folder>,
+    pub storage: FileStorage,
+    /// Sorted by hash.
+    paths: Vec<PathEntry>,
+    /// Every folder above a file, by the hash of its path.
+    folders: HashMap<PathHash, FolderExtent>,
 }
 
 #[derive(Debug)]
-struct Folder {
+struct PathEntry {
+    hash: PathHash,
+    position: u32,
+}
+
+/// The files in a folder and below it.
+#[derive(Debug)]
+struct FolderExtent {
     bytes: u64,
-    /// All its files are among these.
+    /// This range has all of the folder's files, and may have others too.
     positions: Range<u32>,
 }
 
+struct StoredFile {
+    position: u32,
+    path: String,
+    bytes: u64,
+}
+
 impl FileSet {
-    /// Of files with the same path, the last one counts.
-    pub fn new(files: Files) -> Self {
-        let mut by_path = Vec::from_iter(files.paths(0..u32::MAX).map(|(position, path, _)| (hash(&path), position)));
-        by_path.sort_unstable_by_key(|(hash, position)| (*hash, std::cmp::Reverse(*position)));
-        let count = by_path.len();
-        by_path.dedup_by_key(|(hash, _)| *hash);
-        let has_repeated_paths = by_path.len() < count;
-        let mut set = Self { files, by_path, folders: HashMap::default() };
-        let mut folders = HashMap::<_, Folder>::default();
-        for (position, path, bytes) in set.files.paths(0..u32::MAX) {
-            if has_repeated_paths && set.position(&path) != Some(position as usize) {
-                continue;
-            }
-            for folder in folders_of(&path) {
-                let folder = folders.entry(hash(folder)).or_insert(Folder { bytes: 0, positions: position..position });
-                folder.bytes += bytes.max(MIN_FILE_BYTES);
-                folder.positions.end = position + 1;
-            }
-        }
-        set.folders = folders;
+    /// Indexes the files. If several have the same path, the last one counts.
+    pub fn new(storage: FileStorage) -> Self {
+        let entry_of = |file: StoredFile| PathEntry { hash: hash(&file.path), position: file.position };
+        let mut paths = Vec::from_iter(storage.files_at(ALL_POSITIONS).map(entry_of));
+        let file_count = paths.len();
+        paths.sort_unstable_by_key(|entry| (entry.hash, Reverse(entry.position)));
+        paths.dedup_by_key(|entry| entry.hash);
+        let has_repeated_paths = paths.len() < file_count;
+
+        let mut set = Self { storage, paths, folders: HashMap::default() };
+        set.folders = set.measure_folders(has_repeated_paths);
         set
     }
 
+    fn measure_folders(&self, has_repeated_paths: bool) -> HashMap<PathHash, FolderExtent> {
+        let mut folders = HashMap::default();
+        for StoredFile { position, path, bytes } in self.storage.files_at(ALL_POSITIONS) {
+            let is_replaced_by_later_file = has_repeated_paths && self.position(&path) != Some(position as usize);
+            if is_replaced_by_later_file {
+                continue;
+            }
+
+            for folder in folders_of(&path) {
+                let empty = FolderExtent { bytes: 0, positions: position..position };
+                let extent = folders.entry(hash(folder)).or_insert(empty);
+                extent.bytes += bytes.max(MIN_FILE_BYTES);
+                extent.positions.end = position + 1;
+            }
+        }
+        folders
+    }
+
+    /// Returns the position of the file with this path.
     pub fn position(&self, path: &str) -> Option<usize> {
-        let at = self.by_path.binary_search_by_key(&hash(path), |(hash, _)| *hash).ok()?;
-        Some(self.by_path[at].1 as usize)
+        let index = self.paths.binary_search_by_key(&hash(path), |entry| entry.hash).ok()?;
+        Some(self.paths[index].position as usize)
     }
 
-    /// The size of the files in a folder and below it. 0 if there are none. `folder` ends in `/`, or is empty.
+    pub fn contains(&self, path: &str) -> bool {
+        self.position(path).is_some()
+    }
+
+    /// Returns the size of the files in a folder and below it, or 0 if there are none. `folder` ends in `/`, or is empty.
     pub fn folder_bytes(&self, folder: &str) -> u64 {
-        self.folders.get(&hash(folder)).map_or(0, |folder| folder.bytes)
+        self.folders.get(&hash(folder)).map_or(0, |extent| extent.bytes)
     }
 
-    /// The paths of these files, in order.
+    /// Returns the sorted paths of the files in a folder and below it.
     pub fn paths_below(&self, folder: &str) -> Vec<String> {
-        let positions = self.folders.get(&hash(folder)).map_or(0..0, |folder| folder.positions.clone());
-        let paths = self.files.paths(positions).map(|(_, path, _)| path);
-        let mut paths = Vec::from_iter(paths.filter(|path| path.starts_with(folder)));
+        let positions = self.folders.get(&hash(folder)).map_or(0..0, |extent| extent.positions.clone());
+        let paths_in_range = self.storage.files_at(positions).map(|file| file.path);
+
+        let mut paths = Vec::from_iter(paths_in_range.filter(|path| path.starts_with(folder)));
         paths.sort_unstable();
         paths.dedup();
         paths
     }
 }
 
-impl Files {
-    /// The position, the path and the size of each file among these.
-    fn paths(&self, positions: Range<u32>) -> Box<dyn Iterator<Item = (u32, String, u64)> + '_> {
+impl FileStorage {
+    pub fn empty() -> Self {
+        Self::Rows(Vec::new())
+    }
+
+    fn files_at(&self, positions: Range<u32>) -> Box<dyn Iterator<Item = StoredFile> + '_> {
         let first = positions.start as usize;
         match self {
             Self::Inputs(inputs, kind) => {
-                let files = positions.zip(inputs.iter_from(first)).filter(|(_, input)| input.kind == *kind);
-                Box::new(files.map(|(position, input)| (position, path_of(&input), input.size_bytes())))
+                let inputs_of_kind = positions.zip(inputs.iter_from(first)).filter(|(_, input)| input.kind == *kind);
+                Box::new(inputs_of_kind.map(|(position, input)| StoredFile {
+                    position,
+                    path: path_of(&input),
+                    bytes: input.size_bytes(),
+                }))
             }
-            Self::Texts(texts) => {
-                Box::new(positions.zip(&texts[first..]).map(|(at, (path, text))| (at, path.clone(), text.len() as u64)))
-            }
+            Self::Rows(rows) => Box::new(positions.zip(&rows[first..]).map(|(position, row)| StoredFile {
+                position,
+                path: row.path.clone(),
+                bytes: row.source.len() as u64,
+            })),
         }
     }
 }
 
-fn hash(path: &str) -> [u8; 8] {
+fn hash(path: &str) -> PathHash {
     FixedState::default().hash_one(path).to_le_bytes()
 }
 
-/// The folders above a file, each with its `/`, from the nearest to the empty path.
+/// Lists the folders above a file, the nearest first. For `a/b/c.py`, they are `a/b/`, `a/` and the empty path.
 pub(super) fn folders_of(path: &str) -> impl Iterator<Item = &str> {
-    path.rmatch_indices('/').map(|(at, _)| &path[..=at]).chain([""])
+    path.rmatch_indices('/').map(|(slash, _)| &path[..=slash]).chain([""])
 }
 
-/// The absolute path or URL of an input.
+/// Like [`folders_of`], but ends at the root of the file's repository. `depth` says how far that root is above the
+/// file's own folder, if this is known.
+pub(super) fn folders_in_repository(path: &str, depth: Option<usize>) -> impl Iterator<Item = &str> {
+    folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1))
+}
+
+/// Returns the absolute path or the URL of an input.
 pub(super) fn path_of(input: &Input) -> String {
     match &input.object {
         Some(object) => object.url.clone(),

@@ -1,4 +1,6 @@
-//! Gathers the secrets that the files of a repository name. They count in all of it, also beyond a project.
+//! Gathers the secrets, such as passwords and keys, that the files below a folder name.
+//!
+//! Any file of a repository may repeat a secret that another file names. So the folder is as large as the limit allows.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -6,92 +8,111 @@ use runtime::{error::Failure, parallel};
 
 use super::{
     CollectSettings,
-    file_set::{FileSet, folders_of},
+    file_set::{FileSet, folders_in_repository},
+    folder_cache::FolderCache,
     projects::{MAX_PROJECT_BYTES, threads_for},
     secrets::ProjectSecrets,
-    slots::Slots,
 };
 
-/// The secrets of one folder.
-#[derive(Debug, Default)]
-struct Gathered {
-    /// Those of the files that have been read so far. Empty once there are `all`.
-    by_file: HashMap<String, Vec<String>>,
-    all: Option<Arc<ProjectSecrets>>,
-}
-
+/// The secrets in the folders of one repository.
 #[derive(Debug)]
 pub(super) struct FolderSecrets {
     modules: Arc<FileSet>,
     notebooks: Arc<FileSet>,
-    folders: Slots<Gathered>,
+    cache: FolderCache<GatheredSecrets>,
+}
+
+/// What is known about the secrets below one folder.
+#[derive(Debug, Default)]
+struct GatheredSecrets {
+    /// The secrets of the files that have been read so far, by path. Empty once `complete` is set.
+    by_file: HashMap<String, Vec<String>>,
+    /// The secrets of all files, once somebody has asked for them.
+    complete: Option<Arc<ProjectSecrets>>,
 }
 
 impl FolderSecrets {
     pub fn new(modules: Arc<FileSet>, notebooks: Arc<FileSet>) -> Self {
-        Self { modules, notebooks, folders: Slots::default() }
+        Self { modules, notebooks, cache: FolderCache::default() }
     }
 
-    fn bytes(&self, folder: &str) -> u64 {
-        self.modules.folder_bytes(folder) + self.notebooks.folder_bytes(folder)
-    }
-
-    /// The largest folder around a file that is within the limit, at least without its notebooks. It is at most `depth`
-    /// folders above that of the file, where its repository ends.
+    /// Returns the folder whose secrets count for a file: the largest folder around it that is within the size limit, at
+    /// least without its notebooks. See [`folders_in_repository`] for `depth`.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
-        let largest_by = |bytes: &dyn Fn(&str) -> u64| {
-            let folders = folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1));
-            let sized = folders.map(|folder| (folder, bytes(folder)));
-            let fitting = sized.take_while(|(_, bytes)| *bytes <= MAX_PROJECT_BYTES);
-            fitting.reduce(|inner, outer| if outer.1 > inner.1 { outer } else { inner }).map(|(folder, _)| folder)
-        };
-        let roots = [largest_by(&|folder| self.bytes(folder)), largest_by(&|folder| self.modules.folder_bytes(folder))];
-        roots.into_iter().flatten().min_by_key(|root| root.len())
+        let with_notebooks = largest_folder(path, depth, |folder| self.bytes_with_notebooks(folder));
+        let without_notebooks = largest_folder(path, depth, |folder| self.modules.folder_bytes(folder));
+
+        // The shorter path is that of the outer folder.
+        [with_notebooks, without_notebooks].into_iter().flatten().min_by_key(|root| root.len())
     }
 
     /// Remembers the secrets of a file below `root`, so that [`Self::below`] need not read it again.
     pub fn add(&self, root: &str, path: &str, secrets: &[String]) {
-        let slot = self.folders.of(root, self.modules.folder_bytes(root));
-        let mut gathered = slot.lock();
-        if gathered.all.is_none() {
+        let cached = self.cache.value_of(root, self.modules.folder_bytes(root));
+        let mut gathered = cached.lock();
+        if gathered.complete.is_none() {
             gathered.by_file.insert(path.to_owned(), secrets.to_vec());
         }
     }
 
-    /// The secrets of all files below `root`. Notebooks are left out if the folder is too large with them.
+    /// Returns the secrets of all files below `root`. Notebooks are left out if the folder is too large with them.
     ///
     /// # Errors
-    /// Those of `read`, which returns the secrets of a file.
+    /// Those of `read_secrets`, which returns the secrets of a file.
     pub fn below(
         &self,
         root: &str,
         settings: &CollectSettings,
-        read: impl Fn(&str) -> Result<Vec<String>, Failure> + Sync,
+        read_secrets: impl Fn(&str) -> Result<Vec<String>, Failure> + Sync,
     ) -> Result<Arc<ProjectSecrets>, Failure> {
-        let slot = self.folders.of(root, self.modules.folder_bytes(root));
-        let gathered = &mut *slot.lock();
-        if let Some(all) = &gathered.all {
-            return Ok(Arc::clone(all));
+        let cached = self.cache.value_of(root, self.modules.folder_bytes(root));
+        let mut gathered = cached.lock();
+        if let Some(complete) = &gathered.complete {
+            return Ok(Arc::clone(complete));
         }
 
         let mut paths = self.modules.paths_below(root);
-        if self.bytes(root) <= MAX_PROJECT_BYTES {
+        if self.bytes_with_notebooks(root) <= MAX_PROJECT_BYTES {
             paths.extend(self.notebooks.paths_below(root));
         }
 
         let mut by_file = std::mem::take(&mut gathered.by_file);
-        let (mut values, mut missing) = (Vec::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut unread_paths = Vec::new();
         for path in &paths {
             match by_file.remove(path) {
                 Some(secrets) => values.extend(secrets),
-                None => missing.push(path.as_str()),
+                None => unread_paths.push(path.as_str()),
             }
         }
-        for secrets in parallel::map(threads_for(missing.len(), settings), missing, read) {
+        for secrets in parallel::map(threads_for(unread_paths.len(), settings), unread_paths, read_secrets) {
             values.extend(secrets?);
         }
 
-        let all = ProjectSecrets::new(values.iter().map(String::as_str));
-        Ok(Arc::clone(gathered.all.insert(Arc::new(all))))
+        let complete = Arc::new(ProjectSecrets::new(values.iter().map(String::as_str)));
+        gathered.complete = Some(Arc::clone(&complete));
+        Ok(complete)
     }
+
+    fn bytes_with_notebooks(&self, folder: &str) -> u64 {
+        self.modules.folder_bytes(folder) + self.notebooks.folder_bytes(folder)
+    }
+}
+
+/// Returns the largest folder around a file that is within the size limit. Of folders with the same size, the innermost
+/// one is chosen.
+fn largest_folder(path: &str, depth: Option<usize>, bytes_of: impl Fn(&str) -> u64) -> Option<&str> {
+    let mut largest = None;
+    let mut largest_bytes = 0;
+    for folder in folders_in_repository(path, depth) {
+        let bytes = bytes_of(folder);
+        if bytes > MAX_PROJECT_BYTES {
+            break;
+        }
+        if largest.is_none() || bytes > largest_bytes {
+            largest = Some(folder);
+            largest_bytes = bytes;
+        }
+    }
+    largest
 }

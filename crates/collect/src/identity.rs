@@ -1,17 +1,26 @@
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+//! Computes what collecting adds to the *identity* of a run: the settings and the files on which its output depends.
+//!
+//! A run can only be resumed with the same identity.
+
+use std::{fs, path::PathBuf};
 
 use remote::hub::Commits;
-use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
+use runtime::{error::Failure, format::ITEM_RULES};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    CollectSettings, Digests, Input, Inputs, benchmarks::tables_of, digests::FileDigest, excluded::parts_of,
-    input::FileVersion, settings::ItemRules,
+    CollectSettings, Digests, Input, Inputs,
+    benchmark_tables::{MatchedFolders, tables_of},
+    compat::file_times,
+    excluded::parts_of,
+    input::FileVersion,
+    settings::ItemRules,
 };
+
+/// What an identity hashes of one file. The *label* is its name, with further texts that must not change, such as an
+/// ETag or a hash of its bytes.
+type LabelAndVersion = (String, FileVersion);
 
 /// Identifies the input files of a run, which can only resume with the same ones.
 ///
@@ -32,7 +41,8 @@ pub struct InputIdentity {
 }
 
 impl InputIdentity {
-    /// The identity of `inputs`, which [`Input::discover`] found for `arguments`, and the digests that it rests on.
+    /// Returns the identity of the `inputs` that [`Input::discover`] found for `arguments`, and the digests from which it
+    /// was computed.
     ///
     /// # Errors
     /// [`Failure::Usage`] for stdin, which cannot be read again.
@@ -42,62 +52,48 @@ impl InputIdentity {
                 "stdin cannot be read a second time, so the run could not be resumed: give the input as a file";
             return Err(Failure::Usage(message.into()));
         }
-        if !settings.is_older() {
-            let digests = Digests::of(inputs, settings.threads())?;
-            return Ok((Self::of_digests(arguments, &digests), digests));
+
+        if settings.is_older() {
+            let versions = inputs.iter().map(file_times::label_and_version);
+            return Ok((Self::of_versions(arguments, versions), Digests::default()));
         }
-        let name_and_version = |input: Input| match &input.object {
-            Some(object) => {
-                let version = FileVersion { bytes: object.size, ..FileVersion::default() };
-                (format!("{}\0{}", input.name, object.version), version)
-            }
-            None => {
-                let license = input.origin.as_ref().and_then(|origin| origin.license.as_ref());
-                let name = license.map_or_else(|| input.name.clone(), |license| format!("{}\0{license}", input.name));
-                (name, input.version.unwrap_or_default())
-            }
-        };
-        Ok((Self::of_versions(arguments, inputs.iter().map(name_and_version)), Digests::default()))
+
+        let digests = Digests::of(inputs, settings.threads())?;
+        Ok((Self::of_versions(arguments, versions_of(&digests)), digests))
     }
 
-    fn of_digests(arguments: &[PathBuf], digests: &Digests) -> Self {
-        Self::of_versions(arguments, versions_of(digests))
-    }
-
-    /// The identity of other files, such as benchmarks.
+    /// Returns the identity of local files, by their paths, sizes and modification times.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if a file does not exist.
     pub fn of_files(files: &[PathBuf]) -> Result<Self, Failure> {
-        let version = |file: &PathBuf| {
-            let metadata = fs::metadata(file);
-            let metadata = metadata.map_err(|error| Failure::Unavailable(format!("{}: {error}", file.display())))?;
-            Ok((file.display().to_string(), FileVersion::of(&metadata)))
-        };
-        let versions: Vec<_> = files.iter().map(version).collect::<Result<_, Failure>>()?;
+        let mut versions = Vec::new();
+        for file in files {
+            let unavailable = |error| Failure::Unavailable(format!("{}: {error}", file.display()));
+            let metadata = fs::metadata(file).map_err(unavailable)?;
+            versions.push((file.display().to_string(), FileVersion::of(&metadata)));
+        }
         Ok(Self::of_versions(files, versions.into_iter()))
     }
 
-    /// The identity of what `--decontaminate` names.
+    /// Returns the identity of the tables that `--decontaminate` names, without reading them.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if a file does not exist.
     pub fn of_benchmarks(arguments: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
-        Self::of_tables(arguments, commits, true)
+        let tables = tables_of(arguments, commits, MatchedFolders::Read)?;
+        Ok(Self::of_unread_tables(arguments, &tables))
     }
 
-    fn of_tables(arguments: &[PathBuf], commits: &Commits, has_subfolders: bool) -> Result<Self, Failure> {
-        let version = |table: &Input| match &table.object {
-            Some(object) => (
-                format!("{}\0{}", object.url, object.version),
-                FileVersion { bytes: object.size, ..FileVersion::default() },
-            ),
+    fn of_unread_tables(arguments: &[PathBuf], tables: &[Input]) -> Self {
+        let label_and_version = |table: &Input| match &table.object {
+            Some(object) => (format!("{}\0{}", object.url, object.version), FileVersion::of_size(object.size)),
             None => (table.path.display().to_string(), table.version.unwrap_or_default()),
         };
-        Ok(Self::of_versions(arguments, tables_of(arguments, commits, has_subfolders)?.iter().map(version)))
+        Self::of_versions(arguments, tables.iter().map(label_and_version))
     }
 
-    /// The identity of earlier outputs.
+    /// Returns the identity of the tables in the output folders of earlier runs, without reading them.
     ///
     /// # Errors
     /// A folder cannot be read.
@@ -109,96 +105,81 @@ impl InputIdentity {
         Ok(Self { arguments: as_texts(folders), ..Self::of_files(&files)? })
     }
 
-    fn of_versions(arguments: &[PathBuf], files: impl Iterator<Item = (String, FileVersion)>) -> Self {
+    fn of_versions(arguments: &[PathBuf], files: impl Iterator<Item = LabelAndVersion>) -> Self {
         let mut identity = Self { arguments: as_texts(arguments), ..Self::default() };
         let mut hasher = blake3::Hasher::new();
-        for (name, FileVersion { bytes, modified: (seconds, _) }) in files {
-            hasher.update(name.as_bytes()).update(&[0]).update(&bytes.to_le_bytes()).update(&seconds.to_le_bytes());
+
+        for (label, FileVersion { bytes, modified_s, .. }) in files {
+            hasher.update(label.as_bytes()).update(&[0]).update(&bytes.to_le_bytes()).update(&modified_s.to_le_bytes());
             identity.files += 1;
             identity.bytes += bytes;
-            identity.modified_unix_s = identity.modified_unix_s.max(seconds);
+            identity.modified_unix_s = identity.modified_unix_s.max(modified_s);
         }
         Self { hash: hasher.finalize().to_hex().to_string(), ..identity }
     }
 }
 
 impl CollectSettings {
-    /// The settings that influence the output, with the identity of the files that they name.
+    /// Returns the settings that influence the output, with the identity of the files that they name.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if such a file cannot be read.
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
-        if let Value::Object(table) = &mut identity {
-            if self.item_rules > ItemRules::V1 {
-                table.insert(ITEM_RULES.into(), json!(self.item_rules as u8));
-            }
-            if !self.decontaminate.is_empty() {
-                table.insert("decontaminate".into(), json!(self.benchmark_identity(true)?));
-            }
-            if !self.exclude.is_empty() {
-                table.insert("exclude".into(), json!(self.excluded_identity()?));
-            }
+        if self.item_rules > ItemRules::V1 {
+            identity[ITEM_RULES] = json!(self.item_rules as u8);
+        }
+        if !self.decontaminate.is_empty() {
+            identity["decontaminate"] = json!(self.benchmark_identity(MatchedFolders::Read)?);
+        }
+        if !self.exclude.is_empty() {
+            identity["exclude"] = json!(self.excluded_identity()?);
         }
         Ok(identity)
     }
 
-    fn benchmark_identity(&self, has_subfolders: bool) -> Result<InputIdentity, Failure> {
+    /// Returns the identity of the tables that `--decontaminate` names.
+    pub(crate) fn benchmark_identity(&self, matched_folders: MatchedFolders) -> Result<InputIdentity, Failure> {
+        let tables = tables_of(&self.decontaminate, &self.commits, matched_folders)?;
         if self.is_older() {
-            return InputIdentity::of_tables(&self.decontaminate, &self.commits, has_subfolders);
+            return Ok(InputIdentity::of_unread_tables(&self.decontaminate, &tables));
         }
-        let tables = tables_of(&self.decontaminate, &self.commits, has_subfolders)?;
-        Ok(InputIdentity::of_digests(&self.decontaminate, &Digests::of(&Inputs::from_iter(tables), self.threads())?))
+
+        let digests = Digests::of(&Inputs::from_iter(tables), self.threads())?;
+        Ok(InputIdentity::of_versions(&self.decontaminate, versions_of(&digests)))
     }
 
+    /// Returns the identity of the tables that `--exclude` names.
     fn excluded_identity(&self) -> Result<InputIdentity, Failure> {
         if self.is_older() {
             return InputIdentity::of_outputs(&self.exclude);
         }
-        let (mut tables, mut rejections) = (Vec::new(), Vec::new());
+
+        let mut hashed_tables = Vec::new();
+        let mut sizes_of_rejections = Vec::new();
         for folder in self.excluded_paths() {
-            for part in parts_of(folder)? {
-                let metadata = fs::metadata(&part)?;
-                // Tables of rejections are large, and otherwise not read. So they are known by their sizes.
-                if self.item_rules > ItemRules::V3 && part.parent().is_some_and(|it| it.ends_with("rejected")) {
-                    rejections.push((String::new(), FileVersion { bytes: metadata.len(), ..FileVersion::default() }));
+            for table in parts_of(folder)? {
+                let metadata = fs::metadata(&table)?;
+                // Tables of rejections are large, and nothing else needs to read them. So only their sizes count.
+                let has_rejections = table.parent().is_some_and(|parent| parent.ends_with("rejected"));
+                if has_rejections && self.item_rules > ItemRules::V3 {
+                    sizes_of_rejections.push((String::new(), FileVersion::of_size(metadata.len())));
                 } else {
-                    tables.push(Input::local(part, String::new(), Some(&metadata)));
+                    hashed_tables.push(Input::local(table, String::new(), Some(&metadata)));
                 }
             }
         }
-        let digests = Digests::of(&Inputs::from_iter(tables), self.threads())?;
-        Ok(InputIdentity::of_versions(&self.exclude, versions_of(&digests).chain(rejections)))
-    }
 
-    /// Like [`Self::identity`], but keeps the `saved` identity of the benchmarks if only matched folders are new. Up to
-    /// 0.4.0, a URL pattern in `--decontaminate` left out the folders that it matched. Such a run can still resume, and
-    /// its remaining functions are also checked against the tables in these folders.
-    ///
-    /// # Errors
-    /// As [`Self::identity`].
-    pub fn identity_as_saved(&self, saved: Option<&Identity>) -> Result<Value, Failure> {
-        let mut identity = self.identity()?;
-        if let Some(saved) = saved.and_then(|saved| saved.settings().get("decontaminate"))
-            && *saved != identity["decontaminate"]
-            && self.benchmark_identity(false).is_ok_and(|it| json!(it) == *saved)
-        {
-            tracing::warn!(
-                "--decontaminate now also matches folders; finished functions were not checked against their tables"
-            );
-            identity["decontaminate"] = saved.clone();
-        }
-        Ok(identity)
+        let digests = Digests::of(&Inputs::from_iter(hashed_tables), self.threads())?;
+        Ok(InputIdentity::of_versions(&self.exclude, versions_of(&digests).chain(sizes_of_rejections)))
     }
 }
 
-fn versions_of(digests: &Digests) -> impl Iterator<Item = (String, FileVersion)> {
-    let version = |file: FileDigest| {
-        (format!("{}\0{}", file.name, file.hash), FileVersion { bytes: file.bytes, ..FileVersion::default() })
-    };
-    digests.iter().map(version)
+/// Labels each file with the hash of its bytes. Its modification time does not count then.
+fn versions_of(digests: &Digests) -> impl Iterator<Item = LabelAndVersion> {
+    digests.iter().map(|file| (format!("{}\0{}", file.name, file.hash), FileVersion::of_size(file.bytes)))
 }
 
 fn as_texts(paths: &[PathBuf]) -> Vec<String> {
-    paths.iter().map(|path: &PathBuf| Path::display(path).to_string()).collect()
+    paths.iter().map(|path| path.display().to_string()).collect()
 }

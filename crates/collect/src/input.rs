@@ -1,3 +1,5 @@
+//! Describes and opens one input file: a local file, an object in a store, or stdin.
+
 use std::{
     fmt::Display,
     fs::{self, File, Metadata},
@@ -18,32 +20,38 @@ use super::{CollectSettings, origin::Origin};
 /// Time between attempts to open a file while there is no free file descriptor.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The endings of compressed files.
+const COMPRESSION_ENDINGS: [&str; 6] = [".gz", ".gzip", ".zst", ".zstd", ".bz2", ".xz"];
+
+/// This many bytes at the start of a file show whether it is a pointer of Git LFS.
+const LFS_START_BYTES: u64 = 100;
+
 /// One input file.
 #[derive(Clone, Debug)]
 pub struct Input {
     /// Its path or URL, or `-` for stdin.
     pub path: PathBuf,
-    /// Its name in ids, relative to the command's argument.
+    /// The name that it has in ids, relative to the command's argument.
     pub name: String,
     pub(super) kind: InputKind,
-    /// The object, if it is in a store.
+    /// The object, if the file is in a store.
     pub(super) object: Option<Object>,
-    /// The version of a local file. None if it could not be read.
+    /// The version that a local file had when it was listed. `None` if its metadata could not be read.
     pub(super) version: Option<FileVersion>,
     /// The repository and the licence of a source file's folder. `None` in a run of 0.6.0 or older.
     pub(super) origin: Option<Arc<Origin>>,
 }
 
-/// What the name of a file promises. The content decides how a table is read.
+/// What a file holds, judging by its name. The format of a table is recognised later, from its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum InputKind {
     Python,
     Notebook,
     /// A table of a corpus: JSON Lines, Parquet, Arrow, or compressed JSON or CSV.
     Rows,
-    /// JSON or CSV, which may hold anything.
+    /// JSON or CSV that is not compressed. It may be a corpus, or anything else.
     Data,
-    /// Text with one subject in each line.
+    /// Text for `--derive`, with one subject in each line.
     Subjects,
     Other,
 }
@@ -52,31 +60,41 @@ pub(super) enum InputKind {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct FileVersion {
     pub bytes: u64,
-    /// Seconds since 1970, and nanoseconds.
-    pub modified: (i64, i64),
+    /// The whole seconds of the modification time, since 1970.
+    pub modified_s: i64,
+    /// The nanoseconds within that second.
+    pub modified_ns: i64,
 }
 
 impl FileVersion {
     pub fn of(metadata: &Metadata) -> Self {
-        Self { bytes: metadata.len(), modified: (metadata.mtime(), metadata.mtime_nsec()) }
+        Self { bytes: metadata.len(), modified_s: metadata.mtime(), modified_ns: metadata.mtime_nsec() }
+    }
+
+    /// A version without a modification time.
+    pub fn of_size(bytes: u64) -> Self {
+        Self { bytes, ..Self::default() }
     }
 }
 
 impl InputKind {
     pub fn of_name(name: &str) -> Self {
         let name = name.to_ascii_lowercase();
-        let packed =
-            [".gz", ".gzip", ".zst", ".zstd", ".bz2", ".xz"].iter().find_map(|ending| name.strip_suffix(ending));
-        match (packed.unwrap_or(&name).rsplit_once('.').unwrap_or_default().1, packed) {
-            ("py" | "pyw", None) => Self::Python,
-            ("ipynb", None) => Self::Notebook,
-            ("jsonl" | "ndjson" | "parquet" | "arrow" | "feather", _) | ("json" | "csv" | "tsv", Some(_)) => Self::Rows,
-            ("json" | "csv" | "tsv", None) => Self::Data,
+        let without_compression = COMPRESSION_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending));
+        let is_compressed = without_compression.is_some();
+        let (_, extension) = without_compression.unwrap_or(&name).rsplit_once('.').unwrap_or_default();
+
+        match extension {
+            "py" | "pyw" if !is_compressed => Self::Python,
+            "ipynb" if !is_compressed => Self::Notebook,
+            "jsonl" | "ndjson" | "parquet" | "arrow" | "feather" => Self::Rows,
+            "json" | "csv" | "tsv" if is_compressed => Self::Rows,
+            "json" | "csv" | "tsv" => Self::Data,
             _ => Self::Other,
         }
     }
 
-    /// Whether the file is one module, and no table.
+    /// Whether this is a *source file*: a Python file or a notebook, which is read as one module.
     pub fn is_source(self) -> bool {
         matches!(self, Self::Python | Self::Notebook)
     }
@@ -107,37 +125,9 @@ impl Input {
         }
     }
 
+    /// Its name without the folders.
     pub(super) fn file_name(&self) -> &str {
         self.name.rsplit('/').next().unwrap_or_default()
-    }
-
-    /// Whether version 0.1.0 read a file of this name.
-    pub(super) fn has_legacy_name(&self) -> bool {
-        let unpacked = self.name.strip_suffix(".gz").or(self.name.strip_suffix(".zst")).unwrap_or(&self.name);
-        [".jsonl", ".ndjson"].iter().any(|ending| unpacked.ends_with(ending))
-            || [".py", ".parquet", ".arrow"].iter().any(|ending| self.name.ends_with(ending))
-    }
-
-    pub(super) fn is_lfs_pointer(&self) -> bool {
-        let mut start = Vec::new();
-        self.open().and_then(|file| file.take(100).read_to_end(&mut start)).is_ok() && tables::is_lfs_pointer(&start)
-    }
-
-    pub(super) fn open_table(&self, settings: &CollectSettings) -> io::Result<tables::Table> {
-        let options = tables::Options { constants: tables::partitions(&self.path), ..settings.table_options() };
-        match &self.object {
-            Some(object) => object.open_table(&options),
-            None if self.is_stdin() => tables::open_stream(Box::new(io::stdin()), &options),
-            None => tables::open(open_file(&self.path)?, &options),
-        }
-    }
-
-    pub(super) fn is_on_hub(&self) -> bool {
-        self.object.as_ref().is_some_and(Object::is_on_hub)
-    }
-
-    pub(super) fn is_stdin(&self) -> bool {
-        self.path == Path::new("-")
     }
 
     /// Its path or URL for messages, without redundant parts such as `./`.
@@ -148,13 +138,31 @@ impl Input {
         }
     }
 
-    /// Its size. 0 if it is not known.
+    /// Its size, or 0 if that is not known.
     pub(super) fn size_bytes(&self) -> u64 {
-        let object_bytes = self.object.as_ref().map(|object| object.size);
-        object_bytes.or(self.version.map(|version| version.bytes)).unwrap_or(0)
+        match &self.object {
+            Some(object) => object.size,
+            None => self.version.map_or(0, |version| version.bytes),
+        }
     }
 
-    /// Opens the file or object.
+    /// Whether it is on the Hugging Face Hub.
+    pub(super) fn is_on_hub(&self) -> bool {
+        self.object.as_ref().is_some_and(Object::is_on_hub)
+    }
+
+    pub(super) fn is_stdin(&self) -> bool {
+        self.path == Path::new("-")
+    }
+
+    /// Whether the file is only the pointer that Git LFS leaves in place of content which it has not downloaded.
+    pub(super) fn is_lfs_pointer(&self) -> bool {
+        let mut start = Vec::new();
+        let read_result = self.open().and_then(|file| file.take(LFS_START_BYTES).read_to_end(&mut start));
+        read_result.is_ok() && tables::is_lfs_pointer(&start)
+    }
+
+    /// Opens the file to read its bytes.
     pub(super) fn open(&self) -> io::Result<Box<dyn Read + Send>> {
         Ok(match &self.object {
             Some(object) => Box::new(object.open()),
@@ -163,12 +171,22 @@ impl Input {
         })
     }
 
-    /// The failure that ends the run if the file cannot be read.
+    /// Opens the file to read its rows.
+    pub(super) fn open_table(&self, settings: &CollectSettings) -> io::Result<tables::Table> {
+        let options = tables::Options { constants: tables::partitions(&self.path), ..settings.table_options() };
+        match &self.object {
+            Some(object) => object.open_table(&options),
+            None if self.is_stdin() => tables::open_stream(Box::new(io::stdin()), &options),
+            None => tables::open(open_file(&self.path)?, &options),
+        }
+    }
+
+    /// Returns the failure that ends the run if the file cannot be read.
     pub(super) fn unavailable(&self, error: &dyn Display) -> Failure {
         Failure::Unavailable(format!("input {}: {error}", self.path.display()))
     }
 
-    /// Checks that everything could be read as it was found.
+    /// Checks that what was read so far is the content that the file had when it was listed.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if the object's store has failed, or if a local file has changed.
@@ -176,32 +194,41 @@ impl Input {
         if let Some(message) = self.object.as_ref().and_then(Object::failure) {
             return Err(self.unavailable(&message));
         }
-        match self.version {
-            Some(found) if fs::metadata(&self.path).map(|now| FileVersion::of(&now)).ok() != Some(found) => {
-                Err(self.unavailable(&"it changed after the run started"))
+
+        if let Some(listed_version) = self.version {
+            let is_unchanged = fs::metadata(&self.path).is_ok_and(|now| FileVersion::of(&now) == listed_version);
+            if !is_unchanged {
+                return Err(self.unavailable(&"it changed after the run started"));
             }
-            _ => Ok(()),
         }
+        Ok(())
     }
 }
 
-/// A path as text, with `/` as separator.
-pub(super) fn name(path: &Path) -> String {
-    path.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/").replace("//", "/")
+/// Returns a path as text, with `/` as separator.
+pub(super) fn path_as_text(path: &Path) -> String {
+    let components: Vec<_> = path.components().map(|component| component.as_os_str().to_string_lossy()).collect();
+    // The root of an absolute path is a `/` itself, so joining doubles it.
+    components.join("/").replace("//", "/")
 }
 
 /// Opens a local file. Waits if there is no free file descriptor.
 fn open_file(path: &Path) -> io::Result<File> {
-    let mut is_waiting = false;
+    let mut has_warned = false;
     loop {
         match File::open(path) {
-            Err(error) if [Errno::EMFILE, Errno::ENFILE].map(|no| Some(no as i32)).contains(&error.raw_os_error()) => {
-                if !std::mem::replace(&mut is_waiting, true) {
+            Err(error) if is_out_of_descriptors(&error) => {
+                if !has_warned {
                     tracing::warn!(%error, "waiting to open an input file; `ulimit -n` sets how many may be open");
+                    has_warned = true;
                 }
                 thread::sleep(RETRY_INTERVAL);
             }
             opened => return opened,
         }
     }
+}
+
+fn is_out_of_descriptors(error: &io::Error) -> bool {
+    error.raw_os_error().is_some_and(|code| code == Errno::EMFILE as i32 || code == Errno::ENFILE as i32)
 }

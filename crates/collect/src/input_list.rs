@@ -1,6 +1,9 @@
-//! A list of input files. A corpus may have ten million, so they are compressed in blocks: a file takes about 20 bytes.
+//! A compact list of input files.
+//!
+//! A corpus may have ten million files. So their paths, names and versions are compressed in blocks, and a file takes
+//! about 20 bytes.
 
-use std::{collections::HashMap, ffi::OsStr, os::unix::ffi::OsStrExt as _, sync::Arc};
+use std::{collections::HashMap, ffi::OsStr, os::unix::ffi::OsStrExt as _, path::PathBuf, sync::Arc};
 
 use remote::Object;
 
@@ -10,34 +13,44 @@ use super::{
     origin::Origin,
 };
 
-/// Reading one file unpacks so many.
+/// The number of files in a block. To read one file, its whole block is decompressed.
 const BLOCK_FILES: usize = 32;
 
 /// Input files in order. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Inputs(Arc<List>);
+pub struct Inputs {
+    list: Arc<CompressedInputs>,
+}
 
 #[derive(Debug, Default)]
-struct List {
-    /// The paths, names and versions.
+struct CompressedInputs {
+    /// Each block has the [`BlockEntry`] of [`BLOCK_FILES`] files. The last one may have fewer.
     blocks: Vec<Box<[u8]>>,
+    /// The kind of each file.
     kinds: Vec<InputKind>,
     /// For each file, a position in `origins`.
-    origin_numbers: Vec<u32>,
+    origin_positions: Vec<u32>,
+    /// Consecutive files with the same origin share one entry.
     origins: Vec<Option<Arc<Origin>>>,
-    /// By the numbers of their files.
+    /// The objects of the files that are in a store, by the numbers of these files.
     objects: HashMap<usize, Object>,
+    /// The total size of the files.
     bytes: u64,
 }
 
-/// What a block has of a file: its path, its name and its version.
-type Fields = (Vec<u8>, String, Option<FileVersion>);
+/// What a block stores of one file.
+struct BlockEntry {
+    path: PathBuf,
+    name: String,
+    version: Option<FileVersion>,
+}
 
-/// Makes a list.
+/// Builds [`Inputs`], one file after the other.
 #[derive(Default)]
 pub(super) struct InputsBuilder {
-    list: List,
-    block: Vec<u8>,
+    list: CompressedInputs,
+    /// The block that is being filled. It is not compressed yet.
+    open_block: Vec<u8>,
     compressor: Option<zstd::bulk::Compressor<'static>>,
 }
 
@@ -45,45 +58,53 @@ impl InputsBuilder {
     pub fn push(&mut self, input: Input) {
         let list = &mut self.list;
         list.bytes += input.size_bytes();
+
         let Input { path, name, kind, object, version, origin } = input;
-        for text in [path.as_os_str().as_bytes(), name.as_bytes()] {
-            self.block.extend((text.len() as u32).to_le_bytes());
-            self.block.extend(text);
-        }
-        let FileVersion { bytes, modified: (seconds, nanoseconds) } = version.unwrap_or_default();
-        self.block.extend([bytes, seconds as u64, nanoseconds as u64].map(u64::to_le_bytes).as_flattened());
-        self.block.push(version.is_some().into());
+        BlockEntry { path, name, version }.write(&mut self.open_block);
+
         if list.origins.last() != Some(&origin) {
             list.origins.push(origin);
         }
-        list.origin_numbers.push(list.origins.len() as u32 - 1);
-        list.objects.extend(object.map(|object| (list.kinds.len(), object)));
+        list.origin_positions.push(list.origins.len() as u32 - 1);
+
+        let number = list.kinds.len();
+        if let Some(object) = object {
+            list.objects.insert(number, object);
+        }
         list.kinds.push(kind);
+
         if list.kinds.len().is_multiple_of(BLOCK_FILES) {
             self.end_block();
         }
     }
 
-    fn end_block(&mut self) {
-        let compressor = self.compressor.get_or_insert_default();
-        let packed = compressor.compress(&self.block).expect("any bytes can be compressed");
-        // A copy has no spare capacity.
-        self.list.blocks.push(packed[..].into());
-        self.block.clear();
+    pub fn extend(&mut self, inputs: impl IntoIterator<Item = Input>) {
+        for input in inputs {
+            self.push(input);
+        }
     }
 
     pub fn finish(mut self) -> Inputs {
-        if !self.block.is_empty() {
+        if !self.open_block.is_empty() {
             self.end_block();
         }
-        Inputs(Arc::new(self.list))
+        Inputs { list: Arc::new(self.list) }
+    }
+
+    fn end_block(&mut self) {
+        let compressor = self.compressor.get_or_insert_default();
+        let compressed = compressor.compress(&self.open_block).expect("any bytes can be compressed");
+
+        // The bytes are copied, because the vector has much spare capacity.
+        self.list.blocks.push(compressed[..].into());
+        self.open_block.clear();
     }
 }
 
 impl Inputs {
     /// Number of files.
     pub fn len(&self) -> usize {
-        self.0.kinds.len()
+        self.list.kinds.len()
     }
 
     /// Whether there is no file.
@@ -91,22 +112,22 @@ impl Inputs {
         self.len() == 0
     }
 
-    /// All files.
+    /// Returns all files.
     pub fn iter(&self) -> impl Iterator<Item = Input> + Send + use<> {
         self.iter_from(0)
     }
 
-    /// The files from this number on.
+    /// Returns the files from the number `first` on.
     pub(super) fn iter_from(&self, first: usize) -> impl Iterator<Item = Input> + Send + use<> {
-        let (inputs, mut block) = (self.clone(), Vec::new().into_iter());
+        let list = Arc::clone(&self.list);
+        let mut rest_of_block = Vec::new().into_iter();
+
         (first..self.len()).filter_map(move |number| {
-            if block.len() == 0 {
-                block = inputs.unpack(number / BLOCK_FILES).split_off(number % BLOCK_FILES).into_iter();
+            if rest_of_block.len() == 0 {
+                let mut block = list.decompress(number / BLOCK_FILES);
+                rest_of_block = block.split_off(number % BLOCK_FILES).into_iter();
             }
-            let (list, (path, name, version)) = (&inputs.0, block.next()?);
-            let origin = list.origins[list.origin_numbers[number] as usize].clone();
-            let (kind, object) = (list.kinds[number], list.objects.get(&number).cloned());
-            Some(Input { path: OsStr::from_bytes(&path).into(), name, kind, object, version, origin })
+            Some(list.input_of(number, rest_of_block.next()?))
         })
     }
 
@@ -114,41 +135,79 @@ impl Inputs {
         self.iter_from(number).next()
     }
 
-    /// The origin of a file. This is much quicker than [`Self::get`].
+    /// Returns the origin of a file. This is much quicker than [`Self::get`].
     pub(super) fn origin(&self, number: usize) -> Option<&Origin> {
-        self.0.origins[*self.0.origin_numbers.get(number)? as usize].as_deref()
+        let position = *self.list.origin_positions.get(number)?;
+        self.list.origins[position as usize].as_deref()
     }
 
     /// The total size of the files, as far as it is known.
     pub(super) fn bytes(&self) -> u64 {
-        self.0.bytes
+        self.list.bytes
     }
-
-    fn unpack(&self, block: usize) -> Vec<Fields> {
-        let bytes = zstd::decode_all(&self.0.blocks[block][..]).expect("the builder has compressed it");
-        let mut rest = &bytes[..];
-        std::iter::from_fn(|| read_fields(&mut rest)).collect()
-    }
-}
-
-/// `None` at the end of a block.
-fn read_fields(rest: &mut &[u8]) -> Option<Fields> {
-    let mut text = || {
-        let length = u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?);
-        Some(rest.split_off(..length as usize)?.to_vec())
-    };
-    let (path, name) = (text()?, String::from_utf8(text()?).ok()?);
-    let mut number = || Some(u64::from_le_bytes(rest.split_off(..8)?.try_into().ok()?));
-    let version = FileVersion { bytes: number()?, modified: (number()? as i64, number()? as i64) };
-    Some((path, name, (*rest.split_off_first()? == 1).then_some(version)))
 }
 
 impl FromIterator<Input> for Inputs {
     fn from_iter<I: IntoIterator<Item = Input>>(inputs: I) -> Self {
         let mut builder = InputsBuilder::default();
-        inputs.into_iter().for_each(|input| builder.push(input));
+        builder.extend(inputs);
         builder.finish()
     }
+}
+
+impl CompressedInputs {
+    fn decompress(&self, block: usize) -> Vec<BlockEntry> {
+        let bytes = zstd::decode_all(&self.blocks[block][..]).expect("the builder has compressed it");
+        let mut rest = &bytes[..];
+        std::iter::from_fn(|| BlockEntry::read(&mut rest)).collect()
+    }
+
+    /// Completes the entry of the file with this number.
+    fn input_of(&self, number: usize, entry: BlockEntry) -> Input {
+        let BlockEntry { path, name, version } = entry;
+        let origin = self.origins[self.origin_positions[number] as usize].clone();
+        let object = self.objects.get(&number).cloned();
+        Input { path, name, kind: self.kinds[number], object, version, origin }
+    }
+}
+
+impl BlockEntry {
+    /// Appends the path and the name, each after its length. The three numbers of the version follow, and then a byte
+    /// that says whether there is a version.
+    fn write(&self, block: &mut Vec<u8>) {
+        for text in [self.path.as_os_str().as_bytes(), self.name.as_bytes()] {
+            block.extend((text.len() as u32).to_le_bytes());
+            block.extend(text);
+        }
+
+        let FileVersion { bytes, modified_s, modified_ns } = self.version.unwrap_or_default();
+        for number in [bytes, modified_s as u64, modified_ns as u64] {
+            block.extend(number.to_le_bytes());
+        }
+        block.push(self.version.is_some().into());
+    }
+
+    /// Takes an entry from the start of `rest`. Returns `None` at the end of a block.
+    fn read(rest: &mut &[u8]) -> Option<Self> {
+        let path = OsStr::from_bytes(take_text(rest)?).into();
+        let name = String::from_utf8(take_text(rest)?.to_vec()).ok()?;
+
+        let bytes = take_number(rest)?;
+        let modified_s = take_number(rest)? as i64;
+        let modified_ns = take_number(rest)? as i64;
+        let has_version = *rest.split_off_first()? == 1;
+
+        Some(Self { path, name, version: has_version.then_some(FileVersion { bytes, modified_s, modified_ns }) })
+    }
+}
+
+fn take_text<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let length = u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?);
+    rest.split_off(..length as usize)
+}
+
+fn take_number(rest: &mut &[u8]) -> Option<u64> {
+    Some(u64::from_le_bytes(rest.split_off(..8)?.try_into().ok()?))
 }
 
 #[cfg(test)]
@@ -158,7 +217,11 @@ mod tests {
     #[test]
     fn files_come_back_from_any_position() {
         let input = |number: usize| Input {
-            version: (!number.is_multiple_of(3)).then_some(FileVersion { bytes: number as u64, modified: (-5, 7) }),
+            version: (!number.is_multiple_of(3)).then_some(FileVersion {
+                bytes: number as u64,
+                modified_s: -5,
+                modified_ns: 7,
+            }),
             origin: number.is_multiple_of(5).then(|| Origin::unknown(true).into()),
             ..Input::local(OsStr::from_bytes(b"not\xffutf8").into(), format!("{number}.py"), None)
         };

@@ -1,4 +1,5 @@
-//! Finds the rows that a corpus marks as vendored, or as written in another language.
+//! Finds the rows to skip: those in another language than Python, and those that the corpus marks as *vendored*, which
+//! means copied from another project.
 
 use records::SkippedRows;
 use serde_json::Value;
@@ -9,52 +10,93 @@ use super::{
     columns::{LANGUAGE, VENDORED, value_of},
 };
 
-pub(super) const OTHER_LANGUAGE: SkippedRows = SkippedRows { other_language: 1, vendored: 0 };
+pub(super) const ONE_IN_OTHER_LANGUAGE: SkippedRows = SkippedRows { other_language: 1, vendored: 0 };
+const ONE_VENDORED: SkippedRows = SkippedRows { other_language: 0, vendored: 1 };
+
 const PYTHON_EXTENSIONS: [&str; 5] = ["py", "pyw", "pyi", "py3", "ipynb"];
-/// Other labels of two letters are those of human languages.
+
+/// The labels of programming languages that have two letters. Any other label of two letters names a human language.
 const SHORT_NAMES: [&str; 14] = ["go", "js", "ts", "rb", "rs", "sh", "md", "cs", "hs", "ml", "kt", "jl", "py", "qs"];
 
-/// Counts the row if it is skipped.
-pub(super) fn skip_of(row: &Columns, settings: &CollectSettings) -> Option<SkippedRows> {
-    let text = |name| value_of(row, name).and_then(Value::as_str).map(|text| text.trim());
-    let extension = text("path").and_then(|path| path.rsplit(['/', '\\']).next()?.rsplit_once('.'));
-    let extension = extension.map(|(_, extension)| extension.to_ascii_lowercase());
-    let is_python = match (extension, text(LANGUAGE).and_then(names_python)) {
-        _ if settings.files == Files::Legacy => return None,
-        (Some(extension), _) if PYTHON_EXTENSIONS.contains(&extension.as_str()) => true,
-        (_, Some(is_python)) => is_python,
-        // The column may hold something else than a path, such as the name of a module.
-        (Some(_), None) => value_of(row, &settings.content_column).and_then(Value::as_str).is_some_and(may_be_python),
-        (None, None) => true,
-    };
-    let is_vendored = value_of(row, VENDORED)
-        .is_some_and(|it| it == true || it == 1 || it.as_str().is_some_and(|it| it.eq_ignore_ascii_case("true")));
-    match is_python {
-        false => Some(OTHER_LANGUAGE),
-        true => {
-            (is_vendored && settings.files == Files::Project).then_some(SkippedRows { other_language: 0, vendored: 1 })
-        }
-    }
-}
+/// Further labels that name no programming language.
+const UNHELPFUL_LABELS: [&str; 8] = ["", "eng", "english", "unknown", "none", "null", "nan", "code"];
 
-/// `None` if the label is not that of a programming language, as in corpora of text.
-fn names_python(label: &str) -> Option<bool> {
-    let label = label.to_ascii_lowercase();
-    let (code, variant) = label.split_once(['_', '-']).unwrap_or((&label, ""));
-    let is_code = code.bytes().all(|byte| byte.is_ascii_alphabetic()) && !SHORT_NAMES.contains(&code);
-    let is_human = is_code && (code.len() == 2 || code.len() == 3 && variant.len() == 4);
-    if is_human || ["", "eng", "english", "unknown", "none", "null", "nan", "code"].contains(&label.as_str()) {
+/// If a row is skipped, returns a count of one row under the reason for that.
+pub(super) fn skip_of(row: &Columns, settings: &CollectSettings) -> Option<SkippedRows> {
+    if settings.files == Files::Legacy {
         return None;
     }
-    Some(
-        ["py", "py3", "ipynb", "numpy"].contains(&label.as_str())
-            || ["python", "jupyter", "notebook"].iter().any(|it| label.contains(it)),
-    )
+    if !is_python(row, settings) {
+        return Some(ONE_IN_OTHER_LANGUAGE);
+    }
+    if settings.files == Files::Project && is_vendored(row) {
+        return Some(ONE_VENDORED);
+    }
+    None
 }
 
+/// Decides by the path of a row, by its language label, or else by its code. Without any sign, a row counts as Python.
+fn is_python(row: &Columns, settings: &CollectSettings) -> bool {
+    let text = |column| value_of(row, column).and_then(Value::as_str);
+
+    let extension = text("path").and_then(|path| extension_of(path.trim()));
+    if extension.as_deref().is_some_and(|extension| PYTHON_EXTENSIONS.contains(&extension)) {
+        return true;
+    }
+
+    if let Some(label) = text(LANGUAGE).map(|label| label.trim().to_ascii_lowercase())
+        && names_programming_language(&label)
+    {
+        return names_python(&label);
+    }
+
+    // Another extension proves nothing, because the column may hold the name of a module, such as `shop.fees`.
+    if extension.is_some() {
+        return text(&settings.content_column).is_some_and(may_be_python);
+    }
+    true
+}
+
+/// Returns the extension of a path, in lower case.
+fn extension_of(path: &str) -> Option<String> {
+    let file_name = path.rsplit(['/', '\\']).next()?;
+    let (_, extension) = file_name.rsplit_once('.')?;
+    Some(extension.to_ascii_lowercase())
+}
+
+/// Corpora of text use the same column for human languages.
+fn names_programming_language(label: &str) -> bool {
+    !names_human_language(label) && !UNHELPFUL_LABELS.contains(&label)
+}
+
+/// Whether a label looks like `en`, `pt-br` or `deu_latn`.
+fn names_human_language(label: &str) -> bool {
+    let (language, variant) = label.split_once(['_', '-']).unwrap_or((label, ""));
+    if !language.bytes().all(|byte| byte.is_ascii_alphabetic()) || SHORT_NAMES.contains(&language) {
+        return false;
+    }
+
+    let has_three_letters_and_script = language.len() == 3 && variant.len() == 4;
+    language.len() == 2 || has_three_letters_and_script
+}
+
+fn names_python(label: &str) -> bool {
+    ["py", "py3", "ipynb", "numpy"].contains(&label)
+        || ["python", "jupyter", "notebook"].iter().any(|word| label.contains(word))
+}
+
+/// Whether a text has `def`, and parses as a module or as a single method.
 fn may_be_python(content: &str) -> bool {
-    let parses = |code: &str| python::with_module(&python::normalize(code), |_| ()).is_ok();
-    content.contains("def ") && (parses(content) || python::standalone(content, &Default::default()).is_some())
+    if !content.contains("def ") {
+        return false;
+    }
+    let is_module = python::with_module(&python::normalize(content), |_| ()).is_ok();
+    is_module || python::standalone(content, &Default::default()).is_some()
+}
+
+fn is_vendored(row: &Columns) -> bool {
+    let Some(cell) = value_of(row, VENDORED) else { return false };
+    cell == true || cell == 1 || cell.as_str().is_some_and(|text| text.eq_ignore_ascii_case("true"))
 }
 
 #[cfg(test)]
@@ -78,7 +120,7 @@ mod tests {
             (json!({"path": "bin.d/tool"}), None),
         ] {
             let skipped = super::skip_of(row.as_object().expect("a row"), &Default::default());
-            assert_eq!(skipped.map(|it| (it.other_language, it.vendored)), expected, "{row}");
+            assert_eq!(skipped.map(|rows| (rows.other_language, rows.vendored)), expected, "{row}");
         }
     }
 }

@@ -1,26 +1,30 @@
 //! The first stage: finds functions in raw code.
 //!
-//! A [`Collector`] combines these steps:
+//! A [`Collector`] turns the input into numbered [`Item`]s, each of which is an accepted function or a rejection:
 //!
-//! 1. `discover` lists the input files ([`Inputs`]). They are in a `folder` or at a URL (`objects`).
-//!    `probe` checks that they can be read, and `origin` finds their repositories and licences.
-//! 2. `reader` reads raw code from them: Python files and notebooks (`source_file`), and the rows of tables
-//!    (`table_rows`), whose `columns` `row` interprets. Rows in another `language` are skipped, and `blobs` fetches missing code.
-//! 3. `parser` distributes the raw code over all cores. `candidates` finds its functions. `checker` rejects those that do not
-//!    meet the settings, for example because they are part of one of the `benchmarks`. With `--collect broad`, functions
-//!    can take code from other files of their `repository`, and calls from their `projects`. The `extractor` takes methods
-//!    out of their classes.
-//! 4. [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips functions of
-//!    earlier runs (`excluded`), and chooses those for validation (`splits`). It remembers them in an [`Index`].
+//! 1. **List.** `discover` lists the input files ([`Inputs`]). `folder` walks local folders, `objects` lists URLs, and
+//!    `file_choice` decides which of their files are read. `probe` checks that these can be read, and `origin` finds
+//!    their repositories and licences.
+//! 2. **Read.** `reader` reads raw code from Python files and notebooks (`source_file`), and from the rows of tables
+//!    (`table_rows`, `row`, `columns`). `language` skips the rows that are not Python, and `blobs` fetches missing code.
+//! 3. **Parse.** `parser` distributes the raw code over all cores. `candidates` finds its functions. `checker` rejects
+//!    those that do not meet the settings, for example because they occur in one of the `benchmarks`. With
+//!    `--collect broad`, `extractor` takes methods out of their classes, and a function can take code from other files
+//!    (`repository`). The folders around its file (`repository_folder`) are searched for its calls and for `secrets`.
+//! 4. **Number.** [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips the
+//!    functions of earlier runs (`excluded`), and chooses those for validation (`splits`). An [`Index`] remembers the
+//!    functions so far.
 //!
-//! With `--derive`, `seeds` takes the place of `candidates`, and [`derived`] checks what a model has made of them.
+//! With `--derive`, a model writes new functions from the collected ones. `seeds` then takes the place of `candidates`,
+//! and [`derived`] checks what the model has written.
 //!
 //! With a [`Division`], each part of a run collects only its own files.
 //!
 //! [`run_filter`] and [`explain`] are the command `case2code collect`. [`InputIdentity`] tells whether the input of an
-//! interrupted run is still the same.
+//! interrupted run is still the same. `compat` does that for the runs of older releases.
 
 mod ancestor;
+mod benchmark_tables;
 mod benchmarks;
 mod blobs;
 mod candidates;
@@ -30,7 +34,7 @@ mod checker;
 mod collected;
 mod collector;
 mod columns;
-pub mod content_identity;
+mod compat;
 pub mod derived;
 mod digests;
 mod discover;
@@ -40,9 +44,12 @@ mod estimate;
 mod excluded;
 mod explain;
 mod extractor;
+mod file_choice;
 mod file_set;
 mod filter;
+mod first_error;
 mod folder;
+mod folder_cache;
 mod folder_secrets;
 mod folder_tree;
 mod identity;
@@ -63,13 +70,15 @@ mod projects;
 mod reader;
 mod record;
 mod repository;
+mod repository_folder;
 mod row;
+mod row_groups;
+mod row_license;
 mod secrets;
 mod seeds;
 mod settings;
 mod size_limit;
 mod skipped;
-mod slots;
 mod source_file;
 mod splits;
 mod subjects;
@@ -78,6 +87,7 @@ mod unique_ids;
 
 pub use benchmarks::{Benchmarks, Overlap};
 pub use collector::{Collector, Item};
+pub use compat::content_identity;
 pub use digests::{Digests, FileDigest};
 pub use discover::Listing;
 pub use division::{Division, Share};

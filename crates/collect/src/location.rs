@@ -1,3 +1,5 @@
+//! Says where something is in the input: for checkpoints, for ids, and for the messages of rejections.
+
 use python::SyntaxError;
 use records::{Rejection, reason::Reason};
 use serde::{Deserialize, Serialize};
@@ -5,36 +7,36 @@ use serde_json::json;
 
 use super::CollectSettings;
 
-/// A place in the input.
+/// The rejection of a line or file that is too long contains this many bytes of it.
+const KEPT_BYTES: usize = 200;
+
+/// A place between two rows of the input, from which reading can go on. A Python file counts as one row.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Position {
-    /// The number of the file.
+    /// The number of the input file, from 0.
     pub file: usize,
-    /// How many of its rows come before.
+    /// How many rows of this file have been read.
     pub rows: usize,
-    /// How many of these come before the repository of the last one. Reading starts again there, because the rows of a
-    /// repository need each other.
+    /// How many rows of this file come before the group of the last row that was read. A *group* is consecutive rows from
+    /// one repository. They may use each other's code, so a resumed reader reads the whole group again.
     pub rows_before_group: usize,
     /// The number of earlier rows and Python files in the whole input. Skipped ones do not count.
     pub total: u64,
 }
-
-/// The rejection of a line or file that is too long contains this many bytes of it.
-const KEPT_BYTES: usize = 200;
 
 /// Where a piece of raw code is in the input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SourceLocation {
     /// Name of the input file, relative to the command's argument.
     pub file: String,
-    /// Line of the row, from 1. None for a Python file.
+    /// The number of the row, from 1. `None` for a Python file.
     pub row: Option<u64>,
-    /// Its position in the row, from 1, if that has a list of files.
+    /// If the row has a list of files: the position of the code in that list, from 1.
     pub item: Option<u64>,
 }
 
 impl SourceLocation {
-    /// A whole file.
+    /// The location of a whole file.
     pub fn of_file(name: &str) -> Self {
         Self { file: name.to_owned(), row: None, item: None }
     }
@@ -61,7 +63,7 @@ impl SourceLocation {
         }
     }
 
-    /// Describes a syntax error. `header_lines` were inserted in front of the source.
+    /// Describes a syntax error. Its line is corrected by the `header_lines` that were inserted in front of the source.
     pub fn syntax_error_detail(&self, error: &SyntaxError, header_lines: u32) -> String {
         match error.line {
             Some(line) => self.detail_at(line.saturating_sub(header_lines).max(1), &error.message),

@@ -1,53 +1,85 @@
-//! Finds functions that are nearly equal.
+//! Finds functions that are nearly equal, with MinHash and locality-sensitive hashing.
 //!
-//! MinHash estimates the Jaccard similarity of their 5-grams of words. Locality-sensitive hashing selects which earlier
-//! functions are compared.
+//! The *similarity* of two functions is the Jaccard similarity of their 5-grams of words. The *signature* of a function
+//! has, for each of many hash functions, the smallest hash of its 5-grams. The share of equal hashes in two signatures
+//! estimates the similarity.
+//!
+//! A signature is cut into *bands* of a few hashes. A function is compared only with its *neighbours*: the earlier
+//! functions with which it shares a whole band.
 
-use super::index::{Index, Kind, List};
+use super::{
+    index::{Index, Kind, List},
+    splits::DatasetSplit,
+};
 
 /// Number of hash functions. The estimate has a standard deviation of at most 0.045.
 const HASHES: usize = 128;
 
-/// Hashes in a band. Functions are compared if all hashes of one band are equal. The probability is 0.98 for a
-/// similarity of 0.7, and more than 0.9999 for 0.85.
-const BAND_ROWS: usize = 5;
+/// Number of hashes in a band. Two functions share a band with a probability of 0.98 if their similarity is 0.7, and of
+/// more than 0.9999 if it is 0.85.
+const HASHES_PER_BAND: usize = 5;
 
 const NGRAM_WORDS: usize = 5;
+
+/// The index keeps at most this many functions for each band. They are similar to each other, so these are enough to find
+/// further ones.
+pub(super) const MAX_BAND_ENTRIES: usize = 500;
+
+/// Number of functions whose signatures stay in memory. The same ones are compared again and again.
+const CACHE_SIZE: usize = 1 << 16;
+
+/// The size of a [`sketch`].
+pub(super) const SKETCH_BYTES: usize = HASHES / 2;
+
+/// The step of the random number generator SplitMix64.
+const SPLITMIX_STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// For each hash function, the smallest hash of the n-grams.
 pub(super) type Signature = Box<[u32; HASHES]>;
 
-/// Computes the signature of a function.
+/// Computes the signature of a function from the hashes of its words.
 pub(super) fn signature(word_hashes: &[u64]) -> Signature {
-    let mut smallest = Box::new([u32::MAX; HASHES]);
-    for ngram in word_hashes.windows(NGRAM_WORDS.min(word_hashes.len().max(1))) {
+    // A function with too few words is one n-gram.
+    let ngram_words = word_hashes.len().clamp(1, NGRAM_WORDS);
+
+    let mut minimums = Box::new([u32::MAX; HASHES]);
+    for ngram in word_hashes.windows(ngram_words) {
+        // The n-gram seeds SplitMix64. Each number of that generator stands for one hash function.
         let mut state = ngram.iter().fold(0u64, |hash, word| mixed(hash.rotate_left(7) ^ word));
-        for minimum in smallest.iter_mut() {
-            state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-            *minimum = (*minimum).min((mixed(state) >> 32) as u32);
+        for minimum in minimums.iter_mut() {
+            state = state.wrapping_add(SPLITMIX_STEP);
+            let hash = (mixed(state) >> 32) as u32;
+            *minimum = (*minimum).min(hash);
         }
     }
-    smallest
+    minimums
 }
 
-/// One hash for each band of a signature.
+/// Returns one hash for each band of a signature. The number of the band is part of that hash.
 pub(super) fn band_hashes(signature: &Signature) -> impl Iterator<Item = u64> {
-    let hash = |(rows, band): (&[u32], u64)| rows.iter().fold(mixed(band), |key, row| mixed(key ^ u64::from(*row)));
-    signature.chunks_exact(BAND_ROWS).zip(1..).map(hash)
+    let numbered_bands = signature.chunks_exact(HASHES_PER_BAND).zip(1..);
+    numbered_bands.map(|(band, number)| band.iter().fold(mixed(number), |key, hash| mixed(key ^ u64::from(*hash))))
 }
 
-pub(super) const SKETCH_BYTES: usize = HASHES / 2;
-
-/// A short form of a signature, which parts send to each other. It keeps four bits of each hash.
+/// Returns a short form of a signature, which the parts of a run send to each other. It keeps the lowest four bits of
+/// each hash, so each byte stands for two hashes.
 pub(super) fn sketch(signature: &Signature) -> [u8; SKETCH_BYTES] {
-    std::array::from_fn(|at| (signature[2 * at] << 4 | signature[2 * at + 1] & 15) as u8)
+    std::array::from_fn(|byte| {
+        let upper_half = (signature[2 * byte] & 0xf) << 4;
+        let lower_half = signature[2 * byte + 1] & 0xf;
+        (upper_half | lower_half) as u8
+    })
 }
 
 /// Estimates the similarity of two functions from their sketches. Different hashes have the same four bits once in 16
 /// times. So the estimate is never below that from the signatures, and a similarity of 0.7 counts as about 0.72.
 pub(super) fn sketch_similarity(one: &[u8], other: &[u8]) -> f64 {
-    let equal = |bits: u8| u16::from(bits & 15 == 0) + u16::from(bits >> 4 == 0);
-    f64::from(one.iter().zip(other).map(|(one, other)| equal(one ^ other)).sum::<u16>()) / HASHES as f64
+    let equal_halves = |(byte, other_byte): (&u8, &u8)| {
+        let different_bits = byte ^ other_byte;
+        u16::from(different_bits & 0xf == 0) + u16::from(different_bits >> 4 == 0)
+    };
+    let equal_hashes: u16 = one.iter().zip(other).map(equal_halves).sum();
+    f64::from(equal_hashes) / HASHES as f64
 }
 
 /// The finalizer of SplitMix64.
@@ -57,32 +89,36 @@ fn mixed(value: u64) -> u64 {
     value ^ (value >> 31)
 }
 
-/// Functions with the same band are similar. Of very many, some are enough to find others.
-pub(super) const MAX_BAND_ENTRIES: usize = 500;
-
-/// Number of functions whose records stay in memory. The same ones are compared again and again.
-const CACHED: usize = 1 << 16;
-
-/// What the index keeps of a function.
-#[derive(Clone, Copy)]
-struct Entry {
-    /// Half of each hash is enough to compare it.
-    hashes: [u16; HASHES],
-    is_for_validation: Option<bool>,
-}
-
-/// The signatures of functions.
-pub(super) struct MinHashIndex {
-    index: Index,
-    /// The place of an item is its number modulo the length.
-    cache: Vec<Option<(u64, Box<Entry>)>>,
-}
-
 /// An earlier function that shares a band with the current one.
 pub(super) struct Neighbour {
     pub similarity: f64,
-    /// Its split, if it has one.
-    pub is_for_validation: Option<bool>,
+    pub split: Option<DatasetSplit>,
+}
+
+/// Returns the similarity of the most similar neighbour.
+pub(super) fn highest_similarity(neighbours: &[Neighbour]) -> Option<f64> {
+    neighbours.iter().map(|neighbour| neighbour.similarity).max_by(f64::total_cmp)
+}
+
+/// Stores the signatures of functions in an [`Index`], and finds their neighbours. A function is known by its number.
+pub(super) struct MinHashIndex {
+    index: Index,
+    /// A function is cached at its number modulo [`CACHE_SIZE`]. The vector is empty until it is first used.
+    cache: Vec<Option<CachedSignature>>,
+}
+
+#[derive(Clone)]
+struct CachedSignature {
+    number: u64,
+    stored: Box<StoredSignature>,
+}
+
+/// What the index keeps of a function.
+#[derive(Clone, Copy)]
+struct StoredSignature {
+    /// The lower half of each hash, which is enough to compare it.
+    hashes: [u16; HASHES],
+    split: Option<DatasetSplit>,
 }
 
 impl MinHashIndex {
@@ -90,52 +126,69 @@ impl MinHashIndex {
         Self { index, cache: Vec::new() }
     }
 
-    /// The functions in each band of a signature.
+    /// Returns for each band of a signature the list of the functions that have this band.
     pub fn bands(&self, signature: &Signature) -> anyhow::Result<Vec<List>> {
         band_hashes(signature).map(|hash| self.index.list(Kind::Band, hash)).collect()
     }
 
-    /// The functions in these bands that come before `item`.
-    pub fn neighbours(&mut self, signature: &Signature, bands: &[List], item: u64) -> anyhow::Result<Vec<Neighbour>> {
-        let mut items: Vec<u64> = bands.iter().flat_map(|band| band.before(item)).collect();
-        items.sort_unstable();
-        items.dedup();
-        let own = signature.map(|hash| hash as u16);
-        let neighbour = |item| {
-            let Entry { hashes, is_for_validation } = self.entry(item)?;
-            let equal = hashes.iter().zip(&own).filter(|(one, other)| one == other).count();
-            Ok(Neighbour { similarity: equal as f64 / HASHES as f64, is_for_validation: *is_for_validation })
+    /// Compares a function with those in its `bands` that come before its `number`.
+    pub fn neighbours(&mut self, signature: &Signature, bands: &[List], number: u64) -> anyhow::Result<Vec<Neighbour>> {
+        let mut earlier_numbers: Vec<u64> = bands.iter().flat_map(|band| band.before(number)).collect();
+        earlier_numbers.sort_unstable();
+        earlier_numbers.dedup();
+
+        let half_hashes = signature.map(|hash| hash as u16);
+        let compare = |earlier_number| {
+            let earlier = self.load(earlier_number)?;
+            let equal_hashes = earlier.hashes.iter().zip(&half_hashes).filter(|(one, other)| one == other).count();
+            Ok(Neighbour { similarity: equal_hashes as f64 / HASHES as f64, split: earlier.split })
         };
-        items.into_iter().map(neighbour).collect()
+        earlier_numbers.into_iter().map(compare).collect()
     }
 
-    /// The split of an item that was added.
-    pub fn split_of(&mut self, item: u64) -> anyhow::Result<Option<bool>> {
-        Ok(self.entry(item)?.is_for_validation)
+    /// Returns the split of a function that was added.
+    pub fn split_of(&mut self, number: u64) -> anyhow::Result<Option<DatasetSplit>> {
+        Ok(self.load(number)?.split)
     }
 
-    /// Adds a function to its bands.
-    pub fn add(&self, signature: &Signature, bands: Vec<List>, item: u64, is_for_validation: Option<bool>) {
-        let hashes = signature.iter().flat_map(|hash| (*hash as u16).to_le_bytes());
-        self.index.set_record(item, hashes.chain(is_for_validation.map(u8::from)).collect());
-        for band in bands.into_iter().filter(|band| band.before(item).count() < MAX_BAND_ENTRIES) {
-            self.index.append(band, item);
+    /// Stores a function, and adds it to those of its bands that are not full.
+    pub fn add(&self, signature: &Signature, bands: Vec<List>, number: u64, split: Option<DatasetSplit>) {
+        self.index.set_record(number, StoredSignature::encode(signature, split));
+
+        for band in bands {
+            if band.before(number).count() < MAX_BAND_ENTRIES {
+                self.index.append(band, number);
+            }
         }
     }
 
-    fn entry(&mut self, item: u64) -> anyhow::Result<&Entry> {
-        self.cache.resize(CACHED, None);
-        let place = &mut self.cache[item as usize % CACHED];
-        let entry = match place.take().filter(|(cached, _)| *cached == item) {
-            Some((_, entry)) => entry,
-            None => {
-                let record = self.index.record(item)?;
-                let (pairs, split) = record.as_chunks::<2>();
-                anyhow::ensure!(pairs.len() == HASHES, "the index has a damaged record");
-                let hashes = std::array::from_fn(|at| u16::from_le_bytes(pairs[at]));
-                Box::new(Entry { hashes, is_for_validation: split.first().map(|split| *split == 1) })
-            }
+    /// Returns a function from the cache, or else reads it from the index into the cache.
+    fn load(&mut self, number: u64) -> anyhow::Result<&StoredSignature> {
+        self.cache.resize(CACHE_SIZE, None);
+        let slot = &mut self.cache[number as usize % CACHE_SIZE];
+
+        let stored = match slot.take() {
+            Some(cached) if cached.number == number => cached.stored,
+            _ => Box::new(StoredSignature::decode(&self.index.record(number)?)?),
         };
-        Ok(&place.insert((item, entry)).1)
+        Ok(&slot.insert(CachedSignature { number, stored }).stored)
+    }
+}
+
+impl StoredSignature {
+    /// Returns two bytes for each hash. If the function has a split, one more byte follows, which is 1 for validation.
+    fn encode(signature: &Signature, split: Option<DatasetSplit>) -> Vec<u8> {
+        let hash_bytes = signature.iter().flat_map(|hash| (*hash as u16).to_le_bytes());
+        let split_byte = split.map(|split| u8::from(split == DatasetSplit::Validation));
+        hash_bytes.chain(split_byte).collect()
+    }
+
+    fn decode(record: &[u8]) -> anyhow::Result<Self> {
+        let (byte_pairs, rest) = record.as_chunks::<2>();
+        anyhow::ensure!(byte_pairs.len() == HASHES, "the index has a damaged record");
+
+        let hashes = std::array::from_fn(|position| u16::from_le_bytes(byte_pairs[position]));
+        let split = rest.first().map(|byte| DatasetSplit::validation_if(*byte == 1));
+        Ok(Self { hashes, split })
     }
 }

@@ -1,4 +1,4 @@
-//! Chooses the inputs among the objects that a URL names.
+//! Lists the inputs at a URL. An *object* is a file in a store such as S3, or on the Hugging Face Hub.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -6,33 +6,46 @@ use remote::{Found, Named, Object};
 use runtime::error::Failure;
 
 use super::{
-    CollectSettings, card, folder,
+    CollectSettings,
+    card::CardPatterns,
+    compat::file_names::is_legacy_name,
+    file_choice::{self, StaleShards},
     input::{Input, InputKind},
     origin::Origin,
     probe,
-    settings::Files,
-    settings::ItemRules,
-    skipped::{Skip, Skipped},
+    settings::{Files, ItemRules},
+    skipped::{SkipReason, Skipped},
 };
 
-/// Finds the objects that a URL names, as for a local file, folder or pattern. They are sorted by path component.
+/// Lists the inputs that a URL names, sorted by path. Like a local argument, it may name a file, a folder or a pattern.
 ///
 /// # Errors
-/// As for [`remote::find`], or a folder has nothing to read.
+/// Those of [`remote::find`], or there is nothing to read.
 pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
     let mut found = remote::find(url, &settings.commits)?;
     let mut inputs = Vec::new();
-    for subfolder in std::mem::take(&mut found.subfolders).into_iter().filter(|_| !settings.has_older_listing) {
-        let own_url = subfolder.objects[0].url.strip_suffix(&subfolder.objects[0].key).unwrap_or_default();
-        let own_url = format!("{own_url}{}", subfolder.folder);
-        inputs.extend(inputs_of(subfolder, &own_url, settings, skipped)?);
+
+    // Each folder that a pattern matches is read as if it were an argument.
+    if !settings.has_older_listing {
+        for subfolder in std::mem::take(&mut found.subfolders) {
+            let subfolder_url = url_of_folder(&subfolder);
+            inputs.extend(inputs_of(subfolder, &subfolder_url, settings, skipped)?);
+        }
     }
     inputs.extend(inputs_of(found, url, settings, skipped)?);
+
     if inputs.is_empty() {
-        return Err(folder::nothing_in(url, skipped));
+        return Err(file_choice::nothing_in(url, skipped));
     }
-    inputs.sort_by(|one, other| one.path.cmp(&other.path));
+    sort_by_path(&mut inputs);
     Ok(inputs)
+}
+
+/// Works out the URL of a folder from that of its first object.
+fn url_of_folder(found: &Found) -> String {
+    let first_object = &found.objects[0];
+    let url_of_store = first_object.url.strip_suffix(&first_object.key).unwrap_or_default();
+    format!("{url_of_store}{}", found.folder)
 }
 
 fn inputs_of(
@@ -42,60 +55,112 @@ fn inputs_of(
     skipped: &mut Skipped,
 ) -> Result<Vec<Input>, Failure> {
     let Found { named, folder, objects, .. } = found;
-    let input_of = |object: Object| {
-        // As with local files, each match of a pattern counts as an argument of its own.
-        let start = if named == Named::Folder { folder.len() } else { object.key.rfind('/').map_or(0, |at| at + 1) };
-        let name = object.key[start..].to_owned();
-        Input {
-            path: PathBuf::from(&object.url),
-            kind: InputKind::of_name(&name),
-            name,
-            object: Some(object),
-            version: None,
-            origin: (settings.item_rules > ItemRules::V1).then(|| Origin::unknown(settings.is_older()).into()),
-        }
+
+    // As with local files, a name is relative to the folder that the argument names. Otherwise it has no folder at all.
+    let name_of = |object: &Object| {
+        let start_of_file_name = object.key.rfind('/').map_or(0, |slash| slash + 1);
+        let start = if named == Named::Folder { folder.len() } else { start_of_file_name };
+        object.key[start..].to_owned()
     };
-    let mut inputs: Vec<Input> = objects.into_iter().map(input_of).collect();
-    if named == Named::Folder {
-        let url = format!("{}/", url.trim_end_matches('/'));
-        if let Some(named) = url.starts_with("hf://").then(|| card::named_tables(&inputs)).flatten() {
-            let mut named = named.into_iter();
-            for input in inputs.extract_if(.., |_| named.next() == Some(false)) {
-                let is_code = input.kind.is_source() || input.kind == InputKind::Rows;
-                is_code.then(|| skipped.add(Skip::NotInCard, input.display_path()));
+    let inputs = objects.into_iter().map(|object| input_of(name_of(&object), object, settings)).collect();
+
+    match named {
+        Named::Folder => choose_in_folder(inputs, url, settings, skipped),
+        Named::Pattern => choose_among_matches(inputs, settings, skipped),
+        Named::File => Ok(inputs),
+    }
+}
+
+fn input_of(name: String, object: Object, settings: &CollectSettings) -> Input {
+    let has_origin = settings.item_rules > ItemRules::V1;
+    Input {
+        path: PathBuf::from(&object.url),
+        kind: InputKind::of_name(&name),
+        name,
+        object: Some(object),
+        version: None,
+        origin: has_origin.then(|| Origin::unknown(settings.is_older()).into()),
+    }
+}
+
+fn choose_in_folder(
+    mut inputs: Vec<Input>,
+    url: &str,
+    settings: &CollectSettings,
+    skipped: &mut Skipped,
+) -> Result<Vec<Input>, Failure> {
+    let url = format!("{}/", url.trim_end_matches('/'));
+
+    // The card of a dataset on the Hub says which files are its tables.
+    if url.starts_with("hf://")
+        && let Some(card) = CardPatterns::among(&inputs)
+    {
+        for input in inputs.extract_if(.., |input| !card.matches(input)) {
+            let may_have_code = input.kind.is_source() || input.kind == InputKind::Rows;
+            if may_have_code {
+                skipped.add(SkipReason::NotInCard, input.display_path());
             }
         }
-        inputs = without_skipped(inputs, &url, settings.files, skipped);
-        inputs.sort_by(|one, other| one.path.cmp(&other.path));
-        inputs = folder::choose(&inputs.into_iter().collect(), settings, skipped)?.iter().collect();
-    } else if named == Named::Pattern {
-        let is_stale = folder::stale_among(inputs.clone().into_iter(), settings);
-        inputs.extract_if(.., |input| is_stale(input)).for_each(|input| skipped.add(Skip::Stale, input.display_path()));
-        // A pattern such as `corpus/*` also matches a README.
-        let is_unknown = |input: &mut Input| match settings.files {
-            Files::Legacy => !input.has_legacy_name(),
-            _ => matches!(input.kind, InputKind::Data | InputKind::Other) && !probe::has_code(input, settings),
-        };
-        for input in inputs.extract_if(.., is_unknown) {
-            input.check()?;
-            skipped.add(Skip::of_other(&input.name), input.display_path());
-        }
+    }
+
+    let mut visible = without_hidden(inputs, &url, settings.files, skipped);
+    sort_by_path(&mut visible);
+    let chosen = file_choice::choose(&visible.into_iter().collect(), settings, skipped)?;
+    Ok(chosen.iter().collect())
+}
+
+fn choose_among_matches(
+    mut inputs: Vec<Input>,
+    settings: &CollectSettings,
+    skipped: &mut Skipped,
+) -> Result<Vec<Input>, Failure> {
+    let stale_shards = StaleShards::among(inputs.iter().cloned(), settings);
+    for input in inputs.extract_if(.., |input| stale_shards.contains(input)) {
+        skipped.add(SkipReason::Stale, input.display_path());
+    }
+
+    // A pattern such as `corpus/*` also matches a README.
+    let has_no_code = |input: &mut Input| match settings.files {
+        Files::Legacy => !is_legacy_name(&input.name),
+        _ => matches!(input.kind, InputKind::Data | InputKind::Other) && !probe::has_code(input, settings),
+    };
+    for input in inputs.extract_if(.., has_no_code) {
+        // A store that fails must not look like a file without code.
+        input.check()?;
+        skipped.add(SkipReason::of_other(&input.name), input.display_path());
     }
     Ok(inputs)
 }
 
-/// Removes the objects below the prefix `url` that are hidden or part of an environment.
-fn without_skipped(mut inputs: Vec<Input>, url: &str, files: Files, skipped: &mut Skipped) -> Vec<Input> {
+/// Removes the objects in the folder `url` that are hidden or part of an environment. A skipped subfolder is noted once.
+fn without_hidden(inputs: Vec<Input>, url: &str, files: Files, skipped: &mut Skipped) -> Vec<Input> {
+    let mut visible = Vec::new();
     let mut left_out = BTreeSet::new();
-    inputs.retain(|input| {
-        let mut ends = input.name.match_indices('/').map(|(at, _)| at).chain([input.name.len()]);
-        let skip = ends.find_map(|end| {
-            let path = &input.name[..end];
-            let skip = folder::skip_by_name(path.rsplit('/').next()?, end < input.name.len(), files)?;
-            Some((skip, format!("{url}{path}")))
-        });
-        skip.map(|skip| left_out.insert(skip)).is_none()
-    });
-    left_out.into_iter().for_each(|(skip, path)| skipped.add(skip, path));
-    inputs
+    for input in inputs {
+        if let Some((reason, path)) = first_skipped_prefix(&input.name, files) {
+            left_out.insert((reason, format!("{url}{path}")));
+        } else {
+            visible.push(input);
+        }
+    }
+
+    for (reason, path) in left_out {
+        skipped.add(reason, path);
+    }
+    visible
+}
+
+/// For the name `a/b/c.py`, tries `a`, `a/b` and `a/b/c.py`. Returns the first of them that is skipped, with the reason.
+fn first_skipped_prefix(name: &str, files: Files) -> Option<(SkipReason, &str)> {
+    let mut prefix_ends = name.match_indices('/').map(|(slash, _)| slash).chain([name.len()]);
+    prefix_ends.find_map(|end| {
+        let prefix = &name[..end];
+        let is_folder = end < name.len();
+        let reason = file_choice::skip_by_name(prefix.rsplit('/').next()?, is_folder, files)?;
+        Some((reason, prefix))
+    })
+}
+
+fn sort_by_path(inputs: &mut [Input]) {
+    inputs.sort_by(|one, other| one.path.cmp(&other.path));
 }

@@ -1,8 +1,13 @@
-//! Parses raw code on all cores, in input order.
+//! Parses raw code on all cores, and returns its candidates in input order. A *candidate* is a function or a rejection.
 //!
-//! There are two passes. The first parses each file once, for its functions and for its calls. The second gives the
-//! accepted functions the calls in their project, and looks for the secrets of other files. In between, the candidates
-//! wait until the first pass has left the folders around them.
+//! There are two passes over batches of rows:
+//!
+//! 1. The first pass parses each file once. It finds the file's functions, and tells the folders around the file which
+//!    calls and which secrets it contains.
+//! 2. The second pass gives each accepted function its calls from other files, and looks in each candidate for the
+//!    secrets of other files.
+//!
+//! In between, a batch waits until the first pass has left its folders, because only then are all their files known.
 
 use std::{
     collections::VecDeque,
@@ -21,23 +26,25 @@ use super::{
     CollectSettings,
     benchmarks::Benchmarks,
     candidates::candidates_of,
-    entry::Entry,
+    entry::{LocatedCode, MIN_ROW_BYTES, RowEntries, RowEntry},
     excluded::Excluded,
+    first_error::up_to_first_error,
     location::Position,
-    parsed::{Candidate, ParsedFunction, without_secret},
-    reader::{MIN_ROW_BYTES, Row},
-    repository::{Project, RepositoryPath, Surroundings},
+    parsed::{Candidate, ParsedFunction, reject_if_secret},
+    reader::PositionedRow,
+    repository::RepositoryPath,
+    repository_folder::{RepositoryFolder, Surroundings},
     secrets::{self, KnownSecrets},
     seeds,
 };
 
-/// Rows or files that a thread parses at a time …
-const BATCH_LEN: usize = 32;
+/// The maximum number of rows or files in a batch. A thread parses one batch at a time.
+const MAX_BATCH_ROWS: usize = 32;
 
-/// … and the size at which a batch ends early.
-const BATCH_BYTES: usize = 1 << 18;
+/// A batch ends early when it has reached this size.
+const MAX_BATCH_BYTES: usize = 1 << 18;
 
-/// Batches that wait after each pass.
+/// The capacity of the channel after each pass, in batches.
 const BATCHES_AHEAD: usize = 4;
 
 /// Limit for the size of the rows that wait between the passes. Beyond it, the second pass begins early, and parses the
@@ -45,231 +52,336 @@ const BATCHES_AHEAD: usize = 4;
 const MAX_WAITING_BYTES: usize = 64 << 20;
 
 /// What the parser has found next.
-pub(super) enum Parsed {
-    /// A rejection is masked already. The secrets are there for a function that is rejected later.
+pub(super) enum ParserEvent {
+    /// A candidate, with the secrets that it may repeat. They are already masked in a rejection. The collector needs them
+    /// if it rejects the function later.
     Candidate(Candidate, KnownSecrets),
-    /// A function that a run of `--exclude` has finished. It is no item, but its copies must be found.
+    /// A function that an earlier run in `--exclude` has finished. It is no item, but its copies must be found.
     Finished(Box<ParsedFunction>),
     Skipped(SkippedRows),
-    /// All candidates before this position have come.
+    /// All candidates before this position have been returned.
     Reached(Position),
 }
 
-type Rows = Vec<Result<(Row, Position), Failure>>;
+type RowResult = Result<PositionedRow, Failure>;
 
-/// What waits for the second pass, with the folders around its file.
-type Waiting = (Result<Parsed, Failure>, Option<Arc<Surroundings>>);
-
-/// Some rows after the first pass.
-struct Batch {
-    parsed: Vec<Waiting>,
+/// A batch after the first pass.
+#[derive(Default)]
+struct ParsedBatch {
+    events: Vec<WaitingEvent>,
+    /// The size of its rows.
     bytes: usize,
-    /// The outermost of these folders.
-    projects: Vec<Project>,
-    /// If it has any code, the file of the last code. The inner `None` is a row without a repository.
-    last_file: Option<Option<RepositoryPath>>,
+    /// The outermost folder around each of its files. The batch waits until the first pass has left these.
+    folders: Vec<RepositoryFolder>,
+    /// Where the first pass is after this batch. `None` if the batch has no code that tells.
+    last_code: Option<LastCode>,
 }
 
-/// Finds the functions in everything that `rows` returns. An error ends both iterators.
+/// An event that waits for the second pass.
+struct WaitingEvent {
+    event: Result<ParserEvent, Failure>,
+    /// The folders around the file of a candidate.
+    surroundings: Option<Arc<Surroundings>>,
+}
+
+/// Where the code is that the first pass has parsed last.
+enum LastCode {
+    InRepository(RepositoryPath),
+    WithoutRepository,
+}
+
+/// Finds the candidates in all `rows`. Nothing comes after an error.
 pub(super) fn parse_all(
-    rows: impl Iterator<Item = Result<(Row, Position), Failure>> + Send + 'static,
+    rows: impl Iterator<Item = RowResult> + Send + 'static,
     benchmarks: Benchmarks,
     excluded: Arc<Excluded>,
     settings: &CollectSettings,
-) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
-    let (settings, threads) = (Arc::new(settings.clone()), settings.threads());
-    let (own, known) = (Arc::clone(&settings), Arc::clone(&excluded));
-    // Sending fails if the collector has stopped early.
-    let first_pass = on_thread(move |sender| {
-        let (mut batches, parse) = (batches_of(rows, threads), |rows| parse(rows, &benchmarks, &known, &own));
-        _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), parse, |batch| sender.send(batch));
+) -> Box<dyn Iterator<Item = Result<ParserEvent, Failure>> + Send> {
+    let threads = settings.threads();
+    let settings = Arc::new(settings.clone());
+    let first_pass = FirstPass { benchmarks, excluded: Arc::clone(&excluded), settings: Arc::clone(&settings) };
+
+    let parsed_batches = on_thread(move |sender| {
+        map_in_parallel(batches_of(rows, threads), threads, |rows| first_pass.parse(rows), &sender);
     });
-    let second_pass = on_thread(move |sender| {
-        let mut batches = after_their_projects(first_pass.map(|batch| batch.unwrap_or_else(Batch::of_failure)));
-        let finish = |batch: Batch| finish(batch, &excluded, &settings);
-        _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), finish, |parsed| sender.send(parsed));
+    let finished_batches = on_thread(move |sender| {
+        let batches = parsed_batches.map(|batch| batch.unwrap_or_else(ParsedBatch::of_failure));
+        let ready_batches = after_their_folders(batches);
+        map_in_parallel(ready_batches, threads, |batch| second_pass(batch, &excluded, &settings), &sender);
     });
-    let mut has_failed = false;
-    let candidates = second_pass.flat_map(|parsed| parsed.unwrap_or_else(|failure| vec![Err(failure)]));
-    Box::new(candidates.take_while(move |candidate| !std::mem::replace(&mut has_failed, candidate.is_err())))
+
+    let events = finished_batches.flat_map(|batch| batch.unwrap_or_else(|failure| vec![Err(failure)]));
+    Box::new(up_to_first_error(events))
 }
 
-/// Returns what `work` sends from a thread of its own.
+/// Runs `work` on a thread of its own, and returns what it sends.
 fn on_thread<T: Send + 'static>(
     work: impl FnOnce(SyncSender<T>) + Send + 'static,
 ) -> impl Iterator<Item = Result<T, Failure>> + Send {
     let (sender, receiver) = sync_channel(BATCHES_AHEAD);
     let mut thread = Some(thread::spawn(move || work(sender)));
+
     // A panic must not look like the end of the input.
-    let panic = iter::from_fn(move || {
-        let result = thread.take()?.join();
-        result.err().map(|_| Err(Failure::Other(anyhow::anyhow!("a parser thread stopped unexpectedly"))))
+    let failure_after_panic = iter::from_fn(move || match thread.take()?.join() {
+        Ok(()) => None,
+        Err(_) => Some(Err(Failure::Other(anyhow::anyhow!("a parser thread stopped unexpectedly")))),
     });
-    receiver.into_iter().map(Ok).chain(panic)
+    receiver.into_iter().map(Ok).chain(failure_after_panic)
 }
 
-fn size_bytes(row: &Result<(Row, Position), Failure>) -> usize {
-    row.iter().flat_map(|(row, _)| row).map(Entry::size_bytes).sum::<usize>().max(MIN_ROW_BYTES)
-}
-
-fn batches_of(
-    mut rows: impl Iterator<Item = Result<(Row, Position), Failure>>,
+/// Runs `work` on each batch, and sends the results in order.
+fn map_in_parallel<B: Send, R: Send>(
+    mut batches: impl Iterator<Item = B>,
     threads: usize,
-) -> impl Iterator<Item = Rows> {
-    let (mut count, in_flight) = (0, 2 * (parallel::STARTED_AHEAD * threads + BATCHES_AHEAD));
+    work: impl Fn(B) -> R + Sync,
+    sender: &SyncSender<R>,
+) {
+    // Sending fails only if the collector has stopped early. That is no error.
+    _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), work, |result| sender.send(result));
+}
+
+/// Divides the rows into batches. These grow with the number of rows so far, so that a run that stops early has not read
+/// far ahead.
+fn batches_of(mut rows: impl Iterator<Item = RowResult>, threads: usize) -> impl Iterator<Item = Vec<RowResult>> {
+    let batches_in_each_pass = parallel::STARTED_AHEAD * threads + BATCHES_AHEAD;
+    let batches_in_flight = 2 * batches_in_each_pass;
+    let mut rows_so_far = 0;
+
     iter::from_fn(move || {
-        // Batches grow with what has been read, so that a run that stops early has not read far ahead.
-        let length = (count / (2 * in_flight)).clamp(1, BATCH_LEN);
-        let (mut batch, mut bytes) = (Vec::new(), 0);
-        while batch.len() < length && bytes < BATCH_BYTES {
+        // With this length, all batches in flight have at most half as many rows as were read so far.
+        let max_rows = (rows_so_far / (2 * batches_in_flight)).clamp(1, MAX_BATCH_ROWS);
+
+        let mut batch = Vec::new();
+        let mut bytes = 0;
+        while batch.len() < max_rows && bytes < MAX_BATCH_BYTES {
             let Some(row) = rows.next() else { break };
             bytes += size_bytes(&row);
             batch.push(row);
         }
-        count += batch.len();
-        Some(batch).filter(|batch| !batch.is_empty())
+
+        rows_so_far += batch.len();
+        if batch.is_empty() { None } else { Some(batch) }
     })
 }
 
-/// The first pass.
-fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &Excluded, settings: &CollectSettings) -> Batch {
-    let bytes = rows.iter().map(size_bytes).sum();
-    let mut batch = Batch { parsed: Vec::new(), bytes, projects: Vec::new(), last_file: None };
-    let end = rows.last().and_then(|row| Some(row.as_ref().ok()?.1));
-    let result = rows.into_iter().try_for_each(|row| batch.add_row(row?.0, benchmarks, excluded, settings));
-    let last = result.map(|()| end.map(Parsed::Reached)).transpose();
-    batch.parsed.extend(last.map(|last| (last, None)));
-    batch
+fn size_bytes(row: &RowResult) -> usize {
+    let bytes = row.as_ref().map_or(0, |row| row.entries.iter().map(RowEntry::size_bytes).sum());
+    bytes.max(MIN_ROW_BYTES)
 }
 
-impl Batch {
-    fn of_failure(failure: Failure) -> Self {
-        Self { parsed: vec![(Err(failure), None)], bytes: 0, projects: Vec::new(), last_file: None }
+/// What the threads of the first pass share.
+struct FirstPass {
+    benchmarks: Benchmarks,
+    excluded: Arc<Excluded>,
+    settings: Arc<CollectSettings>,
+}
+
+impl FirstPass {
+    /// Parses a batch. Its last event is the position after it, or else the first failure.
+    fn parse(&self, rows: Vec<RowResult>) -> ParsedBatch {
+        let mut batch = ParsedBatch { bytes: rows.iter().map(size_bytes).sum(), ..ParsedBatch::default() };
+        let mut end = None;
+
+        for row in rows {
+            match row.and_then(|row| self.add_row(row.entries, &mut batch).map(|()| row.end)) {
+                Ok(position) => end = Some(position),
+                Err(failure) => {
+                    batch.push(Err(failure));
+                    return batch;
+                }
+            }
+        }
+
+        if let Some(end) = end {
+            batch.push(Ok(ParserEvent::Reached(end)));
+        }
+        batch
     }
 
-    fn add_row(
-        &mut self,
-        row: Row,
-        benchmarks: &Benchmarks,
-        excluded: &Excluded,
-        settings: &CollectSettings,
-    ) -> Result<(), Failure> {
-        let of_file = secrets::values_in_all(row.iter().filter_map(Entry::code), settings);
-        let known = KnownSecrets::of_file(&of_file);
-        let surroundings = self.enter_file(&row, &of_file, settings).map(Arc::new);
+    fn add_row(&self, row: RowEntries, batch: &mut ParsedBatch) -> Result<(), Failure> {
+        let settings = &*self.settings;
+        let secret_values = secrets::values_in_all(row.iter().filter_map(RowEntry::code), settings);
+        let known_secrets = KnownSecrets::of_file(&secret_values);
+        let surroundings_of_file = batch.enter_file(&row, &secret_values, settings).map(Arc::new);
 
         for entry in row {
             let located = match entry {
-                Entry::Code(located) => *located,
-                Entry::Skipped(rows) => {
-                    self.parsed.push((Ok(Parsed::Skipped(rows)), None));
+                RowEntry::Code(located) => *located,
+                RowEntry::Skipped(rows) => {
+                    batch.push(Ok(ParserEvent::Skipped(rows)));
                     continue;
                 }
             };
-            let surroundings = surroundings.clone().filter(|_| located.code.is_ok() || settings.has_current_rules());
 
-            for mut candidate in candidates_of(located, &of_file, benchmarks, settings)? {
-                let is_known = excluded.knows(&mut candidate);
-                for variant in seeds::variants(without_secret(candidate, settings), settings.derive) {
-                    let parsed = match variant {
-                        // The second pass asks again, because masking may change a rejection.
-                        Err(rejection) if is_known || excluded.has_rejection(&rejection) => continue,
-                        Ok(function) if is_known || excluded.has_derived(&function.function) => {
-                            Parsed::Finished(function)
-                        }
-                        new => Parsed::Candidate(new, known.clone()),
-                    };
-                    self.parsed.push((Ok(parsed), surroundings.clone()));
+            // A run of 0.9.0 or older does not mask the secrets of other files in code that the reader has rejected.
+            let needs_other_files = located.code.is_ok() || settings.has_current_rules();
+            let surroundings = if needs_other_files { surroundings_of_file.as_ref() } else { None };
+
+            for mut candidate in candidates_of(located, &secret_values, &self.benchmarks, settings)? {
+                let is_finished = self.excluded.knows(&mut candidate);
+                for variant in seeds::variants(reject_if_secret(candidate, settings), settings.derive) {
+                    if let Some(event) = self.event_of(variant, is_finished, &known_secrets) {
+                        batch.events.push(WaitingEvent { event: Ok(event), surroundings: surroundings.cloned() });
+                    }
                 }
             }
         }
         Ok(())
     }
 
-    /// Notes that the first pass has reached a file, and tells the folders around it what they need not read again.
-    fn enter_file(&mut self, row: &Row, secrets: &[String], settings: &CollectSettings) -> Option<Surroundings> {
-        let Entry::Code(first) = row.first()? else { return None };
-        if first.code.is_ok() || first.repository.is_some() {
-            self.last_file = Some(first.repository.clone());
+    /// Applies `--exclude` to a candidate. Returns `None` for a rejection that an earlier run has stored. The second pass
+    /// checks rejections again, because masking may change them.
+    fn event_of(&self, candidate: Candidate, is_finished: bool, secrets: &KnownSecrets) -> Option<ParserEvent> {
+        match candidate {
+            Err(rejection) if is_finished || self.excluded.has_rejection(&rejection) => None,
+            Ok(parsed) if is_finished || self.excluded.has_derived(&parsed.function) => {
+                Some(ParserEvent::Finished(parsed))
+            }
+            new_candidate => Some(ParserEvent::Candidate(new_candidate, secrets.clone())),
+        }
+    }
+}
+
+impl ParsedBatch {
+    fn of_failure(failure: Failure) -> Self {
+        let mut batch = Self::default();
+        batch.push(Err(failure));
+        batch
+    }
+
+    /// Adds an event that needs no other files.
+    fn push(&mut self, event: Result<ParserEvent, Failure>) {
+        self.events.push(WaitingEvent { event, surroundings: None });
+    }
+
+    /// Notes that the first pass has reached a row or file, and returns the folders around it. These learn what is already
+    /// known about the file, so that they need not read it again.
+    fn enter_file(&mut self, row: &RowEntries, secrets: &[String], settings: &CollectSettings) -> Option<Surroundings> {
+        let RowEntry::Code(first) = row.first()? else { return None };
+        let Some(file) = &first.repository else {
+            // A rejected row without a repository may stand between two rows of the same one.
+            if first.code.is_ok() {
+                self.last_code = Some(LastCode::WithoutRepository);
+            }
+            return None;
+        };
+        self.last_code = Some(LastCode::InRepository(file.clone()));
+
+        let surroundings = Surroundings::of(file)?;
+        if self.folders.last() != Some(&surroundings.outermost) {
+            self.folders.push(surroundings.outermost.clone());
         }
 
-        let file = first.repository.as_ref()?;
-        let surroundings = file.surroundings()?;
-        if self.projects.last() != Some(&surroundings.outermost) {
-            self.projects.push(surroundings.outermost.clone());
-        }
-
-        // The secrets must be those that reading the file again would give, so that timing changes nothing.
-        let is_cut = first.code.as_ref().is_err_and(|rejection| rejection.reason == Reason::TooLarge);
-        let has_other_cells = settings.sample.is_some() || row.len() > 1 && first.location.row.is_some();
-        if !is_cut && !has_other_cells {
+        if has_secrets_of_whole_file(first, row.len(), settings) {
             surroundings.outermost.add_secrets(&file.path, secrets);
         }
 
-        // A rejected file gives no calls.
-        if let Some(project) = surroundings.project.as_ref().filter(|_| first.code.is_err()) {
-            _ = python::with_module("", |empty| project.add_parsed(empty, &file.path, &[]));
+        // A rejected file gives no calls, so its project takes it for an empty module.
+        if first.code.is_err()
+            && let Some(project) = &surroundings.project
+        {
+            _ = python::with_module("", |empty_module| project.add_calls(empty_module, &file.path, &[]));
         }
         Some(surroundings)
     }
+
+    /// Whether the first pass is still in one of the folders that this batch needs.
+    fn must_wait(&self, last_code: &LastCode) -> bool {
+        match last_code {
+            LastCode::InRepository(file) => self.folders.iter().any(|folder| folder.contains(file)),
+            LastCode::WithoutRepository => false,
+        }
+    }
 }
 
-/// The same batches. Each comes when the first pass has left the projects that it needs.
-fn after_their_projects(batches: impl Iterator<Item = Batch>) -> impl Iterator<Item = Batch> {
-    let (mut batches, mut waiting, mut bytes) = (batches.fuse(), VecDeque::<Batch>::new(), 0);
-    let mut current: Option<RepositoryPath> = None;
+/// Whether the entries of a row name the same secrets that a folder would find by reading the file itself. Only then may
+/// the folder take them from the first pass. Otherwise the output would depend on timing.
+fn has_secrets_of_whole_file(first: &LocatedCode, entry_count: usize, settings: &CollectSettings) -> bool {
+    let is_cut_off = first.code.as_ref().is_err_and(|rejection| rejection.reason == Reason::TooLarge);
+    let may_lack_cells = settings.sample.is_some();
+    let is_table_row_with_rejected_cells = first.location.row.is_some() && entry_count > 1;
+    !is_cut_off && !may_lack_cells && !is_table_row_with_rejected_cells
+}
+
+/// Returns the same batches, but holds each back until the first pass has left the folders that it needs.
+fn after_their_folders(batches: impl Iterator<Item = ParsedBatch>) -> impl Iterator<Item = ParsedBatch> {
+    let mut batches = batches.fuse();
+    let mut waiting = VecDeque::<ParsedBatch>::new();
+    let mut waiting_bytes = 0;
+    let mut last_code = LastCode::WithoutRepository;
+
     iter::from_fn(move || {
-        loop {
-            let is_inside = |first: &Batch| current.iter().any(|file| first.projects.iter().any(|it| it.has(file)));
-            if bytes > MAX_WAITING_BYTES || waiting.front().is_some_and(|first| !is_inside(first)) {
-                break;
-            }
+        // Take further batches until the oldest one is ready, or too many wait.
+        while waiting_bytes <= MAX_WAITING_BYTES && waiting.front().is_none_or(|oldest| oldest.must_wait(&last_code)) {
             let Some(mut batch) = batches.next() else { break };
-            current = batch.last_file.take().unwrap_or(current.take());
-            bytes += batch.bytes;
+            if let Some(code) = batch.last_code.take() {
+                last_code = code;
+            }
+            waiting_bytes += batch.bytes;
             waiting.push_back(batch);
         }
-        waiting.pop_front().inspect(|batch| bytes -= batch.bytes)
+
+        let oldest = waiting.pop_front()?;
+        waiting_bytes -= oldest.bytes;
+        Some(oldest)
     })
 }
 
-/// The second pass.
-fn finish(batch: Batch, excluded: &Excluded, settings: &CollectSettings) -> Vec<Result<Parsed, Failure>> {
-    let mut finished = Vec::new();
-    for (parsed, surroundings) in batch.parsed {
-        let Ok(Parsed::Candidate(candidate, known)) = parsed else {
-            finished.push(parsed);
+fn second_pass(
+    batch: ParsedBatch,
+    excluded: &Excluded,
+    settings: &CollectSettings,
+) -> Vec<Result<ParserEvent, Failure>> {
+    let mut events = Vec::new();
+    for WaitingEvent { event, surroundings } in batch.events {
+        let Ok(ParserEvent::Candidate(mut candidate, mut secrets)) = event else {
+            events.push(event);
             continue;
         };
-        match with_other_files(candidate, known, surroundings.as_deref(), settings) {
-            Ok(Parsed::Candidate(Err(rejection), _)) if excluded.has_rejection(&rejection) => {}
-            result => finished.push(result),
+
+        if let Some(surroundings) = surroundings
+            && let Err(failure) = learn_from_other_files(&surroundings, &mut candidate, &mut secrets)
+        {
+            events.push(Err(failure));
+            continue;
+        }
+
+        let candidate = without_secrets(candidate, &secrets, settings);
+        let was_rejected_before = candidate.as_ref().is_err_and(|rejection| excluded.has_rejection(rejection));
+        if !was_rejected_before {
+            events.push(Ok(ParserEvent::Candidate(candidate, secrets)));
         }
     }
-    finished
+    events
 }
 
-/// Adds the calls in its project to a candidate, and keeps all secrets out of it.
-fn with_other_files(
-    mut candidate: Candidate,
-    mut known: KnownSecrets,
-    surroundings: Option<&Surroundings>,
-    settings: &CollectSettings,
-) -> Result<Parsed, Failure> {
-    if let Some(Surroundings { project, outermost }) = surroundings {
-        known.add(outermost.secrets()?);
-        if let Some(index) = project.as_ref().map(Project::index).transpose()? {
-            known.add(Arc::clone(&index.secrets));
-            candidate.iter_mut().for_each(|parsed| parsed.add_project(&index));
+/// Adds the secrets of the surrounding folders to `secrets`, and gives an accepted function the calls in its project.
+fn learn_from_other_files(
+    surroundings: &Surroundings,
+    candidate: &mut Candidate,
+    secrets: &mut KnownSecrets,
+) -> Result<(), Failure> {
+    secrets.add(surroundings.outermost.secrets()?);
+
+    if let Some(project) = &surroundings.project {
+        let index = project.index()?;
+        secrets.add(Arc::clone(&index.secrets));
+        if let Ok(parsed) = candidate {
+            parsed.add_calls_in_project(&index);
         }
     }
+    Ok(())
+}
 
+/// Keeps all secrets out of a candidate. A function loses the calls that contain one, and is rejected if its code repeats
+/// one. In a rejection, they are masked.
+fn without_secrets(mut candidate: Candidate, known: &KnownSecrets, settings: &CollectSettings) -> Candidate {
     if let Ok(parsed) = &mut candidate {
-        let repeats_secrets = parsed.add_secrets(&known);
+        let repeats_secrets = parsed.add_secrets(known);
         secrets::clean_hints(&mut parsed.function, &parsed.source.secrets, settings);
         if repeats_secrets {
-            candidate = without_secret(candidate, settings);
+            candidate = reject_if_secret(candidate, settings);
         }
     }
-    Ok(Parsed::Candidate(candidate.map_err(|rejection| known.mask(rejection, settings)), known))
+    candidate.map_err(|rejection| known.mask(rejection, settings))
 }

@@ -1,34 +1,48 @@
-//! How far a collector is.
+//! Says how far a collector is, and estimates how many items it will find in all.
 
 use records::SkippedRows;
 
-/// The counts of a collector, with those before its checkpoint.
+/// The counts of a collector. They include what came before the checkpoint at which it started.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Progress {
-    /// The rows that were no items.
+    /// The rows that were skipped, and gave no item.
     pub skipped: SkippedRows,
     pub(crate) items: u64,
+    /// How many of the items are accepted functions.
     pub(crate) accepted: u64,
-    /// The share of the input's bytes that is in finished files, and their items.
-    pub(crate) finished: (f64, u64),
+    pub(crate) finished_files: FinishedFiles,
+}
+
+/// The input files that have been read to their end.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct FinishedFiles {
+    /// Their share of the input's bytes, from 0 to 1.
+    pub share: f64,
+    pub items: u64,
 }
 
 impl Progress {
-    /// Estimates the number of all items.
+    /// Estimates the number of all items. `from_sample` is the estimate that was made before the run started.
     pub fn expected_items(&self, from_sample: u64, max_functions: Option<u64>) -> u64 {
-        let (share, items) = self.finished;
-        // The first files may be unlike the rest. So their density counts only as much as their share.
-        let blended = items as f64 + (1.0 - share) * from_sample as f64;
-        let in_input = items as f64 + (1.0 - share) * blended;
-        let limit = max_functions.filter(|_| self.accepted > 0);
-        let until_limit = limit.map_or(f64::MAX, |max| self.items as f64 * max as f64 / self.accepted as f64);
-        (in_input.min(until_limit) as u64).max(self.items)
+        let finished_items = self.finished_files.items as f64;
+        let remaining_share = 1.0 - self.finished_files.share;
+
+        // The finished files may be unlike the rest. So they correct the first estimate only as much as their share, and
+        // the corrected estimate is then applied to the rest.
+        let corrected_estimate = finished_items + remaining_share * from_sample as f64;
+        let items_in_input = finished_items + remaining_share * corrected_estimate;
+
+        let items_until_limit = match max_functions {
+            Some(max) if self.accepted > 0 => self.items as f64 * max as f64 / self.accepted as f64,
+            _ => f64::MAX,
+        };
+        (items_in_input.min(items_until_limit) as u64).max(self.items)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Progress;
+    use super::{FinishedFiles, Progress};
 
     #[test]
     fn finished_files_and_the_limit_correct_the_estimate() {
@@ -37,7 +51,13 @@ mod tests {
             [start.expected_items(5000, None), start.expected_items(5000, Some(30)), start.expected_items(7, None)],
             [5000, 300, 100]
         );
-        assert_eq!(Progress { finished: (0.25, 80), ..start }.expected_items(320, None), 320);
-        assert_eq!(Progress { finished: (0.75, 240), ..start }.expected_items(640, None), 340);
+        assert_eq!(
+            Progress { finished_files: FinishedFiles { share: 0.25, items: 80 }, ..start }.expected_items(320, None),
+            320
+        );
+        assert_eq!(
+            Progress { finished_files: FinishedFiles { share: 0.75, items: 240 }, ..start }.expected_items(640, None),
+            340
+        );
     }
 }

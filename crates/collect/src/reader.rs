@@ -1,207 +1,155 @@
-//! Reads the raw code of all inputs, in order.
+//! Reads the raw code of all inputs, in order. Here, a Python file or a notebook counts as one row.
+//!
+//! Only one row is in memory at a time. With `--collect broad`, it is one *group*: consecutive rows of a table that are
+//! from the same repository (see `row_groups`).
 
-use std::{
-    collections::{HashMap, HashSet},
-    iter,
-    sync::Arc,
-};
+use std::{iter, sync::Arc};
 
 use runtime::error::Failure;
 
 use super::{
     CollectProfile, CollectSettings, Input, Inputs,
-    columns::{origin, value_of},
-    entry::{Entry, LocatedCode, is_sampled},
+    entry::{LocatedCode, RowEntries, RowEntry, is_sampled},
     file_set::path_of,
+    first_error::up_to_first_error,
     index::Index,
     input::InputKind,
     location::{Position, SourceLocation},
-    repository::{Repository, RepositoryPath, RowFacts},
-    row::Code,
+    repository::{Repository, RepositoryPath},
+    row_groups::{RowGroup, RowGroups},
     settings::Files,
     source_file, subjects,
     table_rows::TableRows,
     unique_ids::make_unique,
 };
 
-/// Rows of one repository are kept until they have this size in total. Each counts as at least [`MIN_ROW_BYTES`].
-const MAX_ROWS_BYTES: usize = 64 << 20;
-pub(super) const MIN_ROW_BYTES: usize = 1 << 10;
-
-/// The entries of one row or Python file. A notebook has several if some of its cells are rejected.
-pub(super) type Row = Vec<Entry>;
-
-/// The Python files among the inputs, if functions may use code from other files.
-pub(super) fn repository_of(inputs: &Inputs, settings: &CollectSettings) -> Option<Arc<Repository>> {
-    (settings.collect == CollectProfile::Broad && settings.derive == 0)
-        .then(|| Repository::of_inputs(inputs, &Arc::new(settings.clone())))
+/// A row that has been read.
+pub(super) struct PositionedRow {
+    pub entries: RowEntries,
+    /// The position after the row.
+    pub end: Position,
 }
 
-/// Reads the rows and Python files of the inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
-/// same repository. Their size is limited. `inputs` begin with the file of `from`. Starts there, and returns each with the position after it.
+type GroupsOfFile = Box<dyn Iterator<Item = RowGroup> + Send>;
+
+/// Returns the repository of all source files among the inputs. Returns `None` unless functions may use code from other
+/// files.
+pub(super) fn repository_of(inputs: &Inputs, settings: &CollectSettings) -> Option<Arc<Repository>> {
+    let uses_other_files = settings.collect == CollectProfile::Broad && settings.derive == 0;
+    uses_other_files.then(|| Repository::of_inputs(inputs, &Arc::new(settings.clone())))
+}
+
+/// Reads the rows after the position `from`. `inputs` must begin with the file of that position.
 ///
-/// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed.
-pub(super) fn read_with<I: Iterator<Item = Input> + Send>(
+/// Nothing comes after an error. It is [`Failure::Unavailable`] if a file cannot be read or has changed.
+pub(super) fn read_rows<I: Iterator<Item = Input> + Send>(
     repository: Option<Arc<Repository>>,
     inputs: I,
     settings: &CollectSettings,
     index: Index,
     from: Position,
-) -> impl Iterator<Item = Result<(Row, Position), Failure>> + Send + use<I> {
+) -> impl Iterator<Item = Result<PositionedRow, Failure>> + Send + use<I> {
     let settings = Arc::new(settings.clone());
-    let (own, mut total, mut has_failed) = (Arc::clone(&settings), from.total, false);
-    let rows_of = move |(file, input)| {
+    let mut selector = RowSelector { settings: Arc::clone(&settings), index, total: from.total };
+
+    let rows = (from.file..).zip(inputs).flat_map(move |(file, input)| {
         let start = if file == from.file { from } else { Position { file, ..Position::default() } };
-        let groups = read(input, &own, repository.as_ref(), start)
-            .unwrap_or_else(|failure| Box::new(iter::once(vec![Err(failure)])));
-        let mut rows = start.rows_before_group;
-        let with_positions = move |group: Group| {
-            let before = rows;
-            rows += group.len();
-            let position = move |rows| Position { file, rows, rows_before_group: before, total: 0 };
-            group.into_iter().zip(before + 1..).map(move |(row, rows)| Ok((row?, position(rows))))
-        };
-        groups.flat_map(with_positions).filter(move |row| row.as_ref().map_or(true, |(_, it)| it.rows > start.rows))
-    };
-    let with_ids = move |row: Result<(Row, Position), Failure>| {
-        let (mut row, position) = row?;
-        row.retain(|entry| {
-            entry.code().is_none_or(|code| is_sampled(code.as_ref().map_or_else(|it| &it.id, |raw| &raw.id), &settings))
-        });
-        for entry in &mut row {
-            let Entry::Code(located) = entry else { continue };
-            if settings.files != Files::Legacy {
-                make_unique(&mut located.code, &located.location, total, &index)?;
-            }
-            total += 1;
-        }
-        Ok((row, Position { total, ..position }))
-    };
-    let rows = (from.file..).zip(inputs).flat_map(rows_of).map(with_ids);
-    rows.take_while(move |row: &Result<_, Failure>| !std::mem::replace(&mut has_failed, row.is_err()))
+        let groups = groups_of(input, &settings, repository.as_ref(), start).unwrap_or_else(group_of_failure);
+        rows_after(start, groups)
+    });
+    up_to_first_error(rows.map(move |row| selector.select(row?)))
 }
 
-/// Rows that can use each other's code.
-type Group = Vec<Result<Row, Failure>>;
-type Groups = Box<dyn Iterator<Item = Group> + Send>;
-
-fn read(
+/// Reads one input, beginning with the group that contains the position `start`.
+fn groups_of(
     input: Input,
     settings: &Arc<CollectSettings>,
     repository: Option<&Arc<Repository>>,
     start: Position,
-) -> Result<Groups, Failure> {
+) -> Result<GroupsOfFile, Failure> {
     input.check()?;
+
     if input.kind == InputKind::Subjects {
-        let rows = subjects::read(&input)?.into_iter().skip(start.rows_before_group);
-        return Ok(Box::new(rows.map(|subject| vec![Ok(vec![Entry::Code(Box::new(subject))])])));
+        let subjects = subjects::read(&input)?.into_iter().skip(start.rows_before_group);
+        let rows = subjects.map(|subject| Ok(vec![RowEntry::Code(Box::new(subject))]));
+        return Ok(each_row_alone(rows));
     }
     if input.kind.is_source() {
-        let repository = repository.map(|it| RepositoryPath { repository: Arc::clone(it), path: path_of(&input) });
-        let location = SourceLocation::of_file(&input.name);
-        let entry = |code| {
-            Entry::Code(Box::new(LocatedCode { location: location.clone(), code, repository: repository.clone() }))
-        };
-        return Ok(Box::new(iter::once(vec![Ok(source_file::read(&input, settings)?
-            .into_iter()
-            .map(entry)
-            .collect())])));
+        let row = read_source_file(&input, settings, repository)?;
+        return Ok(each_row_alone(iter::once(Ok(row))));
     }
-    let rows =
-        TableRows::open(input, Arc::clone(settings), start.rows_before_group, start.file == 0 && start.rows == 0)?;
-    Ok(if repository.is_some() { group_rows(rows, Arc::clone(settings)) } else { Box::new(rows.map(|row| vec![row])) })
+
+    let is_start_of_corpus = start.file == 0 && start.rows == 0;
+    let rows = TableRows::open(input, Arc::clone(settings), start.rows_before_group, is_start_of_corpus)?;
+    let uses_other_files = repository.is_some();
+    Ok(if uses_other_files { Box::new(RowGroups::new(rows, Arc::clone(settings))) } else { each_row_alone(rows) })
 }
 
-/// Gives rows access to each other if they are from the same repository, and no accepted row of another is between them.
-fn group_rows(rows: TableRows, settings: Arc<CollectSettings>) -> Groups {
-    let (mut rows, mut carried) = (rows.peekable(), Group::new());
-    Box::new(iter::from_fn(move || {
-        let mut group = std::mem::take(&mut carried);
-        if group.is_empty() {
-            group.push(rows.next()?);
-        }
-        let name_of = |row: &Result<Row, Failure>| file_of(row, &settings).map(|(name, ..)| name.to_owned());
-        let Some(name) = name_of(&group[0]) else { return Some(group) };
+fn each_row_alone(rows: impl Iterator<Item = Result<RowEntries, Failure>> + Send + 'static) -> GroupsOfFile {
+    Box::new(rows.map(|row| vec![row]))
+}
 
-        let mut bytes = 0;
-        let belongs = |row: &_| !is_accepted(row) || file_of(row, &settings).is_none_or(|(other, ..)| other == name);
-        while bytes < MAX_ROWS_BYTES
-            && group.last().is_some_and(Result::is_ok)
-            && let Some(row) = rows.next_if(belongs)
-        {
-            bytes += MIN_ROW_BYTES + row.iter().flatten().map(Entry::size_bytes).sum::<usize>();
-            group.push(row);
-        }
+fn group_of_failure(failure: Failure) -> GroupsOfFile {
+    each_row_alone(iter::once(Err(failure)))
+}
 
-        // The next repository may begin with rejected rows.
-        if let Some(next) = rows.peek().and_then(name_of).filter(|next| *next != name) {
-            let after_accepted = group.iter().rposition(is_accepted).map_or(1, |last| last + 1);
-            let start = (after_accepted..group.len()).find(|at| name_of(&group[*at]).as_ref() == Some(&next));
-            carried = start.map(|start| group.split_off(start)).unwrap_or_default();
-        }
+fn read_source_file(
+    input: &Input,
+    settings: &CollectSettings,
+    repository: Option<&Arc<Repository>>,
+) -> Result<RowEntries, Failure> {
+    let file = repository.map(|repository| RepositoryPath { repository: Arc::clone(repository), path: path_of(input) });
+    let location = SourceLocation::of_file(&input.name);
 
-        let has_several = group.len() > 1;
-        let mut repositories = HashMap::<String, Vec<_>>::new();
-        for row in group.iter_mut().filter(|_| has_several) {
-            if let Some(name) = name_of(row) {
-                repositories.entry(name).or_default().push(row);
+    let entry_of =
+        |code| RowEntry::Code(Box::new(LocatedCode { location: location.clone(), code, repository: file.clone() }));
+    Ok(source_file::read(input, settings)?.into_iter().map(entry_of).collect())
+}
+
+/// Gives each row of a file its position. The first group may begin before `start`. Those of its rows are left out.
+fn rows_after(start: Position, groups: GroupsOfFile) -> impl Iterator<Item = Result<PositionedRow, Failure>> + Send {
+    let mut rows_so_far = start.rows_before_group;
+    let all_rows = groups.flat_map(move |group| {
+        let rows_before_group = rows_so_far;
+        rows_so_far += group.len();
+
+        group.into_iter().zip(rows_before_group + 1..).map(move |(entries, rows)| {
+            // `RowSelector` sets the total later.
+            let end = Position { file: start.file, rows, rows_before_group, total: 0 };
+            Ok(PositionedRow { entries: entries?, end })
+        })
+    });
+
+    all_rows.filter(move |row| match row {
+        Ok(row) => row.end.rows > start.rows,
+        Err(_) => true,
+    })
+}
+
+/// Applies `--sample` to the rows, makes their ids unique, and counts them.
+struct RowSelector {
+    settings: Arc<CollectSettings>,
+    index: Index,
+    /// See [`Position::total`].
+    total: u64,
+}
+
+impl RowSelector {
+    fn select(&mut self, row: PositionedRow) -> Result<PositionedRow, Failure> {
+        let PositionedRow { mut entries, end } = row;
+        entries.retain(|entry| match entry.code() {
+            Some(Ok(raw)) => is_sampled(&raw.id, &self.settings),
+            Some(Err(rejection)) => is_sampled(&rejection.id, &self.settings),
+            None => true,
+        });
+
+        for entry in &mut entries {
+            let RowEntry::Code(located) = entry else { continue };
+            if self.settings.files != Files::Legacy {
+                make_unique(&mut located.code, &located.location, self.total, &self.index)?;
             }
+            self.total += 1;
         }
-        for (other, mut rows) in repositories {
-            if other == name || rows.len() > 1 {
-                connect(&mut rows, &settings);
-            }
-        }
-        Some(group)
-    }))
-}
-
-fn is_accepted(row: &Result<Row, Failure>) -> bool {
-    code_of(row).is_some_and(Result::is_ok)
-}
-
-/// Makes a repository of these rows.
-fn connect(group: &mut [&mut Result<Row, Failure>], settings: &Arc<CollectSettings>) {
-    let (mut files, mut repeated_paths) = (HashMap::new(), HashSet::new());
-    for (_, path, text) in group.iter().filter_map(|row| file_of(row, settings)) {
-        if files.insert(path.to_owned(), text.to_owned()).is_some() {
-            repeated_paths.insert(path.to_owned());
-        }
+        Ok(PositionedRow { entries, end: Position { total: self.total, ..end } })
     }
-    // They may be from several versions of the repository.
-    files.retain(|path, _| !repeated_paths.contains(path));
-
-    let mut facts = RowFacts::default();
-    for row in group.iter() {
-        let Some((_, path, _)) = file_of(row, settings) else { continue };
-        match code_of(row) {
-            Some(Ok(raw)) => {
-                let license = value_of(&raw.meta, "license").filter(|_| !settings.is_older());
-                facts.licenses.extend(license.map(|license| (path.to_owned(), license.to_string())));
-            }
-            _ => _ = facts.rejected.insert(path.to_owned()),
-        }
-    }
-
-    let repository = Repository::of_texts(files, facts, settings);
-    for row in group {
-        let path = file_of(row, settings).map(|(_, path, _)| path.to_owned());
-        if let (Ok([Entry::Code(located), ..]), Some(path)) = (row.as_deref_mut(), path) {
-            located.repository = Some(RepositoryPath { repository: Arc::clone(&repository), path });
-        }
-    }
-}
-
-/// The repository of a row, the path in it, and the code. A rejected row counts too, because it may name a secret.
-fn file_of<'a>(row: &'a Result<Row, Failure>, settings: &CollectSettings) -> Option<(&'a str, &'a str, &'a str)> {
-    let (meta, content) = match code_of(row)? {
-        Ok(raw) => (&raw.meta, raw.content.as_str()),
-        Err(_) if !settings.has_current_rules() => return None,
-        Err(rejection) => (rejection.record["meta"].as_object()?, rejection.record["content"].as_str()?),
-    };
-    origin(meta).map(|(repository, path)| (repository, path, content))
-}
-
-fn code_of(row: &Result<Row, Failure>) -> Option<&Code> {
-    row.as_ref().ok()?.first()?.code()
 }

@@ -11,49 +11,55 @@ use runtime::error::Failure;
 
 use super::{
     CollectSettings, Inputs,
-    file_set::{FileSet, Files},
+    file_set::{FileInRow, FileSet, FileStorage, folders_of},
     folder_secrets::FolderSecrets,
     input::InputKind,
     origin::{Origin, names::without_later_versions},
-    projects::{MAX_PROJECT_BYTES, ProjectIndex, Projects},
-    secrets::{self, ProjectSecrets},
-    source_file::{self, read_python_file},
+    projects::Projects,
+    source_file::read_python_file,
 };
 
 /// Parsed files stay in memory until their sources have this size in total. Then all of them are dropped.
 const MAX_PARSED_BYTES: usize = 64 << 20;
 
-/// The Python files of the input, or rows from the same repository.
+/// Files that can find each other by their paths. These are either all source files of the input, or the rows of a table
+/// that are from one repository.
 #[derive(Debug)]
 pub(super) struct Repository {
-    files: Arc<FileSet>,
-    /// They give no code to other files, but may name secrets.
-    notebooks: Arc<FileSet>,
+    /// The Python files.
+    pub modules: Arc<FileSet>,
+    /// The notebooks. They give no code to other files, but may name secrets.
+    pub notebooks: Arc<FileSet>,
+    pub settings: Arc<CollectSettings>,
+    /// The calls in its folders. The module `repository_folder` searches for them.
+    pub projects: Projects,
+    /// The secrets in its folders. The module `repository_folder` searches for them.
+    pub secrets: FolderSecrets,
     rows: RowFacts,
-    settings: Arc<CollectSettings>,
     allowed_imports: AllowedImports,
     parsed: Mutex<ParsedFiles>,
-    projects: Projects,
-    secrets: FolderSecrets,
 }
 
-/// What is known about the rows of a repository, by their paths.
+/// What is known about the files of a repository that consists of rows. It is empty for any other repository.
 #[derive(Debug, Default)]
 pub(super) struct RowFacts {
-    /// The licence column of each row.
+    /// The licence column of each row, by its path.
     pub licenses: HashMap<String, String>,
+    /// The paths of the rows that the reader has rejected.
     pub rejected: HashSet<String>,
 }
 
+/// The cache of parsed files.
 #[derive(Debug, Default)]
 struct ParsedFiles {
-    /// None for files that are not valid Python.
-    files: HashMap<String, Option<ParsedFile>>,
+    /// A file that is not valid Python has the value `None`.
+    by_path: HashMap<String, Option<ParsedFile>>,
     source_bytes: usize,
 }
 
 #[derive(Clone, Debug)]
 struct ParsedFile {
+    /// The names that the file defines, with their code.
     names: Arc<RepositoryFile>,
     license: Option<String>,
 }
@@ -66,12 +72,27 @@ pub(super) struct RepositoryPath {
 }
 
 impl Repository {
-    fn new(files: Files, notebooks: Files, rows: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {
-        let (files, notebooks) = (Arc::new(FileSet::new(files)), Arc::new(FileSet::new(notebooks)));
+    /// Makes a repository of rows. `sources` has the code of each row by its path.
+    pub fn of_rows(sources: HashMap<String, String>, facts: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {
+        let files = sources.into_iter().map(|(path, source)| FileInRow { path, source }).collect();
+        Self::new(FileStorage::Rows(files), FileStorage::empty(), facts, settings)
+    }
+
+    /// Makes a repository of all Python files and notebooks of the input. A run of 0.9.0 or older leaves out the notebooks.
+    pub fn of_inputs(inputs: &Inputs, settings: &Arc<CollectSettings>) -> Arc<Self> {
+        let files_of_kind = |kind| FileStorage::Inputs(inputs.clone(), kind);
+        let notebooks =
+            if settings.has_current_rules() { files_of_kind(InputKind::Notebook) } else { FileStorage::empty() };
+        Self::new(files_of_kind(InputKind::Python), notebooks, RowFacts::default(), settings)
+    }
+
+    fn new(modules: FileStorage, notebooks: FileStorage, rows: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {
+        let modules = Arc::new(FileSet::new(modules));
+        let notebooks = Arc::new(FileSet::new(notebooks));
         Arc::new(Self {
-            projects: Projects::new(Arc::clone(&files)),
-            secrets: FolderSecrets::new(Arc::clone(&files), Arc::clone(&notebooks)),
-            files,
+            projects: Projects::new(Arc::clone(&modules)),
+            secrets: FolderSecrets::new(Arc::clone(&modules), Arc::clone(&notebooks)),
+            modules,
             notebooks,
             rows,
             settings: Arc::clone(settings),
@@ -80,224 +101,141 @@ impl Repository {
         })
     }
 
-    /// A repository with these files: their paths and source code.
-    pub fn of_texts(files: HashMap<String, String>, rows: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {
-        Self::new(Files::Texts(files.into_iter().collect()), Files::Texts(Vec::new()), rows, settings)
+    /// Returns the position of a Python file or a notebook. Both kinds are stored in the same list of inputs.
+    pub fn position(&self, path: &str) -> Option<usize> {
+        self.modules.position(path).or_else(|| self.notebooks.position(path))
     }
 
-    /// A repository that consists of all Python files and notebooks of the input.
-    pub fn of_inputs(inputs: &Inputs, settings: &Arc<CollectSettings>) -> Arc<Self> {
-        let of_kind = |kind| Files::Inputs(inputs.clone(), kind);
-        let notebooks =
-            if settings.has_current_rules() { of_kind(InputKind::Notebook) } else { Files::Texts(Vec::new()) };
-        Self::new(of_kind(InputKind::Python), notebooks, RowFacts::default(), settings)
+    /// Returns what the folders of a file say about its checkout and its licence. A row has no such origin.
+    pub fn origin_of(&self, path: &str) -> Option<&Origin> {
+        let FileStorage::Inputs(inputs, _) = &self.modules.storage else { return None };
+        inputs.origin(self.position(path)?)
     }
 
-    /// The position of a Python file or a notebook.
-    fn position(&self, path: &str) -> Option<usize> {
-        self.files.position(path).or_else(|| self.notebooks.position(path))
+    /// Returns the source of a Python file. It is empty if there is no such file, or if the reader rejects it.
+    pub fn source_of(&self, path: &str) -> Result<String, Failure> {
+        let Some(position) = self.modules.position(path) else { return Ok(String::new()) };
+
+        match &self.modules.storage {
+            FileStorage::Rows(_) if self.rows.rejected.contains(path) => Ok(String::new()),
+            FileStorage::Rows(files) => Ok(python::normalize(&files[position].source).into()),
+            FileStorage::Inputs(inputs, _) => {
+                let Some(input) = inputs.get(position) else { return Ok(String::new()) };
+                match read_python_file(&input, &self.settings)? {
+                    Ok(raw) => Ok(python::normalize(&raw.content).into()),
+                    Err(_rejection) => Ok(String::new()),
+                }
+            }
+        }
     }
 
-    /// Reads and parses a file. `None` if there is none with this path, or if it is not valid Python. A file that `collect`
-    /// rejects counts as empty.
+    /// Reads and parses a Python file, unless it is in the cache. Returns `None` if there is no file with this path, or if
+    /// it is not valid Python. A file that the reader rejects counts as empty.
     ///
     /// # Errors
     /// The file cannot be read, or has changed.
     fn load(&self, path: &str) -> Result<Option<ParsedFile>, Failure> {
-        if self.files.position(path).is_none() {
+        if !self.modules.contains(path) {
             return Ok(None);
         }
-        let parsed = || self.parsed.lock();
-        if let Some(parsed) = parsed().files.get(path) {
-            return Ok(parsed.clone());
+        if let Some(cached) = self.parsed.lock().by_path.get(path) {
+            return Ok(cached.clone());
         }
+
         let source = self.source_of(path)?;
-        Ok(self.remember(path, RepositoryFile::parse(&source, &self.allowed_imports).ok(), &source))
+        let names = RepositoryFile::parse(&source, &self.allowed_imports).ok();
+        Ok(self.remember(path, names, &source))
     }
 
-    fn origin_of(&self, path: &str) -> Option<&Origin> {
-        let Files::Inputs(inputs, _) = &self.files.files else { return None };
-        inputs.origin(self.position(path)?)
-    }
-
-    /// The secrets that a file names, whether it is accepted or not.
-    fn secrets_of(&self, path: &str) -> Result<Vec<String>, Failure> {
-        let Some(position) = self.position(path) else { return Ok(Vec::new()) };
-        let input = match &self.files.files {
-            Files::Texts(texts) => return Ok(secrets::values_in(&texts[position].1, &self.settings)),
-            Files::Inputs(inputs, _) => inputs.get(position),
-        };
-
-        let mut settings = CollectSettings::clone(&self.settings);
-        if settings.has_current_rules() {
-            settings.max_line_bytes = MAX_PROJECT_BYTES;
-        }
-        let codes = input.map(|input| source_file::read(&input, &settings)).transpose()?;
-        Ok(secrets::values_in_all(codes.iter().flatten(), &settings))
-    }
-
-    /// Empty if there is no such file, or if it is rejected.
-    fn source_of(&self, path: &str) -> Result<String, Failure> {
-        let Some(position) = self.files.position(path) else { return Ok(String::new()) };
-        Ok(match &self.files.files {
-            Files::Texts(_) if self.rows.rejected.contains(path) => String::new(),
-            Files::Texts(texts) => python::normalize(&texts[position].1).into(),
-            Files::Inputs(inputs, _) => {
-                let code = inputs.get(position).map(|input| read_python_file(&input, &self.settings)).transpose()?;
-                code.and_then(Result::ok).map(|raw| python::normalize(&raw.content).into()).unwrap_or_default()
-            }
-        })
-    }
-
+    /// Puts a file into the cache, and returns its entry. It has no `names` if it is not valid Python.
     fn remember(&self, path: &str, names: Option<RepositoryFile>, source: &str) -> Option<ParsedFile> {
-        let license = match self.origin_of(path) {
-            Some(origin) => origin.license_of(source),
-            None => self.rows.licenses.get(path).cloned(),
-        };
-        let license = license.map(|license| without_later_versions(&license).to_owned());
+        let license = self.license_of(path, source);
         let file = names.map(|names| ParsedFile { names: Arc::new(names), license });
+
         let mut parsed = self.parsed.lock();
         if parsed.source_bytes > MAX_PARSED_BYTES {
             *parsed = ParsedFiles::default();
         }
         parsed.source_bytes += source.len();
-        parsed.files.insert(path.to_owned(), file.clone());
+        parsed.by_path.insert(path.to_owned(), file.clone());
         file
     }
-}
 
-/// A folder of a repository, in which calls or secrets are searched for.
-#[derive(Clone, Debug)]
-pub(super) struct Project {
-    repository: Arc<Repository>,
-    root: String,
-}
-
-/// The folders around a file.
-#[derive(Debug)]
-pub(super) struct Surroundings {
-    /// Has the calls of its functions.
-    pub project: Option<Project>,
-    /// Has the secrets that it may repeat. It contains the project.
-    pub outermost: Project,
-}
-
-impl PartialEq for Project {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.repository, &other.repository) && self.root == other.root
-    }
-}
-
-impl Project {
-    /// Whether the file is in the folder or below it.
-    pub fn has(&self, file: &RepositoryPath) -> bool {
-        Arc::ptr_eq(&self.repository, &file.repository) && file.path.starts_with(&self.root)
-    }
-
-    /// Remembers the calls in one of its files, so that [`Self::index`] need not parse it again.
-    pub fn add_parsed(&self, module: &Module, path: &str, secrets: &[String]) {
-        self.repository.projects.add_parsed(&self.root, module, path, secrets);
-    }
-
-    /// Remembers the secrets of one of its files, so that [`Self::secrets`] need not read it again.
-    pub fn add_secrets(&self, path: &str, secrets: &[String]) {
-        self.repository.secrets.add(&self.root, path, secrets);
-    }
-
-    /// The secrets that its files name.
-    ///
-    /// # Errors
-    /// A file cannot be read.
-    pub fn secrets(&self) -> Result<Arc<ProjectSecrets>, Failure> {
-        let Self { repository, root } = self;
-        if !secrets::is_active(&repository.settings) {
-            return Ok(Arc::default());
-        }
-        repository.secrets.below(root, &repository.settings, |path| repository.secrets_of(path))
-    }
-
-    /// The calls in all its files.
-    ///
-    /// # Errors
-    /// A file cannot be read.
-    pub fn index(&self) -> Result<Arc<ProjectIndex>, Failure> {
-        let Self { repository, root } = self;
-        repository.projects.index(root, &repository.settings, |path| repository.source_of(path))
+    /// Returns the licence of a file in the form in which it is compared with that of other files.
+    fn license_of(&self, path: &str, source: &str) -> Option<String> {
+        let license = match self.origin_of(path) {
+            Some(origin) => origin.license_of(source)?,
+            None => self.rows.licenses.get(path)?.clone(),
+        };
+        Some(without_later_versions(&license).to_owned())
     }
 }
 
 impl RepositoryPath {
-    /// Whether a name is that of a folder above the file, or of a module beside the file or beside such a folder.
-    pub fn is_near_module(&self, name: &str) -> bool {
-        let name = name.split('.').next().unwrap_or_default();
-        let ends = self.path.match_indices('/').map(|(at, _)| at + 1).chain([0]);
-        let mut paths = ends.flat_map(|end| [".py", "/__init__.py"].map(|it| [&self.path[..end], name, it].concat()));
-        self.path.split('/').any(|folder| folder == name)
-            || paths.any(|path| self.repository.files.position(&path).is_some())
-    }
-
-    /// The project in which the functions of this file get their calls. A notebook has none.
-    pub fn project(&self) -> Option<Project> {
-        self.repository.files.position(&self.path)?;
-        self.nearest_project()
-    }
-
-    fn nearest_project(&self) -> Option<Project> {
-        Some(self.folder(self.repository.projects.root_of(&self.path, self.depth())?))
-    }
-
-    /// The folders whose secrets this file may repeat.
-    pub fn surroundings(&self) -> Option<Surroundings> {
-        self.repository.position(&self.path)?;
-        let project = self.nearest_project();
-        let has_wide_search = self.repository.settings.has_current_rules();
-        let largest = self.repository.secrets.root_of(&self.path, self.depth()).filter(|_| has_wide_search);
-
-        let roots = largest.into_iter().chain(project.as_ref().map(|project| project.root.as_str()));
-        let outermost = self.folder(roots.min_by_key(|root| root.len())?);
-        Some(Surroundings { project, outermost })
-    }
-
-    fn depth(&self) -> Option<usize> {
-        self.repository.origin_of(&self.path)?.depth
-    }
-
-    fn folder(&self, root: &str) -> Project {
-        Project { repository: Arc::clone(&self.repository), root: root.to_owned() }
-    }
-
-    /// Remembers this file, so that it need not be parsed again. Returns its names.
-    pub fn add_parsed(&self, module: &Module) -> Option<Arc<RepositoryFile>> {
-        let Self { repository, path } = self;
-        // Rows with the same path have no entry, and must not get each other's names.
-        repository.files.position(path)?;
-        let known = repository.parsed.lock().files.get(path).cloned();
-        let parse =
-            || repository.remember(path, Some(RepositoryFile::new(module, &repository.allowed_imports)), module.source);
-        Some(known.unwrap_or_else(parse)?.names)
-    }
-
-    /// A file from which this one may copy code. A sample names one repository and one licence, so both must be the same.
-    ///
-    /// # Errors
-    /// A file cannot be read.
-    pub fn load(&self, other: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
-        let Self { repository, path } = self;
-        let Some(file) = repository.load(other)? else { return Ok(None) };
-        if other == path || repository.origin_of(other).is_none() && repository.rows.licenses.is_empty() {
-            return Ok(Some(file.names));
-        }
-        let root_of = |path| repository.origin_of(path).and_then(|origin| origin.root.as_ref());
-        let has_same_license =
-            !file.names.has_definitions() || repository.load(path)?.is_some_and(|own| own.license == file.license);
-        Ok((has_same_license && root_of(other) == root_of(path)).then_some(file.names))
-    }
-
-    /// The context of a function in this file that needs code from other files.
+    /// Returns the context of a function in this file that needs code from other files.
     ///
     /// # Errors
     /// Another file cannot be read.
     pub fn context_of(&self, module: &Module, definition: &Definition) -> Result<Option<String>, Failure> {
         module.context_from_repository(definition, &self.path, &|path| self.load(path))
+    }
+
+    /// Returns the names in another file, if this file may copy code from it. A sample names one repository and one
+    /// licence, so both files must agree in these.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub fn load(&self, other_path: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
+        let Self { repository, path } = self;
+        let Some(other) = repository.load(other_path)? else { return Ok(None) };
+
+        let has_nothing_to_compare = repository.origin_of(other_path).is_none() && repository.rows.licenses.is_empty();
+        if other_path == path || has_nothing_to_compare {
+            return Ok(Some(other.names));
+        }
+
+        // If the other file defines nothing itself, no code is copied from it, and its licence does not matter.
+        if other.names.has_definitions() {
+            let has_same_license = repository.load(path)?.is_some_and(|file| file.license == other.license);
+            if !has_same_license {
+                return Ok(None);
+            }
+        }
+
+        let root_of = |path| repository.origin_of(path).and_then(|origin| origin.root.as_ref());
+        let has_same_root = root_of(other_path) == root_of(path);
+        Ok(has_same_root.then_some(other.names))
+    }
+
+    /// Puts this file into the cache, so that it need not be parsed again. Returns its names.
+    pub fn add_parsed(&self, module: &Module) -> Option<Arc<RepositoryFile>> {
+        let Self { repository, path } = self;
+
+        // The repository leaves out rows that share their path. They must not get each other's names.
+        if !repository.modules.contains(path) {
+            return None;
+        }
+
+        let cached = repository.parsed.lock().by_path.get(path).cloned();
+        let file = cached.unwrap_or_else(|| {
+            let names = RepositoryFile::new(module, &repository.allowed_imports);
+            repository.remember(path, Some(names), module.source)
+        });
+        Some(file?.names)
+    }
+
+    /// Whether an imported module is part of the code around this file. That is so if a folder above the file has the
+    /// module's name, or contains a module of that name.
+    pub fn is_near_module(&self, module_name: &str) -> bool {
+        let top_name = module_name.split('.').next().unwrap_or_default();
+        if self.path.split('/').any(|component| component == top_name) {
+            return true;
+        }
+
+        let has_module = |folder: &str| {
+            let has_file = |ending| self.repository.modules.contains(&[folder, top_name, ending].concat());
+            has_file(".py") || has_file("/__init__.py")
+        };
+        folders_of(&self.path).any(has_module)
     }
 }

@@ -1,10 +1,13 @@
-//! With `--derive`, finds the seeds in raw code and in the rows of finished datasets.
+//! With `--derive`, finds the seeds in raw code and in the samples of finished datasets.
+//!
+//! A *seed* is a function or a method from which a model writes new functions. The seed itself never runs, so it needs no
+//! context and passes only a few checks.
 
 use std::sync::Arc;
 
-use python::{Module, SeedSource};
+use python::{Fingerprint, Module, SeedSource, SyntaxError};
 use records::{
-    Function, Rejection, Sample,
+    Function, RawCode, Sample,
     derive::{Ancestor, Lineage},
     reason::Reason,
 };
@@ -12,76 +15,92 @@ use records::{
 use super::{
     CollectSettings,
     benchmarks::Benchmarks,
-    parsed::{Candidate, Hashes, ParsedFunction, Problem, Similarity, Source},
+    parsed::{Candidate, EnclosingSource, Hashes, ParsedFunction, Problem, Similarity},
 };
 
-/// The model sees so much of a seed.
+/// The model sees at most this much of a seed.
 const MAX_SEED_BYTES: usize = 4_000;
 
-/// One candidate for each function and method. A sample has only its own function.
-pub(super) fn seeds_of(source: &Arc<Source>, benchmarks: &Benchmarks, settings: &CollectSettings) -> Vec<Candidate> {
-    let Source { raw, location, .. } = &**source;
-    let reject_all = |reason, detail| vec![Err(Box::new(Rejection::new(&raw.id, reason, detail, raw)))];
-    let text = python::normalize(&raw.content);
-    // A row may hold one method with its indentation.
-    let as_method = |error| {
-        let seeds = python::with_module(&format!("class _:\n{text}"), |module| module.seeds()).map_err(|_| error)?;
-        Ok(seeds.into_iter().map(|seed| SeedSource { line: seed.line - 1, ..seed }).collect())
-    };
-    let mut seeds: Vec<SeedSource> = match python::with_module(&text, |module| module.seeds()).or_else(as_method) {
+/// Returns one candidate for each function and method. Of a sample, only its own function is a seed, and no helper.
+pub(super) fn seeds_of(
+    source: &Arc<EnclosingSource>,
+    benchmarks: &Benchmarks,
+    settings: &CollectSettings,
+) -> Vec<Candidate> {
+    let EnclosingSource { raw, location, .. } = &**source;
+    let reject_all = |reason, detail| vec![Err(source.reject_all(reason, detail))];
+
+    let mut seeds = match find_seeds(&python::normalize(&raw.content)) {
         Ok(seeds) => seeds,
         Err(error) => return reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, 0)),
     };
     if let Some(ancestor) = &raw.ancestor {
-        seeds = seeds
-            .into_iter()
-            .rfind(|seed| ancestor.name.is_empty() || seed.name == ancestor.name)
-            .into_iter()
-            .collect();
+        let function_of_sample = seeds.into_iter().rfind(|seed| ancestor.name.is_empty() || seed.name == ancestor.name);
+        seeds = Vec::from_iter(function_of_sample);
     }
     if seeds.is_empty() {
         return reject_all(Reason::NoFunction, location.detail("no function and no method"));
     }
-    let is_alone = seeds.len() == 1;
-    let candidate = |seed: SeedSource| {
+
+    let is_only_seed = seeds.len() == 1;
+    let candidate_of = |seed: SeedSource| {
         let line = seed.line;
-        let id = if is_alone { Sample::function_id_of(&raw.id).to_owned() } else { format!("{}#{line}", raw.id) };
-        let checked = check(&seed, raw.ancestor.is_some(), benchmarks, settings);
-        let function = function_of(id, seed, source);
+        let id = if is_only_seed { Sample::function_id_of(&raw.id).to_owned() } else { format!("{}#{line}", raw.id) };
+        let checked = check(&seed, raw, benchmarks, settings);
+        let function = function_of(id, seed, raw);
         match checked {
+            Ok(hashes) => Ok(ParsedFunction::boxed(function, hashes, source, line)),
             Err((reason, message)) => Err(source.reject_function(&function, line, reason, &message)),
-            Ok(hashes) => Ok(Box::new(ParsedFunction {
-                function,
-                hashes,
-                source: Arc::clone(source),
-                line,
-                path_in_project: None,
-            })),
         }
     };
-    seeds.into_iter().map(candidate).collect()
+    seeds.into_iter().map(candidate_of).collect()
+}
+
+/// Lists the functions and methods of a module.
+fn find_seeds(code: &str) -> Result<Vec<SeedSource>, SyntaxError> {
+    let error = match python::with_module(code, |module| module.seeds()) {
+        Ok(seeds) => return Ok(seeds),
+        Err(error) => error,
+    };
+
+    // A row may hold one method with its indentation. That parses below a line with a class.
+    let Ok(seeds) = python::with_module(&format!("class _:\n{code}"), |module| module.seeds()) else {
+        return Err(error);
+    };
+    Ok(seeds.into_iter().map(|seed| SeedSource { line: seed.line - 1, ..seed }).collect())
 }
 
 fn check(
     seed: &SeedSource,
-    is_sample: bool,
+    raw: &RawCode,
     benchmarks: &Benchmarks,
     settings: &CollectSettings,
 ) -> Result<Hashes, Problem> {
+    let is_sample = raw.ancestor.is_some();
     if seed.is_boilerplate && !is_sample {
         return Err((Reason::Boilerplate, "it is a test, or has too little logic".into()));
     }
-    let (chars, limit) = (seed.code.chars().count(), settings.max_code_chars);
+
+    let chars = seed.code.chars().count();
+    let limit = settings.max_code_chars;
     if chars > limit {
         return Err((Reason::TooLong, format!("{chars} characters, over --max-code-chars {limit}")));
     }
-    let hashes = |module: &Module| Some(Hashes::of(module, module.definitions().first()?, None, benchmarks, settings));
-    let hashes = python::with_module(&seed.code, hashes).ok().flatten();
-    hashes.unwrap_or_else(|| Err((Reason::SyntaxError, "it cannot be read outside of its module".into())))
+
+    let unreadable = || (Reason::SyntaxError, "it cannot be read outside of its module".to_owned());
+    let hash_function = |module: &Module| {
+        let definitions = module.definitions();
+        let definition = definitions.first().ok_or_else(unreadable)?;
+        Hashes::of(module, definition, None, benchmarks, settings)
+    };
+    python::with_module(&seed.code, hash_function).map_err(|_| unreadable())?
 }
 
-fn function_of(id: String, SeedSource { name, code, .. }: SeedSource, Source { raw, .. }: &Source) -> Function {
+/// Makes the function that stands for a seed. Its lineage is that of the functions which will be derived from it.
+fn function_of(id: String, seed: SeedSource, raw: &RawCode) -> Function {
+    let SeedSource { name, code, .. } = seed;
     let Ancestor { level, family, validation, .. } = raw.ancestor.clone().unwrap_or_default();
+
     let lineage = Lineage {
         parent: id.clone(),
         level: level.saturating_add(1),
@@ -100,23 +119,33 @@ fn function_of(id: String, SeedSource { name, code, .. }: SeedSource, Source { r
     }
 }
 
-/// The `count` items of a seed. Each is a duplicate only of an item with the same number.
+/// Returns `count` numbered copies of a seed, one for each function that is derived from it. A rejection is returned
+/// once, and so is any candidate if `count` is 0.
 pub(super) fn variants(candidate: Candidate, count: u32) -> Vec<Candidate> {
     let seed = match candidate {
         Ok(seed) if count > 0 => seed,
         other => return vec![other],
     };
+
     let variant = |number: u32| {
         let mut function = Function { id: format!("{}~{number}", seed.function.id), ..seed.function.clone() };
         function.lineage.get_or_insert_default().variant = number;
-        let mut fingerprint = seed.hashes.fingerprint;
-        fingerprint.0.iter_mut().zip(number.to_le_bytes()).for_each(|(byte, salt)| *byte ^= salt);
-        let similarity = seed.hashes.similarity.as_ref().map(|Similarity { signature, shape }| Similarity {
-            signature: Box::new(signature.map(|hash| hash ^ number)),
-            shape: *shape,
-        });
-        let (hashes, source) = (Hashes { fingerprint, similarity, unnamed: None }, Arc::clone(&seed.source));
-        Ok(Box::new(ParsedFunction { function, hashes, source, line: seed.line, path_in_project: None }))
+        Ok(ParsedFunction::boxed(function, hashes_of_variant(&seed.hashes, number), &seed.source, seed.line))
     };
     (1..=count).map(variant).collect()
+}
+
+/// Mixes the number of a copy into the hashes of its seed. So the copies of one seed are no duplicates of each other, and
+/// each can only be a duplicate of a copy with the same number.
+fn hashes_of_variant(seed_hashes: &Hashes, number: u32) -> Hashes {
+    let Fingerprint(mut bytes) = seed_hashes.fingerprint;
+    for (byte, number_byte) in bytes.iter_mut().zip(number.to_le_bytes()) {
+        *byte ^= number_byte;
+    }
+
+    let similarity = seed_hashes.similarity.as_ref().map(|Similarity { signature, shape }| Similarity {
+        signature: Box::new(signature.map(|hash| hash ^ number)),
+        shape: *shape,
+    });
+    Hashes { fingerprint: Fingerprint(bytes), similarity, unnamed: None }
 }

@@ -1,3 +1,5 @@
+//! The flags of collecting, and what follows from them.
+
 use std::path::PathBuf;
 
 use python::AllowedImports;
@@ -36,7 +38,8 @@ pub enum Files {
     Legacy,
 }
 
-/// The checks that can be switched off, by the reasons that they give for a rejection.
+/// The values of `--without-screens`. A *screen* is a check that can be switched off. It is named by the reason that it
+/// gives for a rejection.
 const SCREENS: [&str; 13] = [
     "all",
     "generator",
@@ -153,45 +156,63 @@ pub struct CollectSettings {
     pub snapshots: std::collections::BTreeMap<PathBuf, PathBuf>,
 }
 
-/// The versions of the rules for items. See [`ITEM_RULES`].
+/// The versions of the rules that decide which items an input gives. A run keeps the version with which it began, so that
+/// the numbers of its items stay the same. Its identity stores that version under [`ITEM_RULES`].
+///
+/// Each variant says how it differs from the later ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ItemRules {
-    /// Up to 0.6.0: files have no origin, and only methods that need no object are items.
+    /// Up to 0.6.0: the repository and the licence of a file are not searched for. Only those methods are items that need no
+    /// object.
     V1 = 1,
     /// 0.7.0: copies are found by their tokens, and files are identified by their times.
     V2,
-    /// 0.8.0: as a parent, a mended sample is not known by its original, and `--exclude` parses rejected code.
+    /// 0.8.0: `--derive` does not take the family of a mended sample from its original code. `--exclude` parses rejected
+    /// code.
     V3,
     /// 0.9.0: `--exclude` skips failed functions and all that was rejected. Damaged code is accepted, and secrets are
     /// searched for only in the accepted Python files of a project.
     V4,
-    /// The current ones.
+    /// The current rules.
     #[default]
     V5,
 }
 
+impl ItemRules {
+    /// Returns the rules with which a run began. The identity of a run of 0.6.0 or older does not name any.
+    fn of_run(identity: &Identity) -> Self {
+        match identity.settings().get(ITEM_RULES) {
+            None => Self::V1,
+            Some(number) if number == 2 => Self::V2,
+            Some(number) if number == 3 => Self::V3,
+            Some(number) if number == 4 => Self::V4,
+            Some(_) => Self::V5,
+        }
+    }
+}
+
+/// Parses a value of `--imports`.
 fn module_name(text: &str) -> Result<String, &'static str> {
-    let is_name = text.chars().all(|it| it.is_alphanumeric() || "._".contains(it));
-    is_name.then(|| text.to_owned()).ok_or("write the name that `import` takes, such as `sklearn` for scikit-learn")
+    if text.chars().all(|character| character.is_alphanumeric() || "._".contains(character)) {
+        Ok(text.to_owned())
+    } else {
+        Err("write the name that `import` takes, such as `sklearn` for scikit-learn")
+    }
 }
 
 impl CollectSettings {
-    /// Pins the commits of these inputs and of the benchmarks. A run that is continued keeps its `saved` ones, and its
-    /// rules for items.
+    /// Fixes the commit of each input and benchmark that is on the Hub. A resumed run keeps the commits and the
+    /// [`ItemRules`] of its `saved` identity.
     ///
     /// # Errors
     /// The Hub does not give a dataset.
     pub fn pinned(self, inputs: &[PathBuf], saved: Option<&Identity>) -> Result<Self, Failure> {
-        let item_rules = match saved.map(|identity| identity.settings().get(ITEM_RULES)) {
-            Some(None) => ItemRules::V1,
-            Some(Some(number)) if number == 2 => ItemRules::V2,
-            Some(Some(number)) if number == 3 => ItemRules::V3,
-            Some(Some(number)) if number == 4 => ItemRules::V4,
-            _ => ItemRules::V5,
-        };
-        let saved = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
+        let item_rules = saved.map(ItemRules::of_run).unwrap_or_default();
+        let saved_commits = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
+
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());
-        Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, item_rules, ..self })
+        let commits = remote::hub::pin(arguments, &saved_commits.unwrap_or_default())?;
+        Ok(Self { commits, item_rules, ..self })
     }
 
     /// Whether the run began with 0.7.0 or earlier.
@@ -199,9 +220,17 @@ impl CollectSettings {
         self.item_rules < ItemRules::V3
     }
 
-    /// The folders and tables to read for `--exclude`.
+    /// Whether the run began with a release after 0.9.0.
+    pub(super) fn has_current_rules(&self) -> bool {
+        self.item_rules > ItemRules::V4
+    }
+
+    /// Returns the folders and tables to read for `--exclude`. An unfinished run is read from its snapshot.
     pub(super) fn excluded_paths(&self) -> impl Iterator<Item = &PathBuf> {
-        self.exclude.iter().map(|path| self.snapshots.get(path).filter(|_| !self.is_older()).unwrap_or(path))
+        self.exclude.iter().map(|path| match self.snapshots.get(path) {
+            Some(snapshot) if !self.is_older() => snapshot,
+            _ => path,
+        })
     }
 
     /// Whether every method and every `async` function is an item.
@@ -209,14 +238,17 @@ impl CollectSettings {
         self.item_rules > ItemRules::V1 && self.collect != CollectProfile::Reference
     }
 
-    /// Whether a function is a duplicate of one that has other names.
+    /// Whether two functions count as duplicates if they differ only in their names.
     pub(super) fn rejects_renamed_copies(&self) -> bool {
         self.item_rules > ItemRules::V1 && self.collect == CollectProfile::Broad && self.derive == 0
     }
 
     /// Number of threads that parse.
     pub(super) fn threads(&self) -> usize {
-        self.parse_threads.map_or_else(|| std::thread::available_parallelism().map_or(1, usize::from), usize::from)
+        match self.parse_threads {
+            Some(threads) => threads.into(),
+            None => std::thread::available_parallelism().map_or(1, usize::from),
+        }
     }
 
     /// The modules that the context of a function may import.
@@ -224,17 +256,16 @@ impl CollectSettings {
         AllowedImports::new(&self.imports, self.collect == CollectProfile::Broad)
     }
 
-    /// Whether functions are rejected for this reason. Only those in [`SCREENS`] can be switched off.
+    /// Whether functions are rejected for this reason. Only the reasons in [`SCREENS`] can be switched off.
     pub(super) fn is_enabled(&self, reason: Reason) -> bool {
+        if !SCREENS.contains(&reason.as_str()) {
+            return true;
+        }
+
         let is_in_profile = self.collect != CollectProfile::Reference || reason == Reason::Duplicate;
         let is_in_rules = self.has_current_rules() || !matches!(reason, Reason::Redacted | Reason::Python2);
-        let is_switched_off = self.without_screens.iter().any(|off| off == "all" || off == reason.as_str());
-        !SCREENS.contains(&reason.as_str()) || is_in_profile && is_in_rules && !is_switched_off
-    }
-
-    /// Whether the run has begun after 0.9.0.
-    pub(super) fn has_current_rules(&self) -> bool {
-        self.item_rules > ItemRules::V4
+        let is_switched_off = self.without_screens.iter().any(|screen| screen == "all" || screen == reason.as_str());
+        is_in_profile && is_in_rules && !is_switched_off
     }
 }
 

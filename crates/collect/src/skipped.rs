@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 /// A summary names this many files for each reason.
 const NAMED_FILES: usize = 3;
 
-/// Why a file or folder is not read.
+const ARCHIVE_EXTENSIONS: [&str; 9] = ["zip", "tar", "tgz", "tbz2", "txz", "7z", "rar", "whl", "egg"];
+
+/// Why a file or folder is not read. [`Self::description`] explains each reason. The summary has them in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Skip {
+pub(super) enum SkipReason {
     Environment,
     Ignored,
     Output,
@@ -21,13 +23,12 @@ pub(super) enum Skip {
     Empty,
 }
 
-impl Skip {
+impl SkipReason {
     /// Why a file that is neither Python nor a table is not read.
     pub fn of_other(name: &str) -> Self {
-        let extensions = name.rsplit('.').take(2).map(str::to_ascii_lowercase);
-        let is_archive = extensions
-            .into_iter()
-            .any(|it| ["zip", "tar", "tgz", "tbz2", "txz", "7z", "rar", "whl", "egg"].contains(&it.as_str()));
+        // The last two extensions count, as in `code.tar.gz`.
+        let mut extensions = name.rsplit('.').take(2).map(str::to_ascii_lowercase);
+        let is_archive = extensions.any(|extension| ARCHIVE_EXTENSIONS.contains(&extension.as_str()));
         if is_archive && name.contains('.') { Self::Archive } else { Self::NoCode }
     }
 
@@ -52,27 +53,42 @@ impl Skip {
     }
 }
 
-/// Files and folders that are not read: how many for each reason, and the first names.
+/// The files and folders that are not read.
 #[derive(Clone, Debug, Default)]
-pub struct Skipped(BTreeMap<Skip, (usize, Vec<String>)>);
+pub struct Skipped {
+    by_reason: BTreeMap<SkipReason, SkippedPaths>,
+}
+
+/// The files and folders that are skipped for one reason.
+#[derive(Clone, Debug, Default)]
+struct SkippedPaths {
+    count: usize,
+    /// At most [`NAMED_FILES`].
+    first_paths: Vec<String>,
+}
 
 impl Skipped {
-    pub(super) fn add(&mut self, reason: Skip, path: String) {
-        let (count, paths) = self.0.entry(reason).or_default();
-        *count += 1;
-        paths.extend((paths.len() < NAMED_FILES).then_some(path));
+    pub(super) fn add(&mut self, reason: SkipReason, path: String) {
+        let skipped = self.by_reason.entry(reason).or_default();
+        skipped.count += 1;
+        if skipped.first_paths.len() < NAMED_FILES {
+            skipped.first_paths.push(path);
+        }
     }
 
-    /// One line for each reason.
+    /// Returns one line for each reason.
     pub fn lines(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|(reason, (count, paths))| {
-            let more = if *count > paths.len() { format!(" and {} more", count - paths.len()) } else { String::new() };
-            format!("skipped, {}: {}{more}", reason.description(), paths.join(", "))
+        self.by_reason.iter().map(|(reason, SkippedPaths { count, first_paths })| {
+            let unnamed = count - first_paths.len();
+            let more = if unnamed > 0 { format!(" and {unnamed} more") } else { String::new() };
+            format!("skipped, {}: {}{more}", reason.description(), first_paths.join(", "))
         })
     }
 
     /// Prints the lines to the terminal.
     pub fn print(&self) {
-        self.lines().for_each(|line| runtime::print_note!("{line}"));
+        for line in self.lines() {
+            runtime::print_note!("{line}");
+        }
     }
 }

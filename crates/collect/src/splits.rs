@@ -1,32 +1,46 @@
-//! Chooses the functions of the validation split.
+//! Chooses the split of each function for `--validation`.
+//!
+//! Similar functions must be in the same split. So must functions of the same *shape*, which differ only in names,
+//! numbers and texts.
 
 use python::Fingerprint;
-
-use super::near_duplicates::Neighbour;
 
 /// Functions with at least this similarity are in the same split.
 pub(super) const MIN_SIMILARITY: f64 = 0.7;
 
-/// Returns whether a function belongs to the validation split, which gets about this share of all functions. Similar
-/// functions are in the same split, and so are those of the same shape, which differ only in names, numbers and texts.
-/// Returns `None` if both splits have such functions.
-pub(super) fn choose(
-    neighbours: &[Neighbour],
-    same_shape: Option<bool>,
-    shape: Fingerprint,
-    share: f64,
-) -> Option<bool> {
-    let similar = neighbours.iter().filter(|it| it.similarity >= MIN_SIMILARITY);
-    let mut known = similar.filter_map(|it| it.is_for_validation).chain(same_shape);
-    match known.next() {
-        Some(first) => known.all(|other| other == first).then_some(first),
-        None => Some(position(shape) < share),
+/// The part of a dataset to which a function belongs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DatasetSplit {
+    Training,
+    Validation,
+}
+
+impl DatasetSplit {
+    pub fn validation_if(is_for_validation: bool) -> Self {
+        if is_for_validation { Self::Validation } else { Self::Training }
     }
 }
 
-/// A number from 0 to 1 that depends on the function alone, so that it keeps its split when the corpus grows.
-pub(super) fn position(shape: Fingerprint) -> f64 {
-    let mut bytes = [0; 4];
-    bytes.copy_from_slice(&shape.0[..4]);
-    f64::from(u32::from_le_bytes(bytes)) / f64::from(u32::MAX)
+/// Chooses the split of a function. `related_splits` are those of the earlier functions that are similar or have the
+/// same shape. Returns `None` if they disagree. Without any, the shape decides, so that validation gets about this
+/// `share` of all functions.
+pub(super) fn choose(
+    mut related_splits: impl Iterator<Item = DatasetSplit>,
+    shape: Fingerprint,
+    share: f64,
+) -> Option<DatasetSplit> {
+    let Some(first) = related_splits.next() else {
+        return Some(DatasetSplit::validation_if(is_for_validation(shape, share)));
+    };
+
+    let all_agree = related_splits.all(|split| split == first);
+    all_agree.then_some(first)
+}
+
+/// Whether a shape is among the `share` of all shapes that is for validation. This depends on no other function, so it
+/// stays the same when the corpus grows.
+pub(super) fn is_for_validation(shape: Fingerprint, share: f64) -> bool {
+    let Fingerprint([first, second, third, fourth, ..]) = shape;
+    let position = f64::from(u32::from_le_bytes([first, second, third, fourth])) / f64::from(u32::MAX);
+    position < share
 }

@@ -1,18 +1,20 @@
-//! Gives a row another id if an earlier row has its own. Shards of a corpus often all count from 0.
+//! Gives a row another id if an earlier row has the same one. This is common, because the files of a corpus often all
+//! count their rows from 0.
 
 use super::{
     index::{Index, Kind},
     location::SourceLocation,
-    row::Code,
+    row::CodeOrRejection,
 };
 
+/// Returns the first 64 bits of the BLAKE3 hash of a text.
 pub(super) fn hash(text: &str) -> u64 {
     u64::from_le_bytes(*blake3::hash(text.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }
 
-/// A repeated id becomes `id@file:row`. `number` counts the rows and files.
+/// Changes a repeated id to `id@file:row`. `number` is the number of rows and files that come before this one.
 pub(super) fn make_unique(
-    code: &mut Code,
+    code: &mut CodeOrRejection,
     location: &SourceLocation,
     number: u64,
     index: &Index,
@@ -21,6 +23,8 @@ pub(super) fn make_unique(
         Ok(raw) => &mut raw.id,
         Err(rejection) => &mut rejection.id,
     };
+
+    // `claim` returns the earlier row that has the id. If there is none, it registers the id for this row.
     while index.claim(Kind::Id, hash(id), number)?.is_some() {
         *id = format!("{id}@{}", location.id());
     }
