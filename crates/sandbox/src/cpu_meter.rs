@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use crate::report::ProcessExit;
 
-/// The processes since the last [`Self::log`].
+/// Counts the processes that have ended since the last call of [`Self::log`], and their CPU time.
 #[derive(Debug, Default)]
 pub struct CpuMeter {
     micros: AtomicU64,
@@ -18,9 +18,10 @@ impl CpuMeter {
         self.processes.fetch_add(1, Relaxed);
     }
 
-    /// Ends a phase. `CASE2CODE_LOG=cpu=debug` shows its line.
+    /// Logs the counts as those of `phase`, and resets them to 0. The line appears with `CASE2CODE_LOG=cpu=debug`.
     pub fn log(&self, id: &str, phase: &str) {
-        let (micros, processes) = (self.micros.swap(0, Relaxed), self.processes.swap(0, Relaxed));
+        let micros = self.micros.swap(0, Relaxed);
+        let processes = self.processes.swap(0, Relaxed);
         tracing::debug!(target: "cpu", id, phase, micros, processes, "CPU time in sandboxes");
     }
 }

@@ -1,5 +1,7 @@
-//! Runs one function on all its inputs. Usually a quick run in one process is enough. A careful run starts a new
-//! process whenever a call ends the old one, so that only that call loses its result.
+//! Runs one function on all its inputs.
+//!
+//! Usually a *quick run* is enough: one process with a short CPU limit. If that process does not reach its end, a *careful
+//! run* follows. It starts a new process whenever a call ends the old one, so that only that call loses its result.
 
 use std::time::Duration;
 
@@ -10,7 +12,7 @@ use crate::{
     job::Job,
     pool::{Pool, Sharing},
     protocol::ExitCause,
-    report::{Call, ProcessReport, process_ended},
+    report::{Call, ProcessExit, ProcessReport, process_ended},
 };
 
 /// A careful run stops when its processes have taken this time, and the remaining inputs get the outcome `time`. The
@@ -28,7 +30,7 @@ const MAX_TIMEOUTS: u32 = 5;
 const QUICK_LIMIT_DIVISOR: u32 = 16;
 /// Lower bound for the CPU limit of a quick run. Starting the process takes part of this time.
 const MIN_QUICK_LIMIT: Duration = Duration::from_millis(50);
-/// Upper bound, because a quick run delays other programs in the same sandbox.
+/// Upper bound for the CPU limit of a quick run, because a quick run delays other programs in the same sandbox.
 const MAX_QUICK_LIMIT: Duration = Duration::from_millis(200);
 
 /// The calls of a function on the requested inputs, in the requested order. If the definition or the examples failed,
@@ -46,20 +48,22 @@ impl Pool {
         {
             return Ok(calls);
         }
+
         self.run_carefully(id, job.clone()).await
     }
 
     /// Runs all calls in one process, as an urgent job: first with the short limit, and if need be with the full one.
     pub(crate) async fn run_once(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let job = Job { is_urgent: true, ..job.clone() };
-        let quick = self.run_quickly(&job).await?.filter(|report| {
-            let has_failed = report.failure.is_some() && !report.is_forged;
-            report.is_restricted && (report.exit.cause == ExitCause::Finished || has_failed)
-        });
-        match quick {
-            Some(report) => Ok(report),
-            None => self.run_undisturbed(id, &job).await,
+
+        if let Some(report) = self.run_quickly(&job).await? {
+            let has_finished = report.is_restricted && report.exit.cause == ExitCause::Finished;
+            if has_finished || has_reported_failure(&report) {
+                return Ok(report);
+            }
         }
+
+        self.run_undisturbed(id, &job).await
     }
 
     /// Runs a program with a short CPU limit, in a sandbox that it shares with others. Returns `None` if the sandbox
@@ -68,8 +72,9 @@ impl Pool {
     /// # Errors
     /// [`StageError::Unavailable`] if no sandbox can be opened.
     pub async fn run_quickly(&self, job: &Job<'_>) -> Result<Option<ProcessReport>, StageError> {
-        let cpu_limit =
-            (job.cpu_limit / QUICK_LIMIT_DIVISOR).clamp(MIN_QUICK_LIMIT, MAX_QUICK_LIMIT).min(job.cpu_limit);
+        let quick_limit = (job.cpu_limit / QUICK_LIMIT_DIVISOR).clamp(MIN_QUICK_LIMIT, MAX_QUICK_LIMIT);
+        let cpu_limit = quick_limit.min(job.cpu_limit);
+
         match self.run(&Job { cpu_limit, ..job.clone() }, Sharing::Sandbox).await {
             Ok(report) => Ok(Some(report)),
             Err(StageError::Failed(_)) => Ok(None),
@@ -85,22 +90,19 @@ impl Pool {
     pub async fn run_undisturbed(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let job = Job { is_unbuffered: true, ..job.clone() };
         let mut reason = String::new();
+
         for sharing in [Sharing::Machine, Sharing::Nothing, Sharing::Nothing] {
             reason = match self.run(&job, sharing).await {
-                Ok(report) if !report.is_restricted => {
-                    format!("the process could not give up its rights: {:?}", report.exit)
-                }
-                Ok(report) if job.is_urgent && report.exit.cause == ExitCause::WallLimit => return Ok(report),
-                // Such a script can kill itself, and must not make all others wait by that.
-                Ok(report) if job.script().is_some_and(|script| script.is_extended) => return Ok(report),
-                Ok(report) if sharing == Sharing::Machine && report.exit.may_be_machine_fault() => {
-                    format!("the machine may have ended the program: {:?}", report.exit)
-                }
+                Ok(report) => match reason_to_repeat(&job, sharing, &report) {
+                    Some(reason) => reason,
+                    None => return Ok(report),
+                },
                 Err(StageError::Failed(reason)) => reason,
-                result => return result,
+                Err(unavailable) => return Err(unavailable),
             };
             tracing::warn!(id, reason, "repeating a program while no other program runs");
         }
+
         Err(StageError::Failed(reason))
     }
 
@@ -115,15 +117,18 @@ impl Pool {
             // The program may need more time to define the function.
             return self.run_in_parts(id, job, MAX_TIMEOUTS).await;
         };
-        let is_slow = |call: &&Call| call.outcome == Outcome::Limit(Limit::Time);
-        let slow_indices: Vec<usize> = calls.iter().filter(is_slow).map(|call| call.index).collect();
-        if !slow_indices.is_empty() {
-            let job = Job { example_indices: Some(slow_indices), ..job };
-            let slow_calls = self.run_in_parts(id, job, 1).await?.unwrap_or_default();
-            for slow_call in slow_calls.into_iter().filter(|call| !is_slow(&call)) {
-                if let Some(call) = calls.iter_mut().find(|call| call.index == slow_call.index) {
-                    *call = slow_call;
-                }
+
+        let slow_indices: Vec<usize> = calls.iter().filter(|call| has_timed_out(call)).map(|call| call.index).collect();
+        if slow_indices.is_empty() {
+            return Ok(Ok(calls));
+        }
+
+        let full_job = Job { example_indices: Some(slow_indices), ..job };
+        let max_timeouts = 1;
+        let repeated_calls = self.run_in_parts(id, full_job, max_timeouts).await?.unwrap_or_default();
+        for repeated in repeated_calls.into_iter().filter(|call| !has_timed_out(call)) {
+            if let Some(call) = calls.iter_mut().find(|call| call.index == repeated.index) {
+                *call = repeated;
             }
         }
         Ok(Ok(calls))
@@ -137,62 +142,140 @@ impl Pool {
         mut job: Job<'_>,
         max_timeouts: u32,
     ) -> Result<Calls, StageError> {
-        let mut calls: Vec<Call> = Vec::new();
-        let (mut fruitless_processes, mut timeouts, mut time) = (0, 0, Duration::ZERO);
+        let mut run = RunInParts::default();
+
         loop {
             let report = self.run_undisturbed(id, &job).await?;
-            let Some(count) = report.example_count else { return Ok(never_called(&report)) };
-            let mut remaining = job.example_indices.take().unwrap_or_else(|| (0..count).collect());
-            let is_expected = |(call, index): &(Call, &usize)| call.index == **index;
-            let new_calls = report.calls.into_iter().zip(&remaining).take_while(is_expected).map(|(call, _)| call);
-            let before = calls.len();
-            calls.extend(new_calls);
-            let has_finished_calls = calls[before..].iter().any(|call| call.is_finished);
-            remaining.drain(..calls.len() - before);
-            if !remaining.is_empty() && calls[before..].last().is_none_or(|call| call.is_finished) {
-                // The process ended between two calls. The next one is to blame.
-                calls.push(Call::unfinished(remaining.remove(0), report.exit.outcome()));
+            let Some(example_count) = report.example_count else { return Ok(never_called(&report)) };
+
+            let mut remaining = job.example_indices.take().unwrap_or_else(|| (0..example_count).collect());
+            run.add_process(report, &mut remaining);
+
+            if let Some(outcome) = run.outcome_if_given_up(max_timeouts) {
+                run.calls.extend(remaining.into_iter().map(|index| Call::unfinished(index, outcome.clone())));
+                return Ok(Ok(run.calls));
             }
-            if has_finished_calls {
-                (fruitless_processes, timeouts) = (0, 0);
+            if remaining.is_empty() {
+                return Ok(Ok(run.calls));
             }
-            match report.exit.cause {
-                ExitCause::CpuLimit | ExitCause::WallLimit => timeouts += 1,
-                _ => fruitless_processes += 1,
-            }
-            time += report.exit.wall_time;
-            let outcome_of_remaining = if calls.iter().map(Call::json_bytes).sum::<usize>() > json_size::MAX_BYTES {
-                Outcome::Limit(Limit::Output)
-            } else if timeouts == max_timeouts || time > FUNCTION_DEADLINE {
-                Outcome::Limit(Limit::Time)
-            } else if fruitless_processes >= MAX_FRUITLESS_PROCESSES {
-                process_ended(format!("not tried: {fruitless_processes} processes in a row ended without an answer"))
-            } else if remaining.is_empty() {
-                return Ok(Ok(calls));
-            } else {
-                job.example_indices = Some(remaining);
-                continue;
-            };
-            calls.extend(remaining.into_iter().map(|index| Call::unfinished(index, outcome_of_remaining.clone())));
-            return Ok(Ok(calls));
+            job.example_indices = Some(remaining);
         }
     }
+}
+
+/// What the processes of [`Pool::run_in_parts`] have done so far.
+#[derive(Default)]
+struct RunInParts {
+    calls: Vec<Call>,
+    /// Processes that have hit a time limit since the last finished call.
+    timeouts: u32,
+    /// Processes that have ended in another way since the last finished call.
+    fruitless_processes: u32,
+    /// The time of all processes together.
+    wall_time: Duration,
+}
+
+impl RunInParts {
+    /// Keeps the calls of one process, and removes their indices from the front of `remaining`.
+    fn add_process(&mut self, report: ProcessReport, remaining: &mut Vec<usize>) {
+        let ProcessReport { calls: mut new_calls, exit, .. } = report;
+
+        // Calls count only as long as they come in the requested order.
+        let in_order = new_calls.iter().zip(&*remaining).take_while(|(call, index)| call.index == **index).count();
+        new_calls.truncate(in_order);
+        remaining.drain(..in_order);
+
+        let has_finished_a_call = new_calls.iter().any(|call| call.is_finished);
+        let has_ended_between_calls = new_calls.last().is_none_or(|call| call.is_finished);
+        self.calls.extend(new_calls);
+
+        // If no call was under way when the process ended, the next input is blamed for the end.
+        if has_ended_between_calls && !remaining.is_empty() {
+            self.calls.push(Call::unfinished(remaining.remove(0), exit.outcome()));
+        }
+
+        if has_finished_a_call {
+            self.timeouts = 0;
+            self.fruitless_processes = 0;
+        }
+        self.count_exit(&exit);
+    }
+
+    fn count_exit(&mut self, exit: &ProcessExit) {
+        match exit.cause {
+            ExitCause::CpuLimit | ExitCause::WallLimit => self.timeouts += 1,
+            _ => self.fruitless_processes += 1,
+        }
+        self.wall_time += exit.wall_time;
+    }
+
+    /// If no further process may start, returns the outcome for all inputs that have not been tried.
+    fn outcome_if_given_up(&self, max_timeouts: u32) -> Option<Outcome> {
+        let json_bytes: usize = self.calls.iter().map(Call::json_bytes).sum();
+        if json_bytes > json_size::MAX_BYTES {
+            return Some(Outcome::Limit(Limit::Output));
+        }
+        if self.timeouts == max_timeouts || self.wall_time > FUNCTION_DEADLINE {
+            return Some(Outcome::Limit(Limit::Time));
+        }
+        if self.fruitless_processes >= MAX_FRUITLESS_PROCESSES {
+            let count = self.fruitless_processes;
+            return Some(process_ended(format!("not tried: {count} processes in a row ended without an answer")));
+        }
+        None
+    }
+}
+
+/// Says why a program must run again while nothing else runs. Returns `None` if its report can be used.
+fn reason_to_repeat(job: &Job<'_>, sharing: Sharing, report: &ProcessReport) -> Option<String> {
+    if !report.is_restricted {
+        return Some(format!("the process could not give up its rights: {:?}", report.exit));
+    }
+
+    // Somebody waits for the answer to an urgent job, so a program that has only slept is not repeated.
+    if job.is_urgent && report.exit.cause == ExitCause::WallLimit {
+        return None;
+    }
+    // An extended script can kill itself, which looks like a fault of the machine. It must not be able to make all other
+    // programs wait in this way.
+    if job.script().is_some_and(|script| script.is_extended) {
+        return None;
+    }
+
+    if sharing == Sharing::Machine && report.exit.may_be_machine_fault() {
+        return Some(format!("the machine may have ended the program: {:?}", report.exit));
+    }
+    None
+}
+
+fn has_timed_out(call: &Call) -> bool {
+    call.outcome == Outcome::Limit(Limit::Time)
+}
+
+/// Whether the process has reported a failure outside of the calls, such as an exception in the definition.
+fn has_reported_failure(report: &ProcessReport) -> bool {
+    report.is_restricted && report.failure.is_some() && !report.is_forged
 }
 
 /// The result of a quick run. Returns `None` if the process did not run to its end. The function then needs a careful
 /// run, because the short limit may be the reason.
 pub(crate) fn quick_result(job: &Job<'_>, report: ProcessReport) -> Option<Calls> {
-    if report.is_restricted && report.failure.is_some() && !report.is_forged {
+    if has_reported_failure(&report) {
         return Some(never_called(&report));
     }
-    (report.exit.cause == ExitCause::Finished).then(|| finished_calls(job, report))?.map(Ok)
+    if report.exit.cause != ExitCause::Finished {
+        return None;
+    }
+    finished_calls(job, report).map(Ok)
 }
 
-/// The calls of a report, if it has all that the job asks for.
+/// Returns the calls of a report if the process has finished exactly those that the job asks for.
 pub(crate) fn finished_calls(job: &Job<'_>, report: ProcessReport) -> Option<Vec<Call>> {
-    let count = report.example_count?;
-    let expected = job.example_indices.clone().unwrap_or_else(|| (0..count).collect());
-    report.calls.iter().filter(|call| call.is_finished).map(|call| call.index).eq(expected).then_some(report.calls)
+    let example_count = report.example_count?;
+    let requested_indices = job.example_indices.clone().unwrap_or_else(|| (0..example_count).collect());
+    let finished_indices = report.calls.iter().filter(|call| call.is_finished).map(|call| call.index);
+
+    if finished_indices.eq(requested_indices) { Some(report.calls) } else { None }
 }
 
 /// Says why the function was never called.

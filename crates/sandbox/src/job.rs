@@ -1,46 +1,40 @@
-//! The message that tells `sandbox-init` to run one program.
+//! Describes a *job*: the work of one process in a sandbox. [`Job::message`] turns a job into the bytes that are sent.
 //!
-//! Plain literals travel as `marshal` data, because compiling them would take longer than the calls. The runner has a
-//! counterpart of this module, and a contract test fails if they differ.
+//! The *runner* is the Python code in the sandbox that carries the job out (`sandbox-init/runner/`).
+
+mod message;
 
 use std::time::Duration;
 
-use inputs::search::{BUDGET, Candidate, Round, VARIETY};
-use python::{Variadic, literals::Literal, marshalled_examples, sees_identity};
+use inputs::search::Round;
+use python::Variadic;
 use records::ScriptOptions;
 
-use crate::{
-    cpu_meter::CpuMeter,
-    protocol::{IS_DIALOG, IS_TIMED, IS_UNBUFFERED, MAX_EXAMPLES},
-};
-
-/// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
-/// time for the same work, so a program that meets the limit on an idle machine also meets it on a busy one.
-/// Scripts get exactly their limit, because their clients do not wait much longer.
-const BUSY_FACTOR: u32 = 2;
+pub(crate) use self::message::END_OF_DIALOG;
+use crate::cpu_meter::CpuMeter;
 
 /// How a program runs.
 #[derive(Clone, Copy, Debug)]
 pub enum JobKind<'a> {
     /// The function is called on its examples, which have a module of their own.
     Calls,
-    /// As in the published evaluation, in one module with its examples. See the runner's `evaluation.py`.
+    /// The function runs in one module with its examples, as in the paper's evaluation. See the runner's `evaluation.py`.
     Evaluation,
-    /// As a script. No function is called. See the runner's `script.py`.
+    /// The program runs as a script. No function is called. See the runner's `script.py`.
     Script(ScriptJob<'a>),
-    /// A round of the search for inputs, which `mutants` describes. See the runner's `search.py`.
+    /// A round of the search for inputs, which [`Job::mutants`] describes. See the runner's `search.py`.
     Search,
     /// A generator runs after the program. See the runner's `draw.py`.
     Draw {
-        /// Its source.
+        /// The source code of the generator.
         generator: &'a str,
-        /// One for each call.
+        /// One seed for each call to draw.
         seeds: &'a [usize],
     },
 }
 
 impl JobKind<'_> {
-    /// The number by which the runner knows it.
+    /// The number by which the runner knows this kind.
     pub fn number(&self) -> u8 {
         match self {
             Self::Calls => 0,
@@ -52,7 +46,7 @@ impl JobKind<'_> {
     }
 }
 
-/// The place of a job in a stability check.
+/// The place of a job in a stability check, which runs a function twice and compares the outcomes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Run {
     /// There is no check.
@@ -64,7 +58,7 @@ pub enum Run {
     /// `random` and the clock. Each call gets a fresh module, so that it does not see what earlier calls changed.
     /// Records which lines each call executes.
     Second,
-    /// Like the only run, but with the hash seed of the second.
+    /// Like [`Self::Only`], but with the hash seed of [`Self::Second`].
     OtherSeed,
 }
 
@@ -89,7 +83,7 @@ pub struct Job<'a> {
     /// Whether somebody waits for the answer. Then a program that sleeps for too long is not repeated while all others
     /// wait.
     pub is_urgent: bool,
-    /// See [`records::Calls::is_timed`]. Its calls come without their inputs if these are plain literals.
+    /// See [`records::Calls::is_timed`]. The process of a timed job does not report inputs that are plain literals.
     pub is_timed: bool,
     /// See [`records::Calls::is_scored`].
     pub is_scored: bool,
@@ -109,13 +103,13 @@ pub struct Job<'a> {
 /// The part of a job that is about a script.
 #[derive(Clone, Copy, Debug)]
 pub struct ScriptJob<'a> {
-    /// The text on its stdin.
+    /// The text on the script's stdin.
     pub stdin: &'a str,
-    /// Its files.
+    /// The files that the script gets, and those that are fetched after it has ended.
     pub options: &'a ScriptOptions,
-    /// Its memory limit, at most that of the sandbox.
+    /// The script's memory limit, which is at most that of the sandbox.
     pub memory_limit_mib: u64,
-    /// Whether it needs more rights than a function, or any of the above.
+    /// Whether the script needs more rights than a function, has files, or has a lower memory limit than the sandbox.
     pub is_extended: bool,
 }
 
@@ -126,9 +120,9 @@ pub struct MutantJob {
     pub program: String,
     /// Whether each call needs a fresh module.
     pub has_state: bool,
-    /// What to try.
+    /// The inputs to try, and what to report about them.
     pub round: Round,
-    /// The round goes on at this input, because an earlier process has ended.
+    /// The index of the input at which to begin. It is above 0 if an earlier process has run a part of the round.
     pub first_candidate: usize,
     /// Mutants to leave out, because they end the process.
     pub skipped_mutants: Vec<usize>,
@@ -156,129 +150,17 @@ impl<'a> Job<'a> {
         }
     }
 
-    /// The rest of the job, if it is a script.
+    /// Returns the details of the script, if the job runs one.
     pub fn script(&self) -> Option<ScriptJob<'a>> {
         if let JobKind::Script(script) = self.kind { Some(script) } else { None }
     }
 
     /// The parameter `*args`, if its list in an example is passed by position.
     pub fn variadic(&self) -> Option<Variadic> {
-        let spreads =
-            matches!(self.kind, JobKind::Calls | JobKind::Search) && !self.has_only_keywords && !self.is_scored;
-        spreads.then(|| Variadic::of(self.program, self.function_name)).flatten()
-    }
-
-    /// The examples as data, which saves compiling them. Equal constants in source are one object, so a program that can
-    /// see identities gets the source.
-    fn literal_examples(&self) -> Option<Vec<Literal>> {
-        if !matches!(self.kind, JobKind::Calls) || sees_identity(self.program) {
+        let is_ordinary_call = matches!(self.kind, JobKind::Calls | JobKind::Search);
+        if !is_ordinary_call || self.has_only_keywords || self.is_scored {
             return None;
         }
-        let entries = marshalled_examples(self.examples).filter(|it| (1..=MAX_EXAMPLES).contains(&it.len()))?;
-        Some(entries.into_iter().map(Literal::Bytes).collect())
+        Variadic::of(self.program, self.function_name)
     }
-
-    /// The job as bytes. `sandbox-init` reads the first three numbers (`sandbox-init/src/frame.rs`). The rest is a dict
-    /// in the format of Python's module `marshal`. Numbers are little-endian.
-    pub fn message(&self) -> Vec<u8> {
-        let mutants = self.mutants.map_or(Literal::None, |it| dict(it.fields(&it.program)));
-        let extended = self.script().filter(|script| script.is_extended);
-        let script = extended.map_or(Literal::None, |ScriptJob { options, memory_limit_mib, .. }| {
-            let files = options.files.iter().map(|(path, content)| Literal::Tuple(vec![text(path), text(content)]));
-            dict(vec![
-                ("files", Literal::List(files.collect())),
-                ("fetch_files", Literal::List(options.fetch_files.iter().map(|path| text(path)).collect())),
-                ("memory_limit_mib", Literal::Int(memory_limit_mib as i64)),
-            ])
-        });
-        let literal_examples = self.literal_examples();
-        let (generator, seeds) =
-            if let JobKind::Draw { generator, seeds } = self.kind { (generator, seeds) } else { ("", &[][..]) };
-        let variadic = self.variadic().map_or(Literal::None, |Variadic { name, leading }| {
-            Literal::Tuple(vec![Literal::Str(name), Literal::List(leading.into_iter().map(Literal::Str).collect())])
-        });
-        let attributes = [
-            ("function_name", text(self.function_name)),
-            ("program", text(self.program)),
-            ("examples", text(self.examples)),
-            ("sends_inputs", Literal::Bool(!self.is_timed || literal_examples.is_none())),
-            ("literal_examples", literal_examples.map_or(Literal::None, Literal::List)),
-            ("example_indices", self.example_indices.as_deref().map_or(Literal::None, list)),
-            ("kind", Literal::Int(self.kind.number().into())),
-            ("is_scored", Literal::Bool(self.is_scored)),
-            ("variadic", variadic),
-            ("run", Literal::Int(if self.run == Run::OtherSeed { Run::Only } else { self.run } as i64)),
-            ("is_unbuffered", Literal::Bool(self.is_unbuffered)),
-            ("mutants", mutants),
-            ("script", script),
-            ("stdin", text(self.script().map_or("", |script| script.stdin))),
-            ("generator", text(generator)),
-            ("seeds", list(seeds)),
-        ];
-        let payload = Literal::marshalled_dict(attributes.iter().map(|(name, value)| (*name, value)));
-        // Programs that import modules run in an interpreter that has already loaded the common ones. The interpreter
-        // for all others is smaller and starts processes faster. Only the speed depends on this guess.
-        let has_imports = matches!(self.kind, JobKind::Evaluation | JobKind::Draw { .. })
-            || self.program.contains("import")
-            || self.examples.contains("import");
-        let is_script = self.script().is_some();
-        let kind = usize::from(matches!(self.run, Run::Second | Run::OtherSeed))
-            | usize::from(has_imports) << 1
-            | usize::from(is_script) << 2;
-        let kind = kind | extended.map_or(0, |script| 1 << 3 | (script.memory_limit_mib as usize) << 8);
-        let cpu_limit_ms = (self.cpu_limit * if is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
-        let flags = if self.is_dialog { IS_DIALOG } else { 0 } | if self.is_unbuffered { IS_UNBUFFERED } else { 0 };
-        let flags = flags | if self.is_timed { IS_TIMED } else { 0 };
-        with_header(&payload, cpu_limit_ms, kind | flags as usize)
-    }
-}
-
-impl MutantJob {
-    /// The round as a further message of a dialog. Only the first round of a process needs the program.
-    pub fn message(&self, is_first: bool) -> Vec<u8> {
-        let fields = self.fields(if is_first { &self.program } else { "" });
-        with_header(&Literal::marshalled_dict(fields.iter().map(|(name, value)| (*name, value))), 0, 0)
-    }
-
-    fn fields(&self, program: &str) -> Vec<(&'static str, Literal)> {
-        let numbers = |numbers: &[u32]| Literal::List(numbers.iter().map(|it| Literal::Int((*it).into())).collect());
-        let candidate = |Candidate { input, group, required }: &Candidate| {
-            Literal::Tuple(vec![Literal::Bytes(input.marshalled()), Literal::Int(*group as i64), numbers(required)])
-        };
-        let pair = |(result, path): &(String, String)| Literal::Tuple(vec![text(result), text(path)]);
-        let variety = VARIETY.map(|(name, limit)| (name, if self.round.wants_variety { limit } else { 0 }));
-        vec![
-            ("program", text(program)),
-            ("has_state", Literal::Bool(self.has_state)),
-            ("goal", Literal::Int(self.round.goal as i64)),
-            ("candidates", Literal::List(self.round.candidates.iter().map(candidate).collect())),
-            ("first_candidate", Literal::Int(self.first_candidate as i64)),
-            ("wanted_kills", numbers(&self.round.wanted_kills)),
-            ("first_screened", Literal::Int(self.round.first_screened as i64)),
-            ("seen", Literal::List(self.round.seen.iter().map(pair).collect())),
-            ("max_steps", Literal::Int(self.round.max_steps as i64)),
-            ("steps_left", Literal::Int(self.round.steps_left as i64)),
-            ("skipped_mutants", list(&self.skipped_mutants)),
-            ("budget", dict(BUDGET.into_iter().chain(variety).map(|(name, it)| (name, Literal::Int(it))).collect())),
-        ]
-    }
-}
-
-/// The message that ends a dialog.
-pub(crate) const END_OF_DIALOG: [u8; 12] = [0; 12];
-
-fn with_header(payload: &[u8], cpu_limit_ms: usize, kind: usize) -> Vec<u8> {
-    [[payload.len(), cpu_limit_ms, kind].map(|number| (number as u32).to_le_bytes()).as_flattened(), payload].concat()
-}
-
-fn text(text: &str) -> Literal {
-    Literal::Str(text.to_owned())
-}
-
-fn list(numbers: &[usize]) -> Literal {
-    Literal::List(numbers.iter().map(|number| Literal::Int(*number as i64)).collect())
-}
-
-fn dict(fields: Vec<(&str, Literal)>) -> Literal {
-    Literal::Dict(fields.into_iter().map(|(name, value)| (text(name), value)).collect())
 }

@@ -18,7 +18,7 @@ pub struct ExecMetrics {
     pub(crate) slots: IntGauge,
     pub(crate) busy: IntGauge,
     pub(crate) failed_to_open: IntCounter,
-    /// Its label is `used_up`, `anomaly` or `failed_check`.
+    /// Counts closed sandboxes by the label `used_up`, `anomaly` or `failed_check`.
     pub(crate) retired: IntCounterVec,
     pub(crate) open_seconds: Histogram,
 }
@@ -96,15 +96,23 @@ impl ExecMetrics {
                 .buckets(vec![0.03, 0.1, 0.3, 1.0, 3.0, 10.0]),
             )?,
         };
-        // A counter that appears only with its first event would hide that event from `rate()`.
-        EXIT_CAUSES.iter().for_each(|(_, label)| drop(metrics.programs.with_label_values(&[label])));
-        ["used_up", "anomaly", "failed_check"]
-            .iter()
-            .for_each(|label| drop(metrics.retired.with_label_values(&[label])));
-        for label in ["return", "error", "time", "memory", "output"] {
-            metrics.outcomes.with_label_values(&[label]);
-        }
+
+        metrics.start_counters_at_zero();
         Ok(metrics)
+    }
+
+    /// Creates the counter of each label. A counter that appears only with its first event would hide that event from
+    /// Prometheus' function `rate()`.
+    fn start_counters_at_zero(&self) {
+        for (_, label) in EXIT_CAUSES {
+            self.programs.with_label_values(&[label]);
+        }
+        for label in ["used_up", "anomaly", "failed_check"] {
+            self.retired.with_label_values(&[label]);
+        }
+        for label in ["return", "error", "time", "memory", "output"] {
+            self.outcomes.with_label_values(&[label]);
+        }
     }
 
     /// Adds the metrics to `registry`.
@@ -132,12 +140,15 @@ impl ExecMetrics {
         ]
     }
 
+    /// Counts a process that has ended, with its wall-clock time and its CPU time.
     pub(crate) fn count_process(&self, exit: &ProcessExit) {
-        self.programs.with_label_values(&[EXIT_CAUSES[exit.cause as usize].1]).inc();
+        let (_, label) = EXIT_CAUSES[exit.cause as usize];
+        self.programs.with_label_values(&[label]).inc();
         self.program_seconds.observe(exit.wall_time.as_secs_f64());
         self.cpu_seconds.inc_by(exit.cpu_time.as_secs_f64());
     }
 
+    /// Counts the outcome of each input of a function.
     pub(crate) fn count_outcomes(&self, executed: &ExecutedFunction) {
         for execution in &executed.executions {
             let label = match execution.outcome {

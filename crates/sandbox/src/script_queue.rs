@@ -1,6 +1,7 @@
 //! Decides which slow script runs next.
 //!
-//! Nobody can tell an endless loop from a slow script. So scripts get more time in rounds, and earlier rounds go first.
+//! Nobody can tell an endless loop from a slow script. So a script that needs more than a quick run starts again in
+//! *rounds*, each with a longer time limit than the one before. Scripts in earlier rounds go first.
 
 use std::{
     collections::HashMap,
@@ -16,59 +17,71 @@ use crate::job::Job;
 /// The time limits of the rounds between the quick run and the last round, which has the script's own limit.
 pub const ROUND_LIMITS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(5)];
 const ROUNDS: usize = ROUND_LIMITS.len() + 1;
-/// When this many slow scripts are known, all are forgotten.
+/// When the queue remembers the exceeded limits of this many scripts, it forgets them all.
 const MAX_KNOWN_SCRIPTS: usize = 1 << 16;
+/// The number of locks in each round among which a hash of a script's code chooses.
+const CODE_LOCKS: usize = 256;
 
 /// The scripts that need more than a quick run.
 pub struct ScriptQueue {
-    counts: watch::Sender<Counts>,
-    /// The script that holds the lock of a round is the next to start in it.
-    next: [AsyncMutex<()>; ROUNDS],
-    /// A request holds the lock of its code while it waits. So a script with many tests has one place in the queue, and
-    /// different scripts take turns. A hash chooses the lock.
-    turns: [[AsyncMutex<()>; 256]; ROUNDS],
-    /// The limit that a script has exceeded, by a hash of its code and stdin.
-    exceeded: Mutex<HashMap<u64, Duration>>,
+    counts: watch::Sender<RoundCounts>,
+    /// The script that holds the lock of a round is the next to start in that round.
+    next_locks: [AsyncMutex<()>; ROUNDS],
+    /// A request must hold the lock for its code before it may wait for `next_locks`. So a script that is sent with many
+    /// tests has only one place in the queue, and different scripts take turns.
+    code_locks: [[AsyncMutex<()>; CODE_LOCKS]; ROUNDS],
+    /// The time limit that a script has last exceeded, by [`Self::key`].
+    exceeded_limits: Mutex<HashMap<u64, Duration>>,
     hasher: RandomState,
 }
 
 /// The number of scripts in each round.
 #[derive(Default)]
-struct Counts {
-    /// Those of the pool.
+struct RoundCounts {
+    /// The number of slots in the pool.
     slots: usize,
-    /// Waiting or running.
+    /// The scripts that are waiting or running.
     present: [usize; ROUNDS],
     running: [usize; ROUNDS],
 }
 
-impl Counts {
-    /// Every round can always run one script, so none starves. More must leave room for quick runs and earlier rounds.
+impl RoundCounts {
+    /// Whether another script may start in this round. Scripts must leave slots for quick runs and for earlier rounds.
     fn has_room(&self, round: usize) -> bool {
-        let is_crowded = self.running.iter().sum::<usize>() >= self.slots * 3 / 4;
-        let has_half = self.running[round] >= self.slots.div_ceil(2);
-        let must_yield = (0..round).any(|earlier| self.present[earlier] > self.running[earlier]);
-        match round {
-            0 => !has_half || !is_crowded,
-            _ => self.running[round] == 0 || !(has_half || is_crowded || must_yield),
+        let pool_has_room = self.running.iter().sum::<usize>() < self.slots * 3 / 4;
+        let round_has_room = self.running[round] < self.slots.div_ceil(2);
+        if round == 0 {
+            return round_has_room || pool_has_room;
         }
+
+        // Every round can always run one script, so that none starves.
+        if self.running[round] == 0 {
+            return true;
+        }
+
+        let is_earlier_round_waiting = (0..round).any(|earlier| self.present[earlier] > self.running[earlier]);
+        round_has_room && pool_has_room && !is_earlier_round_waiting
     }
 }
 
-/// A script's place in a round. Dropping it frees the place.
-pub struct Ticket {
-    counts: watch::Sender<Counts>,
+/// A script's place in a round. Dropping the ticket frees the place.
+pub struct ScriptTicket {
+    counts: watch::Sender<RoundCounts>,
     round: usize,
     is_running: bool,
+    /// See [`ScriptQueue::key`].
     key: u64,
+    /// The time limit of the script in this round.
     limit: Duration,
 }
 
-impl Drop for Ticket {
+impl Drop for ScriptTicket {
     fn drop(&mut self) {
         self.counts.send_modify(|counts| {
             counts.present[self.round] -= 1;
-            counts.running[self.round] -= usize::from(self.is_running);
+            if self.is_running {
+                counts.running[self.round] -= 1;
+            }
         });
     }
 }
@@ -77,10 +90,10 @@ impl ScriptQueue {
     /// Creates the queue for a pool with this many slots.
     pub fn new(slots: usize) -> Self {
         Self {
-            counts: watch::Sender::new(Counts { slots, ..Counts::default() }),
-            next: Default::default(),
-            turns: std::array::from_fn(|_| std::array::from_fn(|_| AsyncMutex::new(()))),
-            exceeded: Mutex::default(),
+            counts: watch::Sender::new(RoundCounts { slots, ..RoundCounts::default() }),
+            next_locks: Default::default(),
+            code_locks: std::array::from_fn(|_| std::array::from_fn(|_| AsyncMutex::new(()))),
+            exceeded_limits: Mutex::default(),
             hasher: RandomState::new(),
         }
     }
@@ -91,35 +104,48 @@ impl ScriptQueue {
     }
 
     /// Waits until the script may run. Its time limit decides the round.
-    pub async fn admit(&self, job: &Job<'_>) -> Ticket {
+    pub async fn admit(&self, job: &Job<'_>) -> ScriptTicket {
         let round = ROUND_LIMITS.iter().filter(|limit| **limit < job.cpu_limit).count();
+
+        // The ticket exists during the wait, so that dropping it corrects the counts if the caller stops waiting.
         self.counts.send_modify(|counts| counts.present[round] += 1);
-        let mut ticket =
-            Ticket { counts: self.counts.clone(), round, is_running: false, key: self.key(job), limit: job.cpu_limit };
-        let _turn = self.turns[round][usize::from(self.hasher.hash_one(job.program) as u8)].lock().await;
-        let _next = self.next[round].lock().await;
+        let mut ticket = ScriptTicket {
+            counts: self.counts.clone(),
+            round,
+            is_running: false,
+            key: self.key(job),
+            limit: job.cpu_limit,
+        };
+
+        let lock_index = self.hasher.hash_one(job.program) as usize % CODE_LOCKS;
+        let _code_lock = self.code_locks[round][lock_index].lock().await;
+        let _next_lock = self.next_locks[round].lock().await;
+        // The result of the wait borrows the counts, so it must be dropped before they are changed.
         drop(self.counts.subscribe().wait_for(|counts| counts.has_room(round)).await);
+
         self.counts.send_modify(|counts| counts.running[round] += 1);
         ticket.is_running = true;
         ticket
     }
 
-    /// The limit that was too short for this script before. A repeated request skips the rounds up to it.
+    /// Returns the limit that was too short for this script before, or zero. A repeated request skips the rounds up to
+    /// that limit.
     pub fn exceeded_limit(&self, job: &Job<'_>) -> Duration {
         let key = self.key(job);
-        self.exceeded.lock().get(&key).copied().unwrap_or_default()
+        self.exceeded_limits.lock().get(&key).copied().unwrap_or_default()
     }
 
+    /// Returns a hash that is equal for jobs with the same code and the same input.
     fn key(&self, job: &Job<'_>) -> u64 {
         self.hasher.hash_one((job.program, job.examples, job.script().map(|script| script.stdin)))
     }
 
-    /// Remembers that a script has used up its round. Its client may have stopped waiting, and will ask again.
-    pub fn record_timeout(&self, ticket: &Ticket) {
-        let mut exceeded = self.exceeded.lock();
-        if exceeded.len() >= MAX_KNOWN_SCRIPTS {
-            exceeded.clear();
+    /// Remembers that a script has used up the time of its round. Its client may have stopped waiting, and will ask again.
+    pub fn record_timeout(&self, ticket: &ScriptTicket) {
+        let mut exceeded_limits = self.exceeded_limits.lock();
+        if exceeded_limits.len() >= MAX_KNOWN_SCRIPTS {
+            exceeded_limits.clear();
         }
-        exceeded.insert(ticket.key, ticket.limit);
+        exceeded_limits.insert(ticket.key, ticket.limit);
     }
 }

@@ -1,4 +1,4 @@
-//! One open sandbox: sends jobs to `sandbox-init` and reads what it sends back.
+//! One open sandbox: sends jobs to `sandbox-init`, the program that supervises the sandbox, and reads what it sends back.
 
 use std::{
     collections::BTreeMap,
@@ -6,9 +6,10 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use futures_util::FutureExt as _;
 use records::Outcome;
 use tokio::{
-    io::{AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader},
+    io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader},
     time::timeout,
 };
 
@@ -17,7 +18,7 @@ use crate::{
     job::Job,
     protocol::frame_kind,
     report::{ProcessExit, ProcessReport},
-    settings::SandboxSettings,
+    settings::{SandboxSettings, package_of},
 };
 
 /// A health check must finish in this time.
@@ -48,32 +49,30 @@ impl Session {
     /// # Errors
     /// The machine or the engine cannot open a sandbox. The message is one sentence.
     pub async fn open(backend: &dyn Backend, sandbox_settings: &SandboxSettings) -> anyhow::Result<Self> {
-        let open = async {
-            let mut connection = backend.open().await?;
-            let memory_bytes = sandbox_settings.memory_bytes;
-            let imports = sandbox_settings.imports.join(" ");
-            let message = [&memory_bytes.to_le_bytes()[..], &(imports.len() as u64).to_le_bytes(), imports.as_bytes()];
-            // If this fails, there is a message to read that says why.
-            let _ = connection.writer.write_all(&message.concat()).await;
-            let _ = connection.writer.flush().await;
-            // A program sends many small messages.
-            connection.reader = Box::new(BufReader::new(connection.reader));
-            let (_, greeting) = receive(&mut connection.reader).await?;
-            let greeting = String::from_utf8_lossy(&greeting);
-            let (python_version, landlock) = greeting.split_once('\n').context("sandbox-init sent no greeting")?;
-            let mut session = Self {
-                connection,
-                python_version: python_version.to_owned(),
-                has_landlock: landlock == "landlock=1",
-                memory_bytes: sandbox_settings.memory_bytes,
-                programs_run: 0,
-                checked_at: Instant::now(),
-            };
-            session.check_health().await?;
-            Ok(session)
-        };
-        let opened = timeout(OPEN_DEADLINE, open).await;
+        let opened = timeout(OPEN_DEADLINE, Self::open_without_deadline(backend, sandbox_settings)).await;
         opened.with_context(|| format!("no sandbox opened within {} s", OPEN_DEADLINE.as_secs()))?
+    }
+
+    async fn open_without_deadline(backend: &dyn Backend, settings: &SandboxSettings) -> anyhow::Result<Self> {
+        let mut connection = backend.open().await?;
+        send(&mut connection.writer, &settings_message(settings)).await;
+
+        // The reader gets a buffer, because a program sends many small messages.
+        connection.reader = Box::new(BufReader::new(connection.reader));
+        let greeting = receive(&mut connection.reader).await?;
+        let greeting = String::from_utf8_lossy(&greeting.payload);
+        let (python_version, landlock) = greeting.split_once('\n').context("sandbox-init sent no greeting")?;
+
+        let mut session = Self {
+            connection,
+            python_version: python_version.to_owned(),
+            has_landlock: landlock == "landlock=1",
+            memory_bytes: settings.memory_bytes,
+            programs_run: 0,
+            checked_at: Instant::now(),
+        };
+        session.check_health().await?;
+        Ok(session)
     }
 
     /// Runs a small program whose result is known.
@@ -83,27 +82,33 @@ impl Session {
     pub async fn check_health(&mut self) -> anyhow::Result<()> {
         let program = "def double(x):\n    return [x, x * 2]\n";
         let job = Job::new("double", program, "examples = [dict(x=21)]", Duration::from_secs(2));
-        let reports = timeout(CHECK_DEADLINE, self.run(&job.message(), 1)).await;
+
+        // The box keeps the types of the callers' futures shallow. The compiler limits how deeply they may nest.
+        let reports = timeout(CHECK_DEADLINE, self.run(&job.message(), 1).boxed()).await;
         let reports = reports.context("a health check did not finish")??;
+
         let outcome = reports.first().and_then(|report| report.calls.first()).map(|call| &call.outcome);
         let is_right = outcome == Some(&Outcome::Return("[21, 42]".into()));
         ensure!(is_right, "a health check gave a wrong result: {reports:?}");
+
         self.checked_at = Instant::now();
         Ok(())
     }
 
     /// Checks that programs can import these modules.
-    /// Returns the versions of their packages, as far as these tell them.
+    /// Returns the version of each of their packages that has a `__version__`.
     ///
     /// # Errors
     /// A module is missing. The message says which, and how to install it.
     pub async fn check_imports(&mut self, modules: &[String]) -> anyhow::Result<BTreeMap<String, String>> {
         let mut versions = BTreeMap::new();
+
         for module in modules {
-            let package = module.split('.').next().unwrap_or_default();
+            let package = package_of(module);
             let program = format!("import {module}\ndef f(x):\n    return str({package}.__version__)[:40]\n");
             let job = Job::new("f", &program, "examples = [dict(x=1)]", Duration::from_secs(30));
             let reports = self.run(&job.message(), 1).await?;
+
             let report = reports.first().context("the check of a module has no result")?;
             ensure!(
                 report.calls.first().is_some_and(|call| call.is_finished),
@@ -125,77 +130,116 @@ impl Session {
     /// The sandbox is broken and must not be used again. This says nothing about the programs.
     pub async fn run(&mut self, messages: &[u8], job_count: usize) -> anyhow::Result<Vec<ProcessReport>> {
         let Connection { writer, reader, .. } = &mut self.connection;
-        let send = async {
-            // If this fails, reading fails as well, and its error says more.
-            let _ = writer.write_all(messages).await;
-            let _ = writer.flush().await;
+
+        // Sending and receiving run at the same time, because a sandbox that cannot send its results reads no further
+        // jobs.
+        let send_jobs = async {
+            send(writer, messages).await;
             anyhow::Ok(())
         };
-        let receive_reports = async {
-            let (mut reports, mut report) = (Vec::new(), ProcessReport::default());
-            while reports.len() < job_count {
-                match receive(reader).await? {
-                    (frame_kind::EXIT, payload) => {
-                        let exit = ProcessExit::read(&payload).context("sandbox-init sent an invalid message")?;
-                        reports.push(std::mem::take(&mut report).finish(exit));
-                    }
-                    (kind, payload) => report.add_frame(kind, &payload),
-                }
-            }
-            Ok(reports)
-        };
-        // Both at the same time, because a sandbox that cannot send its results does not read further jobs.
-        let both = async { tokio::try_join!(send, receive_reports) };
-        let finished = timeout(ANSWER_DEADLINE * job_count as u32, both).await;
-        let ((), reports) = finished.context("sandbox-init does not enforce its time limits")??;
+        let exchange = async { tokio::try_join!(send_jobs, receive_reports(reader, job_count)) };
+
+        let result = timeout(ANSWER_DEADLINE * job_count as u32, exchange).await;
+        let ((), reports) = result.context("sandbox-init does not enforce its time limits")??;
         self.programs_run += job_count;
         Ok(reports)
     }
 
-    /// Sends a message of a dialog, and reads until its process waits for the next one or has ended.
+    /// Sends one message of a dialog, in which a process answers several messages. Reads until the process waits for the
+    /// next message or has ended.
     ///
     /// # Errors
     /// The sandbox is broken and must not be used again.
-    pub async fn take_turn(&mut self, message: &[u8]) -> anyhow::Result<Turn> {
-        let Connection { writer, reader, .. } = &mut self.connection;
+    pub async fn take_turn(&mut self, message: &[u8]) -> anyhow::Result<DialogReply> {
         let turn = async {
-            // If this fails, reading fails as well, and its error says more.
-            let _ = writer.write_all(message).await;
-            let _ = writer.flush().await;
-            let mut report = ProcessReport::default();
-            loop {
-                match receive(reader).await? {
-                    (frame_kind::WAITING, _) => return Ok(Turn::Waits(Box::new(report))),
-                    (frame_kind::EXIT, payload) => {
-                        self.programs_run += 1;
-                        let exit = ProcessExit::read(&payload);
-                        return exit.map(Turn::Ended).context("sandbox-init sent an invalid message");
-                    }
-                    (kind, payload) => report.add_frame(kind, &payload),
-                }
-            }
+            send(&mut self.connection.writer, message).await;
+            self.receive_dialog_reply().await
         };
         timeout(ANSWER_DEADLINE, turn).await.context("sandbox-init does not enforce its time limits")?
+    }
+
+    async fn receive_dialog_reply(&mut self) -> anyhow::Result<DialogReply> {
+        let mut report = ProcessReport::default();
+
+        loop {
+            let frame = receive(&mut self.connection.reader).await?;
+            match frame.kind {
+                frame_kind::WAITING => return Ok(DialogReply::Waits(Box::new(report))),
+                frame_kind::EXIT => {
+                    self.programs_run += 1;
+                    return Ok(DialogReply::Ended(read_exit(&frame)?));
+                }
+                kind => report.add_frame(kind, &frame.payload),
+            }
+        }
     }
 }
 
 /// What the process of a dialog has done with a message.
-pub enum Turn {
-    /// It has reported this, and waits.
+pub enum DialogReply {
+    /// The process has sent this report, and waits for the next message.
     Waits(Box<ProcessReport>),
-    /// It has ended.
+    /// The process has ended.
     Ended(ProcessExit),
 }
 
-/// Reads one message from `sandbox-init`: its kind and its payload.
-async fn receive(reader: &mut (dyn AsyncRead + Send + Unpin)) -> anyhow::Result<(u8, Vec<u8>)> {
-    let lost = "lost the connection to the sandbox";
-    let length = reader.read_u32_le().await.context(lost)? as usize;
+/// One message from `sandbox-init`.
+struct SandboxFrame {
+    /// One of the constants in [`frame_kind`].
+    kind: u8,
+    payload: Vec<u8>,
+}
+
+/// Returns the first message to a sandbox: the memory limit, the length of the list of modules to load, and that list.
+fn settings_message(settings: &SandboxSettings) -> Vec<u8> {
+    let imports = settings.imports.join(" ");
+    let imports_length = imports.len() as u64;
+    [&settings.memory_bytes.to_le_bytes()[..], &imports_length.to_le_bytes(), imports.as_bytes()].concat()
+}
+
+/// Sends bytes to `sandbox-init`. An error is ignored, because the next read fails as well, and its error says more.
+async fn send(writer: &mut (dyn AsyncWrite + Send + Unpin), bytes: &[u8]) {
+    let _ = writer.write_all(bytes).await;
+    let _ = writer.flush().await;
+}
+
+/// Reads the frames of `job_count` processes. The frame `EXIT` is the last one of each process.
+async fn receive_reports(
+    reader: &mut (dyn AsyncRead + Send + Unpin),
+    job_count: usize,
+) -> anyhow::Result<Vec<ProcessReport>> {
+    let mut reports = Vec::new();
+    let mut current_report = ProcessReport::default();
+
+    while reports.len() < job_count {
+        let frame = receive(reader).await?;
+        if frame.kind == frame_kind::EXIT {
+            reports.push(current_report.finish(read_exit(&frame)?));
+            current_report = ProcessReport::default();
+        } else {
+            current_report.add_frame(frame.kind, &frame.payload);
+        }
+    }
+    Ok(reports)
+}
+
+fn read_exit(frame: &SandboxFrame) -> anyhow::Result<ProcessExit> {
+    ProcessExit::read(&frame.payload).context("sandbox-init sent an invalid message")
+}
+
+/// Reads one frame. It consists of its length, one byte for its kind, and its payload.
+async fn receive(reader: &mut (dyn AsyncRead + Send + Unpin)) -> anyhow::Result<SandboxFrame> {
+    const CONNECTION_LOST: &str = "lost the connection to the sandbox";
+
+    let length = reader.read_u32_le().await.context(CONNECTION_LOST)? as usize;
     ensure!((1..=MAX_MESSAGE_BYTES).contains(&length), "sandbox-init sent a message of {length} bytes");
+
     let mut body = vec![0; length];
-    reader.read_exact(&mut body).await.context(lost)?;
+    reader.read_exact(&mut body).await.context(CONNECTION_LOST)?;
+    let kind = body[0];
     let payload = body.split_off(1);
-    // `sandbox-init` has ended, for this reason.
-    ensure!(body[0] != frame_kind::FATAL, "{}", String::from_utf8_lossy(&payload));
-    Ok((body[0], payload))
+
+    // With the frame `FATAL`, `sandbox-init` says why it has ended.
+    ensure!(kind != frame_kind::FATAL, "{}", String::from_utf8_lossy(&payload));
+    Ok(SandboxFrame { kind, payload })
 }

@@ -10,6 +10,7 @@ use runtime::{
 };
 use serde::{Deserialize, Serialize};
 
+/// Largest number of *slots*, which is the number of programs that run at the same time.
 pub(crate) const MAX_SLOTS: usize = 1024;
 
 /// How programs are isolated.
@@ -58,7 +59,12 @@ pub struct SandboxSettings {
     pub imports: Vec<String>,
 }
 
-/// One for each core.
+/// Returns the package of a module, such as `scipy` for `scipy.signal`.
+pub(crate) fn package_of(module: &str) -> &str {
+    module.split('.').next().unwrap_or_default()
+}
+
+/// Returns one slot for each core, or 2 if the number of cores is unknown.
 pub(crate) fn default_slots() -> usize {
     std::thread::available_parallelism().map_or(2, usize::from)
 }
@@ -150,34 +156,36 @@ impl ExecSettings {
     /// # Errors
     /// [`Failure::Usage`] with the name of the flag that is out of range.
     pub fn check(&self) -> Result<(), Failure> {
-        if !(0.01..=60.0).contains(&self.output.timeout) {
-            return Err(Failure::Usage(format!("--timeout {}: must be from 0.01 to 60 seconds", self.output.timeout)));
+        let ExecOutput { timeout, memory_limit, .. } = self.output;
+
+        if !(0.01..=60.0).contains(&timeout) {
+            return Err(Failure::Usage(format!("--timeout {timeout}: must be from 0.01 to 60 seconds")));
         }
-        if !(128..=65_536).contains(&self.output.memory_limit) {
-            return Err(Failure::Usage(format!(
-                "--memory-limit {}: must be from 128 to 65536 MiB",
-                self.output.memory_limit
-            )));
+        if !(128..=65_536).contains(&memory_limit) {
+            return Err(Failure::Usage(format!("--memory-limit {memory_limit}: must be from 128 to 65536 MiB")));
         }
-        if let Some(slots) = self.slots.filter(|slots| !(1..=MAX_SLOTS).contains(slots)) {
+        if let Some(slots) = self.slots
+            && !(1..=MAX_SLOTS).contains(&slots)
+        {
             return Err(Failure::Usage(format!("--slots {slots}: must be from 1 to {MAX_SLOTS}")));
         }
         Ok(())
     }
 
-    /// Checks functions so.
+    /// Sets the checks that each function gets: the stability check and the number of mutants.
     pub fn with_checks(mut self, checks: CheckArgs) -> Self {
         self.output.checks = checks;
         self
     }
 
-    /// Also loads these modules.
+    /// Sets the modules that are loaded before programs start.
     pub fn with_imports(mut self, imports: &[String]) -> Self {
         self.output.imports = imports.to_vec();
         self
     }
 
-    /// Adapts the settings to a profile. The published data was made without mutants.
+    /// Adapts the settings to a profile. The profile `Reference` follows the paper, whose scripts made no mutants and
+    /// passed all arguments as keywords.
     pub fn under(mut self, profile: Profile) -> Self {
         if profile == Profile::Reference {
             self.output.checks.mutants = 0;
@@ -186,11 +194,14 @@ impl ExecSettings {
         self
     }
 
-    /// The modules of `--imports`. numpy goes first if another one is built on it, because their values are its arrays.
+    /// Returns the modules of `--imports`. If they need numpy and do not name it, numpy is put first, because the values
+    /// of pandas and scipy are numpy's arrays.
     pub(crate) fn loaded_modules(&self) -> Vec<String> {
         let mut modules = self.output.imports.clone();
-        let has_package = |name: &str| modules.iter().any(|module| module.split('.').next() == Some(name));
-        if (has_package("pandas") || has_package("scipy")) && !has_package("numpy") {
+        let has_package = |package: &str| modules.iter().any(|module| package_of(module) == package);
+
+        let needs_numpy = has_package("pandas") || has_package("scipy");
+        if needs_numpy && !has_package("numpy") {
             modules.insert(0, "numpy".to_owned());
         }
         modules

@@ -12,7 +12,7 @@ pub enum State {
     Fine,
     /// The backend works, but with weaker isolation than possible.
     Weak,
-    /// The backend does not work without this.
+    /// The backend does not work, because the checked thing is missing.
     Missing,
 }
 
@@ -23,7 +23,7 @@ pub struct Finding {
     pub backend: &'static str,
     /// The thing that was checked.
     pub subject: &'static str,
-    /// How good it is.
+    /// Whether the thing is fine, weak or missing.
     pub state: State,
     /// Details, and how to fix what is missing.
     pub words: String,
@@ -36,6 +36,7 @@ pub async fn of_backend(sandbox: SandboxChoice, settings: &ExecSettings) -> Vec<
         SandboxChoice::Process => "process",
         _ => "docker",
     };
+
     let executor = match Executor::start(&ExecSettings { sandbox, ..settings.clone() }).await {
         Ok(executor) => executor,
         Err(failure) => {
@@ -43,17 +44,20 @@ pub async fn of_backend(sandbox: SandboxChoice, settings: &ExecSettings) -> Vec<
         }
     };
     executor.shutdown().await;
+
     let mut findings = Vec::new();
     if !executor.has_landlock() {
         let words = "not available in the sandbox, so programs can read more files; all other protection still works. \
                      It needs Linux 5.13 or later with `landlock` in the kernel parameter lsm=";
         findings.push(Finding { backend, subject: "landlock", state: State::Weak, words: words.to_owned() });
     }
-    let words = format!("opens and answers, Python {}", executor.info().python);
-    let (state, words) = match backend {
-        "process" => (State::Weak, format!("{words}; it isolates less than the others, see docs/sandbox.md")),
-        _ => (State::Fine, words),
-    };
+
+    let mut state = State::Fine;
+    let mut words = format!("opens and answers, Python {}", executor.info().python);
+    if backend == "process" {
+        state = State::Weak;
+        words += "; it isolates less than the others, see docs/sandbox.md";
+    }
     findings.push(Finding { backend, subject: "sandbox", state, words });
     findings
 }

@@ -20,7 +20,8 @@ use tokio_util::{io::StreamReader, task::TaskTracker};
 
 use super::{
     backend::{Backend, Connection},
-    image::{self, Image},
+    docker_context,
+    image::{self, SandboxImage},
 };
 use crate::{
     protocol::{MAX_SCRIPT_TASKS, SCRATCH_BYTES, SCRATCH_INODES},
@@ -38,77 +39,72 @@ const CLOSE_DEADLINE: Duration = Duration::from_secs(15);
 const OWNER_LABEL: &str = "case2code.owner";
 /// Memory of a container on top of the program's limit. `sandbox-init` and the Python runners use it.
 const OVERHEAD_MEMORY_BYTES: u64 = 256 << 20;
-/// The same for each module of `--imports`. pandas needs about 100 MB in each of two runners.
+/// Further memory of a container for each module of `--imports`. pandas needs about 100 MB in each of two runners.
 const IMPORT_MEMORY_BYTES: u64 = 256 << 20;
 /// Largest number of processes in a container: `sandbox-init`, the Python runners, one program with its threads
 /// and children, and some that are ending.
 const MAX_PROCESSES: i64 = 32 + MAX_SCRIPT_TASKS as i64;
 
 /// Docker's default profile does not let `sandbox-init` switch off address randomisation, which would influence outcomes.
-/// This one does, and forbids more otherwise. Programs run under a stricter filter in any case.
+/// This profile allows that, and is stricter than the default in other respects. Programs run under a stricter filter in any case.
 const SECCOMP_PROFILE: &str = include_str!("seccomp-without-address-randomisation.json");
 
 /// The docker backend.
-pub struct Docker {
+pub struct DockerBackend {
     engine: Engine,
+    /// The image with the Python interpreter, on which `image` is built.
     base_image: String,
-    image: Image,
+    image: SandboxImage,
+    /// The container runtime of `--runtime`.
     runtime: Option<String>,
+    /// The memory limit of a program.
     memory_bytes: u64,
-    /// Memory of the Python runners.
+    /// The memory of `sandbox-init` and the Python runners.
     overhead_bytes: u64,
     /// Tasks that remove containers.
     removals: TaskTracker,
 }
 
-impl Docker {
-    /// Connects to the engine that `DOCKER_HOST` or the Docker context names, or to the one on this machine. Builds the sandbox image if it
-    /// is missing.
+impl DockerBackend {
+    /// Connects to the engine that `DOCKER_HOST` or the Docker context names, or to the one on this machine. Builds the
+    /// sandbox image if it is missing.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if no engine answers or if it cannot build the image.
     pub async fn connect(settings: &ExecSettings) -> Result<Self, Failure> {
-        let engine = async {
-            let host = super::docker_context::host()?;
-            let engine = host.map_or_else(Engine::connect_with_defaults, |host| Engine::connect_with_host(&host))?;
-            let engine = engine.with_timeout(REQUEST_DEADLINE);
-            timeout(PING_DEADLINE, engine.ping()).await.map_err(|_| Error::RequestTimeoutError)??;
-            Ok(engine)
-        };
-        let engine = engine.await.map_err(|error: anyhow::Error| {
+        let engine = connect_to_engine().await.map_err(|error| {
             Failure::Unavailable(format!(
                 "--sandbox docker: no Docker engine answers ({}); start one, add this user to the group `docker`, set \
                  DOCKER_HOST, or use --sandbox namespace",
                 error.root_cause()
             ))
         })?;
+
         let base = &settings.sandbox_image;
         let image = image::ensure(&engine, base).await;
         let image = image.map_err(|error| Failure::Unavailable(format!("--sandbox-image {base}: {error:#}")))?;
-        // A container ends and is removed when its worker ends. Only those that a crashed worker created but did not
-        // start are left. An error does no harm.
-        let filters = HashMap::from([("label", vec![OWNER_LABEL]), ("until", vec!["1h"])]);
-        let leftovers = PruneContainersOptionsBuilder::default().filters(&filters).build();
-        let _ = engine.prune_containers(Some(leftovers)).await;
-        let (runtime, memory_bytes) = (settings.runtime.clone(), settings.output.memory_limit << 20);
-        let overhead_bytes = OVERHEAD_MEMORY_BYTES + settings.output.imports.len() as u64 * IMPORT_MEMORY_BYTES;
+
+        remove_leftover_containers(&engine).await;
+
         Ok(Self {
             engine,
             base_image: base.clone(),
             image,
-            runtime,
-            memory_bytes,
-            overhead_bytes,
+            runtime: settings.runtime.clone(),
+            memory_bytes: settings.output.memory_limit << 20,
+            overhead_bytes: OVERHEAD_MEMORY_BYTES + settings.output.imports.len() as u64 * IMPORT_MEMORY_BYTES,
             removals: TaskTracker::new(),
         })
     }
 
-    fn container_config(&self) -> ContainerCreateBody {
+    /// Returns the settings that isolate a container and limit its resources.
+    fn host_config(&self) -> HostConfig {
         let memory = (self.memory_bytes + self.overhead_bytes + SCRATCH_BYTES) as i64;
         let limit =
             |name: &str, value| ResourcesUlimits { name: Some(name.to_owned()), soft: Some(value), hard: Some(value) };
         let scratch = format!("rw,nosuid,nodev,noexec,size={SCRATCH_BYTES},nr_inodes={SCRATCH_INODES},mode=1777");
-        let host_config = HostConfig {
+
+        HostConfig {
             network_mode: Some("none".into()),
             readonly_rootfs: Some(true),
             cap_drop: Some(vec!["ALL".into()]),
@@ -129,7 +125,10 @@ impl Docker {
             auto_remove: Some(true),
             runtime: self.runtime.clone(),
             ..HostConfig::default()
-        };
+        }
+    }
+
+    fn container_config(&self) -> ContainerCreateBody {
         ContainerCreateBody {
             image: Some(self.image.tag.clone()),
             cmd: Some(vec!["container".into(), "python3".into(), "/scratch".into()]),
@@ -139,27 +138,36 @@ impl Docker {
             attach_stdout: Some(true),
             open_stdin: Some(true),
             stdin_once: Some(true),
-            host_config: Some(host_config),
+            host_config: Some(self.host_config()),
             ..ContainerCreateBody::default()
         }
     }
 
-    async fn open_container(&self) -> anyhow::Result<Connection> {
+    async fn create_container(&self) -> anyhow::Result<ContainerGuard> {
         let create = || self.engine.create_container(None::<CreateContainerOptions>, self.container_config());
+
         let mut created = create().await;
         if let Err(Error::DockerResponseServerError { status_code: 404, .. }) = created {
             // Somebody has removed the image since this process started.
             image::ensure(&self.engine, &self.base_image).await?;
             created = create().await;
         }
+
         let id = created.context("the engine cannot create a container")?.id;
-        let container = Container { engine: self.engine.clone(), id, removals: self.removals.clone() };
-        // Attaches before the container starts, so that no output is lost.
+        Ok(ContainerGuard { engine: self.engine.clone(), id, removals: self.removals.clone() })
+    }
+
+    async fn open_container(&self) -> anyhow::Result<Connection> {
+        let container = self.create_container().await?;
+
+        // The streams are attached before the container starts, so that no output is lost.
         let options = AttachContainerOptionsBuilder::default().stdin(true).stdout(true).stream(true).build();
         let attached = self.engine.attach_container(&container.id, Some(options)).await;
         let attached = attached.context("the engine cannot attach to a container")?;
+
         let started = self.engine.start_container(&container.id, None::<StartContainerOptions>).await;
         started.context("the engine cannot start a container")?;
+
         let output = attached.output.map_ok(LogOutput::into_bytes).map_err(io::Error::other);
         Ok(Connection {
             writer: Box::new(attached.input),
@@ -169,7 +177,28 @@ impl Docker {
     }
 }
 
-impl Backend for Docker {
+/// Connects to the engine, and waits for its first answer.
+async fn connect_to_engine() -> anyhow::Result<Engine> {
+    let engine = match docker_context::host()? {
+        Some(host) => Engine::connect_with_host(&host)?,
+        None => Engine::connect_with_defaults()?,
+    };
+    let engine = engine.with_timeout(REQUEST_DEADLINE);
+
+    let answer = timeout(PING_DEADLINE, engine.ping()).await.map_err(|_| Error::RequestTimeoutError)?;
+    answer?;
+    Ok(engine)
+}
+
+/// Removes the containers that a crashed worker has created but not started. All other containers end and are removed
+/// when their worker ends. An error is ignored, because leftovers do no harm.
+async fn remove_leftover_containers(engine: &Engine) {
+    let filters = HashMap::from([("label", vec![OWNER_LABEL]), ("until", vec!["1h"])]);
+    let options = PruneContainersOptionsBuilder::default().filters(&filters).build();
+    let _ = engine.prune_containers(Some(options)).await;
+}
+
+impl Backend for DockerBackend {
     fn name(&self) -> &'static str {
         "docker"
     }
@@ -193,27 +222,30 @@ impl Backend for Docker {
 }
 
 /// Removes a container when it is dropped.
-struct Container {
+struct ContainerGuard {
     engine: Engine,
     id: String,
     removals: TaskTracker,
 }
 
-impl Drop for Container {
+impl Drop for ContainerGuard {
     fn drop(&mut self) {
         // Without an async runtime the process is about to end. Its containers then lose their stdin, end by
         // themselves, and the engine removes them.
         let Ok(runtime) = Handle::try_current() else { return };
-        let (engine, id) = (self.engine.clone(), std::mem::take(&mut self.id));
-        let removal = async move {
-            let options = RemoveContainerOptionsBuilder::default().force(true).v(true).build();
-            // Status 409 says that the engine is already removing it.
-            while let Err(Error::DockerResponseServerError { status_code: 409, .. }) =
-                engine.remove_container(&id, Some(options.clone())).await
-            {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
+
+        let removal = remove_container(self.engine.clone(), std::mem::take(&mut self.id));
         self.removals.spawn_on(removal, &runtime);
+    }
+}
+
+/// Removes a container. If the engine is already removing it, which status 409 says, this waits until it is gone.
+async fn remove_container(engine: Engine, id: String) {
+    let options = RemoveContainerOptionsBuilder::default().force(true).v(true).build();
+
+    while let Err(Error::DockerResponseServerError { status_code: 409, .. }) =
+        engine.remove_container(&id, Some(options.clone())).await
+    {
+        tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }

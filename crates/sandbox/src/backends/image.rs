@@ -18,8 +18,8 @@ const NAME: &str = "case2code-sandbox";
 /// Deadline for each request while the base image is pulled or the sandbox image is built.
 const BUILD_DEADLINE: Duration = Duration::from_secs(10 * 60);
 
-/// A sandbox image.
-pub struct Image {
+/// The image from which the containers of sandboxes start.
+pub struct SandboxImage {
     /// Name and tag.
     pub tag: String,
     /// Digest of the base image.
@@ -30,37 +30,60 @@ pub struct Image {
 ///
 /// # Errors
 /// The engine cannot pull or build. The message is one sentence.
-pub async fn ensure(engine: &Engine, base: &str) -> anyhow::Result<Image> {
-    let builder = engine.clone().with_timeout(BUILD_DEADLINE);
-    let is_missing = |error: &Error| matches!(error, Error::DockerResponseServerError { status_code: 404, .. });
+pub async fn ensure(engine: &Engine, base: &str) -> anyhow::Result<SandboxImage> {
+    let patient_engine = engine.clone().with_timeout(BUILD_DEADLINE);
+
     let mut inspected = engine.inspect_image(base).await;
-    if inspected.as_ref().is_err_and(is_missing) {
-        tracing::info!(base, "pulling the base image; this happens once");
-        // Without a tag the engine would pull all tags of the image.
-        let has_tag = base.contains('@') || base.rsplit('/').next().unwrap_or(base).contains(':');
-        let options = CreateImageOptionsBuilder::default().from_image(base).tag(if has_tag { "" } else { "latest" });
-        let steps = builder.create_image(Some(options.build()), None, None);
-        steps.try_for_each(|_| ready(Ok(()))).await.context(
-            "the engine does not have this image and cannot pull it; load it with `docker load`, or choose another \
-             image",
-        )?;
+    if inspected.as_ref().is_err_and(is_not_found) {
+        pull(&patient_engine, base).await?;
         inspected = engine.inspect_image(base).await;
     }
     let base_image = inspected.context("the engine cannot look up an image")?;
-    let id = base_image.id.unwrap_or_default();
-    let hash = blake3::hash(&[DOCKERFILE.as_bytes(), SANDBOX_INIT, base.as_bytes(), id.as_bytes()].concat());
+    let base_id = base_image.id.unwrap_or_default();
+
+    let hash = blake3::hash(&[DOCKERFILE.as_bytes(), SANDBOX_INIT, base.as_bytes(), base_id.as_bytes()].concat());
     let tag = format!("{NAME}:{}", &hash.to_hex()[..16]);
-    if engine.inspect_image(&tag).await.as_ref().is_err_and(is_missing) {
-        tracing::info!(image = tag, base, "building the sandbox image; this happens once");
-        let context = build_context().context("cannot pack the files of the sandbox image")?;
-        let arguments = HashMap::from([("BASE", base)]);
-        let options = BuildImageOptionsBuilder::default().t(&tag).rm(true).forcerm(true).buildargs(&arguments).build();
-        let steps = builder.build_image(options, None, Some(bollard::body_full(context.into())));
-        steps.try_for_each(|_| ready(Ok(()))).await.context("cannot build the sandbox image")?;
+    if engine.inspect_image(&tag).await.as_ref().is_err_and(is_not_found) {
+        build(&patient_engine, base, &tag).await?;
     }
-    let digests = base_image.repo_digests.unwrap_or_default();
-    let digest = digests.iter().find_map(|digest| Some(digest.split_once('@')?.1.to_owned()));
-    Ok(Image { tag, digest: digest.unwrap_or(id) })
+
+    // The engine lists digests as `repository@digest`. For an image without any, its id takes their place.
+    let repo_digests = base_image.repo_digests.unwrap_or_default();
+    let digest = match repo_digests.iter().find_map(|repo_digest| repo_digest.split_once('@')) {
+        Some((_repository, digest)) => digest.to_owned(),
+        None => base_id,
+    };
+    Ok(SandboxImage { tag, digest })
+}
+
+fn is_not_found(error: &Error) -> bool {
+    matches!(error, Error::DockerResponseServerError { status_code: 404, .. })
+}
+
+async fn pull(engine: &Engine, base: &str) -> anyhow::Result<()> {
+    tracing::info!(base, "pulling the base image; this happens once");
+
+    // Without a tag the engine would pull all tags of the image. A colon before the last slash is that of a port.
+    let last_part = base.rsplit('/').next().unwrap_or(base);
+    let has_tag = base.contains('@') || last_part.contains(':');
+    let options = CreateImageOptionsBuilder::default().from_image(base).tag(if has_tag { "" } else { "latest" });
+
+    let progress = engine.create_image(Some(options.build()), None, None);
+    progress.try_for_each(|_| ready(Ok(()))).await.context(
+        "the engine does not have this image and cannot pull it; load it with `docker load`, or choose another \
+         image",
+    )
+}
+
+async fn build(engine: &Engine, base: &str, tag: &str) -> anyhow::Result<()> {
+    tracing::info!(image = tag, base, "building the sandbox image; this happens once");
+
+    let context = build_context().context("cannot pack the files of the sandbox image")?;
+    let arguments = HashMap::from([("BASE", base)]);
+    let options = BuildImageOptionsBuilder::default().t(tag).rm(true).forcerm(true).buildargs(&arguments).build();
+
+    let progress = engine.build_image(options, None, Some(bollard::body_full(context.into())));
+    progress.try_for_each(|_| ready(Ok(()))).await.context("cannot build the sandbox image")
 }
 
 /// The files of the image, as the tar archive that the engine expects.

@@ -17,67 +17,93 @@ use crate::protocol::LIBRARIES_VARIABLE;
 /// The system's folders and files of shared libraries.
 const LIBRARY_PATHS: [&str; 8] =
     ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/nix/store", "/etc/ld.so.cache", "/etc/ld.so.conf"];
-/// The Python package names its own interpreter in this variable. Every source of `--python` wins over it.
+/// Our Python package names its own interpreter in this environment variable. It counts only if `--python` is not set.
 const DEFAULT_VARIABLE: &str = "CASE2CODE_DEFAULT_PYTHON";
 
-/// What `locate.py` reports.
+/// A Python interpreter, as the script `locate.py` describes it.
 #[derive(Deserialize)]
 pub struct Interpreter {
     pub executable: PathBuf,
+    /// The folders from which the interpreter imports modules.
     pub module_folders: Vec<PathBuf>,
+    /// The folders in which Python is installed. The first one is that of the virtual environment, if there is one.
     prefixes: Vec<PathBuf>,
     /// The shared libraries of the interpreter and of its extension modules.
     libraries: Vec<PathBuf>,
+    /// The major and the minor version.
     version: (u32, u32),
 }
 
 impl Interpreter {
+    /// Asks `python`, or the default interpreter, where its files are.
+    ///
     /// `imports` are the installed packages that functions need. Without any, only the usual folders of packages are
     /// included, for scripts, and not those that `.pth` files name.
     pub async fn find(python: Option<&Path>, imports: &[String]) -> Result<Self, Failure> {
         let default = env::var_os(DEFAULT_VARIABLE).filter(|path| !path.is_empty()).unwrap_or("python3".into());
         let python = python.unwrap_or(Path::new(&default));
-        let unavailable = |problem: String| {
+
+        let mut interpreter = Self::locate(python, imports).await.map_err(|problem| {
             Failure::Unavailable(format!("--python {}: {problem}; choose a Python from 3.9 to 3.14", python.display()))
-        };
-        let mut command = Command::new(python);
-        command.args(["-I", "-B", "-c", include_str!("locate.py")]).args(imports);
-        command.env_remove("LD_PRELOAD").stdin(Stdio::null()).kill_on_drop(true);
-        let output = match tokio::time::timeout(OPEN_DEADLINE, command.output()).await {
-            Ok(output) => output.map_err(|error| unavailable(format!("cannot be started: {error}")))?,
-            Err(_) => return Err(unavailable("does not respond".to_owned())),
-        };
-        let mut reports = output.stdout.rsplit(|byte| *byte == b'\n');
-        let mut interpreter: Self = reports.find_map(|line| serde_json::from_slice(line).ok()).ok_or_else(|| {
-            let line = String::from_utf8_lossy(&output.stderr).lines().last().unwrap_or_default().to_owned();
-            unavailable(format!("is not a working Python interpreter: {line}"))
         })?;
-        if interpreter.version < (3, 9) {
-            let (major, minor) = interpreter.version;
-            return Err(unavailable(format!("is Python {major}.{minor}")));
-        }
         if imports.is_empty() {
-            // The first prefix is a virtual environment, which may be the folder of a whole project.
-            let prefixes: Vec<_> = interpreter.prefixes.into_iter().skip(1).collect();
-            interpreter.module_folders.retain(|folder| {
-                let is_standard =
-                    prefixes.iter().any(|it| ["lib", "lib64"].iter().any(|lib| folder.starts_with(it.join(lib))));
-                is_standard || folder.ends_with("site-packages") || folder.ends_with("dist-packages")
-            });
-            interpreter.prefixes = prefixes;
+            interpreter.keep_only_usual_folders();
         }
         Ok(interpreter)
     }
 
-    /// The folders, files and links that a new root folder needs. A folder comes before what is in it.
+    /// Runs `locate.py`. The error says what is wrong with the interpreter.
+    async fn locate(python: &Path, imports: &[String]) -> Result<Self, String> {
+        let mut command = Command::new(python);
+        command.args(["-I", "-B", "-c", include_str!("locate.py")]).args(imports);
+        command.env_remove("LD_PRELOAD").stdin(Stdio::null()).kill_on_drop(true);
+
+        let Ok(output) = tokio::time::timeout(OPEN_DEADLINE, command.output()).await else {
+            return Err("does not respond".to_owned());
+        };
+        let output = output.map_err(|error| format!("cannot be started: {error}"))?;
+
+        // The description is the last line of the output that can be read as one.
+        let mut lines_from_last = output.stdout.rsplit(|byte| *byte == b'\n');
+        let Some(interpreter) = lines_from_last.find_map(|line| serde_json::from_slice::<Self>(line).ok()) else {
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            let last_line = stderr.lines().last().unwrap_or_default();
+            return Err(format!("is not a working Python interpreter: {last_line}"));
+        };
+
+        if interpreter.version < (3, 9) {
+            let (major, minor) = interpreter.version;
+            return Err(format!("is Python {major}.{minor}"));
+        }
+        Ok(interpreter)
+    }
+
+    /// Keeps only the standard library and the usual folders of installed packages.
+    fn keep_only_usual_folders(&mut self) {
+        // The first prefix is a virtual environment, which may be the folder of a whole project.
+        if !self.prefixes.is_empty() {
+            self.prefixes.remove(0);
+        }
+
+        self.module_folders.retain(|folder| {
+            let is_in_lib_of =
+                |prefix: &PathBuf| folder.starts_with(prefix.join("lib")) || folder.starts_with(prefix.join("lib64"));
+            let is_standard = self.prefixes.iter().any(is_in_lib_of);
+            is_standard || folder.ends_with("site-packages") || folder.ends_with("dist-packages")
+        });
+    }
+
+    /// Returns the folders, files and links that the interpreter needs in the new root folder of a sandbox. A folder comes
+    /// before what is in it.
     pub fn visible_paths(&self) -> Vec<PathBuf> {
         let mut paths = Vec::new();
-        for path in self.folders().iter().chain(&self.scattered_libraries()).chain([&self.executable]) {
-            if let Ok(real) = path.canonicalize() {
+        for path in self.readable_folders().iter().chain(&self.scattered_libraries()).chain([&self.executable]) {
+            if let Ok(real_path) = path.canonicalize() {
                 follow_links(PathBuf::new(), path, &mut paths);
-                paths.push(real);
+                paths.push(real_path);
             }
         }
+
         paths.sort();
         paths.dedup();
         paths
@@ -86,64 +112,81 @@ impl Interpreter {
     /// The environment with which the interpreter finds its modules and libraries.
     pub fn variables(&self) -> Result<[(&'static str, OsString); 3], JoinPathsError> {
         let scattered = self.scattered_libraries();
-        let folder_of = |library: &PathBuf| library.parent()?.canonicalize().ok();
-        let used: Vec<PathBuf> = self.libraries.iter().filter_map(folder_of).collect();
-        let variable = env::var_os("LD_LIBRARY_PATH").unwrap_or_default();
-        let named = env::split_paths(&variable).filter_map(|folder| folder.canonicalize().ok());
-        let mut searched = Vec::new();
-        // An RPATH such as `lib/../lib64` may lead through a folder that the sandbox lacks.
-        for folder in named.chain(scattered.iter().filter_map(folder_of)) {
-            if used.contains(&folder) && !searched.contains(&folder) {
-                searched.push(folder);
-            }
-        }
+        let real_scattered = scattered.iter().filter_map(|library| library.canonicalize().ok());
+
         Ok([
             ("PYTHONPATH", join_paths(&self.module_folders)?),
-            ("LD_LIBRARY_PATH", join_paths(searched)?),
-            (LIBRARIES_VARIABLE, join_paths(scattered.iter().flat_map(|library| library.canonicalize()))?),
+            ("LD_LIBRARY_PATH", join_paths(self.library_search_path(&scattered))?),
+            (LIBRARIES_VARIABLE, join_paths(real_scattered)?),
         ])
     }
 
-    /// What programs can read as a whole.
-    fn folders(&self) -> Vec<PathBuf> {
+    /// Returns the folders for `LD_LIBRARY_PATH`: those of the user's variable from which the interpreter loads a library,
+    /// and then those of the `scattered` libraries. The loader may not find a scattered library by itself, because an
+    /// RPATH such as `lib/../lib64` may lead through a folder that the sandbox lacks.
+    fn library_search_path(&self, scattered: &[PathBuf]) -> Vec<PathBuf> {
+        let folder_of = |library: &PathBuf| library.parent()?.canonicalize().ok();
+        let used_folders: Vec<PathBuf> = self.libraries.iter().filter_map(folder_of).collect();
+
+        let user_variable = env::var_os("LD_LIBRARY_PATH").unwrap_or_default();
+        let user_folders = env::split_paths(&user_variable).filter_map(|folder| folder.canonicalize().ok());
+
+        let mut search_path = Vec::new();
+        for folder in user_folders.chain(scattered.iter().filter_map(folder_of)) {
+            if used_folders.contains(&folder) && !search_path.contains(&folder) {
+                search_path.push(folder);
+            }
+        }
+        search_path
+    }
+
+    /// Returns the folders that programs can read as a whole.
+    fn readable_folders(&self) -> Vec<PathBuf> {
         let mut folders: Vec<PathBuf> = LIBRARY_PATHS.iter().map(PathBuf::from).collect();
         folders.extend(self.prefixes.iter().filter(|folder| !is_system_folder(folder)).cloned());
         folders.extend(self.module_folders.iter().cloned());
         folders
     }
 
-    /// The libraries that are elsewhere, as those of a Python from `module load`. Programs get only these files, because
-    /// their folders may also hold the user's.
+    /// Returns the libraries that lie outside of the readable folders, or are reached through a link outside of them. A
+    /// Python from a cluster's `module load` has such libraries. Programs get only these files, because their folders may
+    /// also hold files of the user.
     fn scattered_libraries(&self) -> Vec<PathBuf> {
-        let folders: Vec<PathBuf> = self.folders().iter().flat_map(|folder| folder.canonicalize()).collect();
-        let is_outside = |path: &PathBuf| !folders.iter().any(|folder| path.starts_with(folder));
-        let is_scattered = |library: &&PathBuf| {
-            let mut steps = Vec::new();
-            let real = follow_links(PathBuf::new(), library, &mut steps);
-            is_outside(&real) || steps.iter().any(|link| link.is_file() && is_outside(link))
-        };
-        self.libraries.iter().filter(is_scattered).cloned().collect()
+        let folders: Vec<PathBuf> =
+            self.readable_folders().iter().filter_map(|folder| folder.canonicalize().ok()).collect();
+        let is_outside = |path: &Path| !folders.iter().any(|folder| path.starts_with(folder));
+
+        let mut scattered = Vec::new();
+        for library in &self.libraries {
+            let mut links = Vec::new();
+            let real_path = follow_links(PathBuf::new(), library, &mut links);
+            if is_outside(&real_path) || links.iter().any(|link| link.is_file() && is_outside(link)) {
+                scattered.push(library.clone());
+            }
+        }
+        scattered
     }
 }
 
-/// Whether the folder is `/` or like `/usr`. These hold far more than an interpreter. [`LIBRARY_PATHS`] lists what
-/// programs need from them.
+/// Whether the folder is `/` or directly below it, like `/usr`. These hold far more than an interpreter.
+/// [`LIBRARY_PATHS`] lists what programs need from them.
 fn is_system_folder(folder: &Path) -> bool {
     folder.components().count() <= 2
 }
 
-/// Returns where `path` leads from `place`, and adds the links on the way to `links`. The path must exist.
-fn follow_links(mut place: PathBuf, path: &Path, links: &mut Vec<PathBuf>) -> PathBuf {
+/// Walks along `path`, starting in the folder `current`, and returns the real path at which it arrives. Each symbolic link
+/// on the way is added to `links`. The path must exist.
+fn follow_links(mut current: PathBuf, path: &Path, links: &mut Vec<PathBuf>) -> PathBuf {
     for component in path.components() {
-        let next = place.join(component);
+        let next = current.join(component);
         if component == Component::ParentDir {
-            place.pop();
+            current.pop();
         } else if let Ok(target) = next.read_link() {
             links.push(next);
-            place = follow_links(place, &target, links);
+            current = follow_links(current, &target, links);
         } else {
-            place = next;
+            current = next;
         }
     }
-    place
+    current
 }

@@ -11,6 +11,7 @@ use std::{
 
 use anyhow::Context;
 use futures_util::future::BoxFuture;
+use nix::sys::memfd::{MFdFlags, memfd_create};
 use runtime::error::Failure;
 use tokio::process::Command;
 
@@ -20,7 +21,7 @@ use super::{
 };
 use crate::{protocol::OWN_EXECUTABLE, settings::ExecSettings};
 
-/// Commands in `/bin` that become visible too. Only extended scripts can run them.
+/// Commands in `/bin` that a sandbox with namespaces can see besides the interpreter. Only extended scripts can run them.
 const COMMANDS: &str =
     "sh dash bash cat cp echo env false grep head ls mkdir mv printf rm sed seq sleep sort tail touch tr true uniq wc";
 
@@ -31,12 +32,12 @@ pub enum Isolation {
     Namespaces,
     /// Only what every process can use: Landlock, a system call filter and resource limits.
     Process,
-    /// The same, but it also works without Landlock. Programs can then read and change the user's files.
+    /// Like [`Self::Process`], but it also works without Landlock. Programs can then read and change the user's files.
     None,
 }
 
 /// A backend without containers.
-pub struct Local {
+pub struct LocalBackend {
     isolation: Isolation,
     /// An in-memory file with `sandbox-init`, so that nothing is left on disk.
     sandbox_init: OwnedFd,
@@ -46,30 +47,35 @@ pub struct Local {
     variables: [(&'static str, OsString); 3],
 }
 
-impl Local {
+impl LocalBackend {
     /// Finds the Python interpreter.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if there is no usable Python interpreter.
     pub async fn new(settings: &ExecSettings, isolation: Isolation) -> Result<Self, Failure> {
         let interpreter = Interpreter::find(settings.python.as_deref(), &settings.output.imports).await?;
-        if !settings.output.imports.is_empty() {
-            let folders = &interpreter.module_folders;
-            if isolation == Isolation::Namespaces && folders.iter().any(|folder| folder.starts_with("/tmp")) {
-                return Err(Failure::Usage(
-                    "--imports: the packages of this Python are in /tmp, which is the programs' scratch folder in the \
-                     sandbox; use a Python elsewhere, or `--sandbox process`"
-                        .into(),
-                ));
-            }
+        let has_imports = !settings.output.imports.is_empty();
+        let has_namespaces = isolation == Isolation::Namespaces;
+
+        let has_packages_in_tmp = interpreter.module_folders.iter().any(|folder| folder.starts_with("/tmp"));
+        if has_imports && has_namespaces && has_packages_in_tmp {
+            return Err(Failure::Usage(
+                "--imports: the packages of this Python are in /tmp, which is the programs' scratch folder in the \
+                 sandbox; use a Python elsewhere, or `--sandbox process`"
+                    .into(),
+            ));
         }
+
         let variables = interpreter.variables().context("the modules and libraries of --python")?;
         let mut arguments = vec![interpreter.executable.clone()];
-        if isolation == Isolation::Namespaces {
+        if has_namespaces {
             arguments.extend(interpreter.visible_paths());
             arguments.extend(COMMANDS.split(' ').map(|name| Path::new("/bin").join(name)));
-            arguments.extend((!settings.output.imports.is_empty()).then(|| OWN_EXECUTABLE.into()));
+            if has_imports {
+                arguments.push(OWN_EXECUTABLE.into());
+            }
         }
+
         let sandbox_init = in_memory_file(SANDBOX_INIT).context("cannot create an in-memory file for sandbox-init")?;
         Ok(Self { isolation, sandbox_init, arguments, variables })
     }
@@ -83,20 +89,25 @@ impl Local {
             .envs(self.variables.clone())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped());
-        let has_namespaces = self.isolation == Isolation::Namespaces;
-        // With namespaces, `sandbox-init` creates a scratch folder in memory.
-        let scratch =
-            if has_namespaces { None } else { Some(tempfile::Builder::new().prefix("case2code-").tempdir()?) };
-        command.current_dir(scratch.as_ref().map_or(Path::new("/"), |folder| folder.path()));
-        // Otherwise it removes its scratch folder when the connection closes. So it must outlive this process, also if
-        // Ctrl-C ends the processes of this terminal.
-        if has_namespaces {
-            command.kill_on_drop(true)
+
+        let mut scratch_folder = None;
+        if self.isolation == Isolation::Namespaces {
+            // With namespaces, `sandbox-init` creates its own scratch folder in memory, so killing it leaves nothing.
+            command.current_dir("/").kill_on_drop(true);
         } else {
-            command.process_group(0)
-        };
+            // Without namespaces, `sandbox-init` removes this folder when the connection closes. So it must outlive this
+            // process, and a process group of its own protects it from Ctrl-C in the terminal.
+            let folder = tempfile::Builder::new().prefix("case2code-").tempdir()?;
+            command.current_dir(folder.path()).process_group(0);
+            scratch_folder = Some(folder);
+        }
+
         let mut child = command.spawn().context("cannot start a sandbox")?;
-        let _ = scratch.map(tempfile::TempDir::keep);
+        if let Some(folder) = scratch_folder {
+            // From now on, it is up to `sandbox-init` to remove the folder.
+            let _ = folder.keep();
+        }
+
         let (Some(stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) else {
             anyhow::bail!("cannot connect to sandbox-init");
         };
@@ -104,7 +115,7 @@ impl Local {
     }
 }
 
-impl Backend for Local {
+impl Backend for LocalBackend {
     fn name(&self) -> &'static str {
         match self.isolation {
             Isolation::Namespaces => "namespace",
@@ -118,8 +129,8 @@ impl Backend for Local {
     }
 }
 
+/// Creates a file that exists only in memory. It can be executed through its path in `/proc/self/fd`.
 pub(super) fn in_memory_file(content: &[u8]) -> std::io::Result<OwnedFd> {
-    use nix::sys::memfd::{MFdFlags, memfd_create};
     let fd = memfd_create("sandbox-init", MFdFlags::MFD_CLOEXEC)?;
     let mut file = File::from(fd);
     file.write_all(content)?;

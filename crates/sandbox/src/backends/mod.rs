@@ -15,10 +15,10 @@ mod socket;
 use std::sync::Arc;
 
 use backend::Backend;
-use docker::Docker;
-use local::{Isolation, Local};
+use docker::DockerBackend;
+use local::{Isolation, LocalBackend};
 use runtime::error::Failure;
-use socket::Sockets;
+use socket::SocketBackend;
 
 pub use socket::listen;
 
@@ -32,36 +32,45 @@ use crate::{
 /// # Errors
 /// [`Failure::Unavailable`] if it does not work on this machine. The message names the setting to change.
 pub async fn choose_backend(settings: &ExecSettings) -> Result<Arc<dyn Backend>, Failure> {
-    let local = |isolation| Local::new(settings, isolation);
     match &settings.sandbox {
-        SandboxChoice::Docker => Ok(Arc::new(Docker::connect(settings).await?)),
-        SandboxChoice::Namespace => Ok(Arc::new(local(Isolation::Namespaces).await?)),
-        SandboxChoice::Process => Ok(Arc::new(local(Isolation::Process).await?)),
-        SandboxChoice::Socket(folder) => Ok(Arc::new(Sockets::new(folder.clone()))),
-        SandboxChoice::None => Ok(Arc::new(local(Isolation::None).await?)),
-        SandboxChoice::Auto => match working_docker(settings).await {
-            Ok(docker) => Ok(Arc::new(docker)),
-            // `--runtime` asks for a certain isolation, so a weaker backend must not replace it.
-            Err(no_docker) if settings.runtime.is_some() => Err(no_docker),
-            Err(no_docker) => {
-                let namespaces = local(Isolation::Namespaces).await?;
-                if Session::open(&namespaces, &settings.sandbox_settings()).await.is_ok() {
-                    tracing::warn!(reason = %no_docker, "cannot use Docker; using the namespace sandbox instead");
-                    return Ok(Arc::new(namespaces));
-                }
-                tracing::warn!(
-                    "programs run in a weaker sandbox, because neither Docker nor user namespaces work here; install \
-                     Docker, or allow user namespaces as `case2code doctor` says"
-                );
-                Ok(Arc::new(local(Isolation::Process).await?))
-            }
-        },
+        SandboxChoice::Docker => Ok(Arc::new(DockerBackend::connect(settings).await?)),
+        SandboxChoice::Namespace => Ok(Arc::new(LocalBackend::new(settings, Isolation::Namespaces).await?)),
+        SandboxChoice::Process => Ok(Arc::new(LocalBackend::new(settings, Isolation::Process).await?)),
+        SandboxChoice::Socket(folder) => Ok(Arc::new(SocketBackend::new(folder.clone()))),
+        SandboxChoice::None => Ok(Arc::new(LocalBackend::new(settings, Isolation::None).await?)),
+        SandboxChoice::Auto => first_working_backend(settings).await,
     }
 }
 
-/// An engine may answer and yet be unable to start our containers, for example without the rights to set limits.
-async fn working_docker(settings: &ExecSettings) -> Result<Docker, Failure> {
-    let docker = Docker::connect(settings).await?;
+/// Tries Docker, then namespaces, and at last falls back to restricted processes.
+async fn first_working_backend(settings: &ExecSettings) -> Result<Arc<dyn Backend>, Failure> {
+    let docker_failure = match working_docker(settings).await {
+        Ok(docker) => return Ok(Arc::new(docker)),
+        Err(failure) => failure,
+    };
+
+    // `--runtime` asks for a certain isolation, so a weaker backend must not replace Docker.
+    if settings.runtime.is_some() {
+        return Err(docker_failure);
+    }
+
+    let namespaces = LocalBackend::new(settings, Isolation::Namespaces).await?;
+    if Session::open(&namespaces, &settings.sandbox_settings()).await.is_ok() {
+        tracing::warn!(reason = %docker_failure, "cannot use Docker; using the namespace sandbox instead");
+        return Ok(Arc::new(namespaces));
+    }
+
+    tracing::warn!(
+        "programs run in a weaker sandbox, because neither Docker nor user namespaces work here; install \
+         Docker, or allow user namespaces as `case2code doctor` says"
+    );
+    Ok(Arc::new(LocalBackend::new(settings, Isolation::Process).await?))
+}
+
+/// Connects to Docker and opens a sandbox as a test. An engine may answer and yet be unable to start our containers, for
+/// example without the rights to set limits.
+async fn working_docker(settings: &ExecSettings) -> Result<DockerBackend, Failure> {
+    let docker = DockerBackend::connect(settings).await?;
     match Session::open(&docker, &settings.sandbox_settings()).await {
         Ok(_) => Ok(docker),
         Err(error) => {

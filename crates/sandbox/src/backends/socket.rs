@@ -1,13 +1,13 @@
 //! The socket backend: uses sandboxes that somebody else has started, such as compose or Kubernetes.
 //!
 //! In each of their containers, `sandbox-init` listens on a Unix socket in a folder that it shares with the worker. It
-//! serves one connection at a time and starts over after each. If it cannot, it ends, and the container engine starts it
+//! serves one connection at a time and starts over after each. If it cannot start over, it ends, and the container engine starts it
 //! again.
 
 use std::{
     ffi::OsStr,
     os::{
-        fd::{AsRawFd, OwnedFd},
+        fd::AsRawFd,
         unix::{net::UnixDatagram, process::CommandExt},
     },
     path::{Path, PathBuf},
@@ -26,18 +26,18 @@ use super::{
     local::in_memory_file,
 };
 
-/// The sandboxes start together with the worker. For this time, it waits for them without a warning.
+/// The sandboxes start together with the worker. For this time after its start, the worker waits for them without a warning.
 const START_TIME: Duration = Duration::from_secs(20);
 
 /// The socket backend.
-pub struct Sockets {
+pub struct SocketBackend {
     folder: PathBuf,
     created: Instant,
-    /// Each open connection holds a clone.
+    /// Counts the open connections, because each of them holds a clone of this `Arc`.
     connections: Arc<()>,
 }
 
-impl Sockets {
+impl SocketBackend {
     /// Uses the sockets in `folder`.
     pub fn new(folder: PathBuf) -> Self {
         Self { folder, created: Instant::now(), connections: Arc::default() }
@@ -45,20 +45,28 @@ impl Sockets {
 
     async fn connect(&self) -> anyhow::Result<Connection> {
         let folder = || self.folder.display().to_string();
-        let entries = std::fs::read_dir(&self.folder).with_context(folder)?;
-        for entry in entries {
+
+        for entry in std::fs::read_dir(&self.folder).with_context(folder)? {
+            let path = entry.with_context(folder)?.path();
+
             // A socket that refuses the connection belongs to a sandbox that has ended or that another worker uses.
-            if let Ok(stream) = UnixStream::connect(entry.with_context(folder)?.path()).await {
+            if let Ok(stream) = UnixStream::connect(path).await {
                 let (reader, writer) = stream.into_split();
                 let guard = Box::new(Arc::clone(&self.connections));
                 return Ok(Connection { writer: Box::new(writer), reader: Box::new(reader), guard });
             }
         }
+
         bail!("no sandbox in {} is free; start more of them, or lower --slots", folder())
+    }
+
+    /// Whether sandboxes that are missing may only be slow to start.
+    fn may_be_starting(&self) -> bool {
+        self.folder.is_dir() && self.created.elapsed() < START_TIME
     }
 }
 
-impl Backend for Sockets {
+impl Backend for SocketBackend {
     fn name(&self) -> &'static str {
         "socket"
     }
@@ -67,7 +75,7 @@ impl Backend for Sockets {
         Box::pin(async {
             loop {
                 match self.connect().await {
-                    Err(_) if self.folder.is_dir() && self.created.elapsed() < START_TIME => {
+                    Err(_) if self.may_be_starting() => {
                         tokio::time::sleep(Duration::from_millis(100)).await;
                     }
                     result => return result,
@@ -77,25 +85,35 @@ impl Backend for Sockets {
     }
 
     fn count(&self) -> Option<usize> {
-        let sockets = std::fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        let waiting = sockets.filter(|socket| has_listener(&socket.path())).count();
-        Some(waiting + Arc::strong_count(&self.connections) - 1)
+        let waiting = match std::fs::read_dir(&self.folder) {
+            Ok(entries) => entries.filter_map(Result::ok).filter(|socket| has_listener(&socket.path())).count(),
+            Err(_) => 0,
+        };
+
+        // One of the references is the backend's own.
+        let connected = Arc::strong_count(&self.connections) - 1;
+        Some(waiting + connected)
     }
 }
 
-/// A stopped sandbox leaves its socket behind, and a real connection would use up a waiting one. So this connects with the
-/// wrong type of socket, which Linux refuses with a special error if somebody listens.
+/// Whether a sandbox waits for a connection on this socket. The file proves nothing, because a stopped sandbox leaves it
+/// behind, and a real connection would occupy the sandbox. So this function connects with the wrong type of socket, which
+/// Linux refuses with a special error if somebody listens.
 fn has_listener(path: &Path) -> bool {
-    let refusal = UnixDatagram::unbound().and_then(|socket| socket.connect(path)).err();
-    refusal.is_some_and(|error| error.raw_os_error() == Some(nix::libc::EPROTOTYPE))
+    let connected = UnixDatagram::unbound().and_then(|socket| socket.connect(path));
+    connected.is_err_and(|error| error.raw_os_error() == Some(nix::libc::EPROTOTYPE))
 }
 
 /// Turns this process into a sandbox that listens on a socket in `folder`. It must be the first process of a container
 /// without network and with a folder `/scratch` in memory. Returns only if that fails.
 pub fn listen(folder: &Path) -> Failure {
     let arguments = [OsStr::new("listen"), folder.as_os_str(), OsStr::new("python3"), OsStr::new("/scratch")];
-    let start = |init: OwnedFd| Command::new(format!("/proc/self/fd/{}", init.as_raw_fd())).args(arguments).exec();
-    let error = in_memory_file(SANDBOX_INIT).map_or_else(|error| error, start);
+
+    // `exec` replaces this process, so it returns only with an error.
+    let error = match in_memory_file(SANDBOX_INIT) {
+        Ok(sandbox_init) => Command::new(format!("/proc/self/fd/{}", sandbox_init.as_raw_fd())).args(arguments).exec(),
+        Err(error) => error,
+    };
     Failure::Unavailable(format!("cannot start sandbox-init: {error}"))
 }
 
@@ -108,7 +126,7 @@ mod tests {
     #[tokio::test]
     async fn waiting_and_connected_sandboxes_count_and_stopped_ones_do_not() -> anyhow::Result<()> {
         let folder = tempfile::tempdir()?;
-        let sockets = Sockets::new(folder.path().to_owned());
+        let sockets = SocketBackend::new(folder.path().to_owned());
         drop(UnixListener::bind(folder.path().join("stopped"))?);
         let waiting = UnixListener::bind(folder.path().join("waiting"))?;
         assert_eq!(sockets.count(), Some(1));

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit};
 
+/// The slots of a pool. A program needs one slot while it runs.
 pub(super) struct Slots {
     count: AtomicUsize,
     permits: Semaphore,
@@ -11,9 +12,17 @@ pub(super) struct Slots {
     machine: RwLock<()>,
 }
 
-/// Frees its slot when it is dropped.
+/// Whether other programs may run while a program has its slot.
+#[derive(Clone, Copy)]
+pub(super) enum SlotUse {
+    BesideOthers,
+    Alone,
+}
+
+/// A slot that is in use. Dropping this value frees the slot.
 pub(super) struct Slot<'a> {
     _permit: SemaphorePermit<'a>,
+    /// The read guard or the write guard of [`Slots::machine`].
     _lock: Box<dyn Send + Sync + 'a>,
 }
 
@@ -26,15 +35,18 @@ impl Slots {
         self.count.load(Ordering::Relaxed)
     }
 
-    /// Waits for a free slot. With `is_alone`, it also waits until all others are free. `None` after [`Self::close`].
-    pub async fn take(&self, is_alone: bool) -> Option<Slot<'_>> {
+    /// Waits for a free slot. With [`SlotUse::Alone`], it also waits until no other program runs. Returns `None` after
+    /// [`Self::close`].
+    pub async fn take(&self, slot_use: SlotUse) -> Option<Slot<'_>> {
         let permit = self.permits.acquire().await.ok()?;
-        let lock: Box<dyn Send + Sync> =
-            if is_alone { Box::new(self.machine.write().await) } else { Box::new(self.machine.read().await) };
+        let lock: Box<dyn Send + Sync> = match slot_use {
+            SlotUse::BesideOthers => Box::new(self.machine.read().await),
+            SlotUse::Alone => Box::new(self.machine.write().await),
+        };
         Some(Slot { _permit: permit, _lock: lock })
     }
 
-    /// Waits until the slots that must go are free. Only one task may call this.
+    /// Changes the number of slots. If the number falls, this waits until the surplus slots are free. Only one task may call this.
     pub async fn resize(&self, count: usize) {
         let before = self.count.swap(count, Ordering::Relaxed);
         if count >= before {
@@ -62,16 +74,16 @@ mod tests {
     #[tokio::test]
     async fn the_limit_rises_and_falls_and_a_program_can_still_run_alone() {
         let slots = Slots::new(1);
-        let first = slots.take(false).await;
-        assert!(slots.take(false).now_or_never().is_none());
+        let first = slots.take(SlotUse::BesideOthers).await;
+        assert!(slots.take(SlotUse::BesideOthers).now_or_never().is_none());
 
         slots.resize(3).await;
-        assert!(slots.take(false).now_or_never().is_some());
-        assert!(slots.take(true).now_or_never().is_none());
+        assert!(slots.take(SlotUse::BesideOthers).now_or_never().is_some());
+        assert!(slots.take(SlotUse::Alone).now_or_never().is_none());
 
         slots.resize(1).await;
-        assert!(slots.take(false).now_or_never().is_none());
+        assert!(slots.take(SlotUse::BesideOthers).now_or_never().is_none());
         drop(first);
-        assert!(slots.take(true).now_or_never().is_some());
+        assert!(slots.take(SlotUse::Alone).now_or_never().is_some());
     }
 }
