@@ -1,11 +1,17 @@
 //! Reads and writes the files of a dataset.
 //!
+//! A run divides its items into *shards* of consecutive items. Each shard has at most one file in each folder of the
+//! dataset. Such a file is called a *part*.
+//!
 //! - [`filter`]: assembles JSON Lines, as the command `case2code assemble`
 //! - [`input`]: reads the samples of any dataset, and chooses rows by a condition
 //! - [`shard`]: assembles all items of a shard and writes the shard's files
 //! - [`stages`]: keeps the complete records of a run in `OUT/stages/`
 //! - [`output`]: the files of a dataset: Parquet or JSON Lines, the dataset card and the report
+//! - `published_rows`: reads the intermediate files that the authors of the paper have published
+//! - `compat`: reads and upgrades what older releases have stored
 
+mod compat;
 pub mod filter;
 pub mod input;
 pub mod output;

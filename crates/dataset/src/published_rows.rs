@@ -1,5 +1,7 @@
-//! Reads rows of the published intermediate files, which `--keep-raw` also writes, as executed functions.
+//! Reads the intermediate files that the authors of the paper have published, as executed functions. `--keep-raw` writes
+//! rows of the same form.
 
+use assemble::published::{raised, unpack};
 use python::literals::{is_literal, repr};
 use records::{
     ExecutedFunction, Execution, Function, Generation, Meta, Outcome, Rejection, SandboxInfo, WriteMethod,
@@ -8,8 +10,7 @@ use records::{
 use serde::Deserialize;
 use serde_json::Value;
 
-use assemble::published::{raised, unpack};
-
+/// A function with the inputs and outputs of its examples.
 #[derive(Deserialize)]
 struct PublishedRow {
     id: Option<String>,
@@ -18,44 +19,53 @@ struct PublishedRow {
     func_name: String,
     example_inputs: Vec<String>,
     example_outputs: Vec<PublishedOutcome>,
+    /// The Python code that builds the inputs.
     #[serde(default)]
     example_str: String,
 }
 
+/// The outcome of an example. In a valid row, exactly one field is set.
 #[derive(Deserialize)]
 struct PublishedOutcome {
     r#return: Option<String>,
     error: Option<String>,
 }
 
-/// Reads line `number` of `source`. `None` if it is not a published row. A damaged one is rejected.
+/// Reads line `number` of `source`. Returns `None` if the line is not a published row, and a rejection if it is a damaged
+/// one.
 pub(crate) fn read(source: &str, number: u64, line: &[u8]) -> Option<Result<ExecutedFunction, Box<Rejection>>> {
-    let row = serde_json::from_slice::<Value>(line).ok().filter(|row| row.get("example_outputs").is_some())?;
+    let row: Value = serde_json::from_slice(line).ok()?;
+    let is_published_row = row.get("example_outputs").is_some();
+    if !is_published_row {
+        return None;
+    }
+
     let location = format!("{source}:{number}");
-    let row = serde_json::from_value(row).map_err(|error| format!("not a published row: {error}"));
-    Some(row.and_then(|row| executed(row, &location)).map_err(|problem| {
+    let rejection = |problem: String| {
         let line = String::from_utf8_lossy(line.trim_ascii());
         Box::new(Rejection::new(&location, Reason::Unreadable, format!("{location}: {problem}"), &line))
-    }))
+    };
+    Some(executed_function(row, &location).map_err(rejection))
 }
 
-fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, String> {
-    let (inputs, outputs) = (row.example_inputs.len(), row.example_outputs.len());
-    let mut meta = Meta::new();
-    // The published files lack the inputs of later `examples += […]` statements.
-    match outputs.checked_sub(inputs) {
-        None => return Err(format!("{inputs} inputs but {outputs} outputs")),
-        Some(0) => {}
-        Some(count) => _ = meta.insert("outputs_without_input".into(), count.into()),
+/// Converts a row. `location` becomes the id if the row has none. The error says what is wrong with the row.
+fn executed_function(row: Value, location: &str) -> Result<ExecutedFunction, String> {
+    let row: PublishedRow = serde_json::from_value(row).map_err(|error| format!("not a published row: {error}"))?;
+    let meta = note_missing_inputs(&row)?;
+
+    let mut executions = Vec::new();
+    for (index, (input, outcome)) in row.example_inputs.iter().zip(&row.example_outputs).enumerate() {
+        executions.push(execution(input, outcome).map_err(|error| format!("example {index}: {error}"))?);
     }
-    let pairs = row.example_inputs.iter().zip(&row.example_outputs).enumerate();
-    let executions = pairs
-        .map(|(at, (input, outcome))| execution(input, outcome).map_err(|error| format!("example {at}: {error}")))
-        .collect::<Result<Vec<_>, _>>()?;
+
+    let parameters = match executions.first() {
+        Some(first) => first.arguments.iter().map(|(name, _)| name.clone()).collect(),
+        None => Vec::new(),
+    };
     let function = Function {
         id: row.id.or(row.gen_answer_id).unwrap_or_else(|| location.to_owned()),
         name: row.func_name,
-        parameters: executions.iter().take(1).flat_map(|it| &it.arguments).map(|(name, _)| name.clone()).collect(),
+        parameters,
         code: format!("{}\n", row.code.trim_end()),
         context: String::new(),
         validation: false,
@@ -65,7 +75,31 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         calls: Vec::new(),
         meta,
     };
-    let generation = Generation {
+
+    let generation = unknown_generation(row.example_str);
+    let sandbox = SandboxInfo { backend: "published".into(), python: "unknown".into(), ..SandboxInfo::default() };
+    Ok(ExecutedFunction { executions, ..ExecutedFunction::without_calls(function, generation, sandbox) })
+}
+
+/// Returns the `meta` of a row, which counts its outputs without an input. The published files lack the inputs of later
+/// `examples += […]` statements. Fails if there are more inputs than outputs.
+fn note_missing_inputs(row: &PublishedRow) -> Result<Meta, String> {
+    let inputs = row.example_inputs.len();
+    let outputs = row.example_outputs.len();
+    if outputs < inputs {
+        return Err(format!("{inputs} inputs but {outputs} outputs"));
+    }
+
+    let mut meta = Meta::new();
+    if outputs > inputs {
+        meta.insert("outputs_without_input".into(), (outputs - inputs).into());
+    }
+    Ok(meta)
+}
+
+/// A published row has the code of its inputs, but does not say which model wrote that code, or how it was asked.
+fn unknown_generation(completion: String) -> Generation {
+    Generation {
         model: "unknown".into(),
         prompt: "unknown".into(),
         prompt_sha256: String::new(),
@@ -75,24 +109,24 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         prompt_tokens: 0,
         completion_tokens: 0,
         finish_reason: "unknown".into(),
-        completion: row.example_str,
+        completion,
         method: WriteMethod::Plain.into(),
         ..Generation::default()
-    };
-    let sandbox = SandboxInfo { backend: "published".into(), python: "unknown".into(), ..SandboxInfo::default() };
-    Ok(ExecutedFunction { executions, ..ExecutedFunction::without_calls(function, generation, sandbox) })
+    }
 }
 
 fn execution(input: &str, outcome: &PublishedOutcome) -> Result<Execution, String> {
     let input = unpack(input)?;
     let arguments = repr::split_dict(&input).ok_or_else(|| format!("not a dict of keyword arguments: {input}"))?;
     let arguments = arguments.into_iter().map(|(name, value)| (name, repr::to_source(&value).into_owned())).collect();
+
     let outcome = match (&outcome.r#return, &outcome.error) {
         (Some(value), None) => Outcome::Return(unpack(value)?),
         (None, Some(text)) => Outcome::Error(raised(text)?),
         _ => return Err("an output needs either `return` or `error`".into()),
     };
     let literal = matches!(&outcome, Outcome::Return(value) if is_literal(value));
+
     Ok(Execution {
         input,
         arguments,

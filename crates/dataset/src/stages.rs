@@ -1,6 +1,6 @@
 //! Keeps the complete records of a run in `OUT/stages/outcomes/`, so that samples can be made again without a model or a
-//! sandbox. There is one file of compressed JSON Lines for each shard, with a line for each function. Up to format 9,
-//! it also had the rejections of the collector.
+//! sandbox. There is one file of compressed JSON Lines for each shard, with a line for each function. Files of format
+//! version 9 or older also have the rejections of the collector.
 
 use std::{
     fs::File,
@@ -12,9 +12,9 @@ use anyhow::Context;
 use runtime::{format, output_folder::numbered_files, saved_state};
 use serde_json::{Value, json};
 
-use crate::output::parts::{AtomicFile, ClosedFile};
+use crate::output::atomic_file::{AtomicFile, ClosedFile};
 
-/// The name of the folder.
+/// The folder in the output that holds the records and their format version.
 pub const FOLDER: &str = "stages";
 
 /// The folder of the records.
@@ -23,7 +23,7 @@ pub const OUTCOMES: &str = "stages/outcomes";
 /// The file that has the format version. It may be missing.
 const FORMAT_FILE: &str = "format.json";
 
-/// Writes the file of a shard.
+/// Writes the records of one shard.
 pub(crate) struct StageWriter {
     file: AtomicFile,
     encoder: zstd::Encoder<'static, BufWriter<File>>,
@@ -33,10 +33,7 @@ impl StageWriter {
     pub fn new(out: &Path, shard: u64) -> anyhow::Result<Self> {
         let file = AtomicFile::new(&out.join(OUTCOMES), &format!("part-{shard:05}.jsonl.zst"))?;
         let encoder = zstd::Encoder::new(file.create()?, zstd::DEFAULT_COMPRESSION_LEVEL)?;
-        let (path, version) = (out.join(FOLDER).join(FORMAT_FILE), json!({ "schema": format::FORMAT }));
-        if saved_state::read_json::<Value>(&path)?.as_ref() != Some(&version) {
-            saved_state::replace(&path, format!("{version}\n").as_bytes())?;
-        }
+        write_format_version(out)?;
         Ok(Self { file, encoder })
     }
 
@@ -51,11 +48,25 @@ impl StageWriter {
     }
 }
 
-/// The files with the numbers of their shards, in order. Empty if the run has kept no records. Fails if they have a
-/// newer format.
+/// Writes the current format version into [`FORMAT_FILE`], unless the file already has it.
+fn write_format_version(out: &Path) -> anyhow::Result<()> {
+    let path = out.join(FOLDER).join(FORMAT_FILE);
+    let current = json!({ "schema": format::FORMAT });
+
+    let saved = saved_state::read_json::<Value>(&path)?;
+    if saved.as_ref() != Some(&current) {
+        saved_state::replace(&path, format!("{current}\n").as_bytes())?;
+    }
+    Ok(())
+}
+
+/// Returns the files of the records with the numbers of their shards, in order. The list is empty if the run has kept no
+/// records. Fails if the records have a newer format than this release can read.
 pub fn outcome_parts(out: &Path) -> anyhow::Result<Vec<(u64, PathBuf)>> {
-    let version = saved_state::read_json::<Value>(&out.join(FOLDER).join(FORMAT_FILE))?.unwrap_or_default();
-    format::ensure_readable(version["schema"].as_u64().unwrap_or(0), out.join(FOLDER).display())?;
+    let folder = out.join(FOLDER);
+    let version = saved_state::read_json::<Value>(&folder.join(FORMAT_FILE))?.unwrap_or_default();
+    format::ensure_readable(version["schema"].as_u64().unwrap_or(0), folder.display())?;
+
     numbered_files(&out.join(OUTCOMES), &["jsonl.zst"])
 }
 

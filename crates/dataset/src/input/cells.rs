@@ -1,211 +1,196 @@
-//! Turns the cells of a row into a sample, and restores the types that a format has lost. CSV stores every value as
-//! text. pandas stores integers as floats if their column has an empty cell. An empty value may be null or missing.
-
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::LazyLock,
-};
+//! Turns the cells of a row into a sample, and back. An empty value may be null, or missing from the row.
+//!
+//! A user may have added columns to a dataset, or removed some. Added columns become fields of the sample's `meta`.
 
 use records::Sample;
 use serde_json::{Value, json};
-use tables::{Columns, is_same, list_or_object, type_name};
+use tables::Columns;
 
-use super::SPLIT;
-use crate::output::{
-    Layout,
-    columns::{Column, ColumnType},
-    episodes,
-    rows::{Row as _, UNKNOWN_ORIGIN, replace_origins},
+use super::{
+    cell_values::{as_text, may_hold_messages, nested, typed},
+    column_names::{SAMPLE_COLUMNS, sample_column},
+    splits::{SPLIT, custom_split_label, split_name},
+};
+use crate::{
+    compat,
+    output::{
+        columns::{Column, ColumnType},
+        episodes,
+    },
 };
 
-static COLUMNS: LazyLock<Vec<Column>> =
-    LazyLock::new(|| Sample::columns(Layout { legacy_columns: true, has_difficulty: true, ..Layout::default() }));
+/// Columns that only say where a row was. pandas and the library `datasets` save their index under the last four names.
+const POSITION_COLUMNS: [&str; 5] = [SPLIT, "", "index", "Unnamed: 0", "__index_level_0__"];
 
-/// Columns that say where a row was. pandas and `datasets` save their index under these names.
-const POSITIONS: [&str; 5] = [SPLIT, "", "index", "Unnamed: 0", "__index_level_0__"];
-
-/// What programs write for an empty number.
-const NO_NUMBERS: [&str; 6] = ["", "nan", "na", "<na>", "none", "null"];
-
-/// The name of one of our columns, however it is spelt. Other names stay.
-pub(super) fn own_name(name: String) -> String {
-    let mut own = COLUMNS.iter().map(|column| column.name).chain([SPLIT]);
-    if own.clone().any(|own| own == name) { name } else { own.find(|own| is_same(&name, own)).map_or(name, Into::into) }
+/// Returns the sample in a row of JSON.
+///
+/// # Errors
+/// The row is no sample.
+pub fn sample_of(row: Value) -> anyhow::Result<Sample> {
+    let Value::Object(cells) = row else { anyhow::bail!("the row is no object") };
+    sample(cells).map_err(anyhow::Error::msg)
 }
 
-/// The row with [`own_name`]s. A column that has that name already wins.
-pub(super) fn with_own_names(mut row: Columns) -> Columns {
-    let others: Vec<String> = row.keys().filter(|name| own_name((*name).clone()) != **name).cloned().collect();
-    for name in others {
-        let own = own_name(name.clone());
-        if row.get(&own).is_none_or(|cell| *cell == row[&name]) {
-            let cell = row.shift_remove(&name).unwrap_or_default();
-            row.insert(own, cell);
-        }
-    }
+/// Returns a sample as conditions and pages see it: its columns and its split.
+pub fn as_row(sample: &Sample, is_for_validation: bool) -> Columns {
+    let Value::Object(mut row) = json!(sample) else { return Columns::new() };
+    row.extend(sample.missing.iter().map(|name| ((*name).to_owned(), Value::Null)));
+    row.extend(sample.published.clone());
+    row.insert(SPLIT.into(), split_name(is_for_validation).into());
     row
 }
 
-/// The columns of a CSV file that a user has added, and whose cells are all numbers or all truth values.
-pub(super) struct AddedTypes(BTreeSet<String>);
-
-impl AddedTypes {
-    pub fn of(rows: impl Iterator<Item = Columns>) -> Self {
-        let mut kinds = BTreeMap::<String, BTreeSet<&str>>::new();
-        for (name, cell) in rows.flatten().filter(|(name, _)| COLUMNS.iter().all(|column| column.name != name)) {
-            let value = plain_value(&cell);
-            let kind = if has_trailing_zero(&cell) { "a string" } else { type_name(&value) };
-            kinds.entry(name).or_default().extend((!value.is_null()).then_some(kind));
-        }
-        Self(
-            kinds
-                .into_iter()
-                .filter(|(_, kinds)| kinds.len() == 1 && !kinds.contains("a string"))
-                .map(|it| it.0)
-                .collect(),
-        )
-    }
-
-    pub fn apply(&self, row: &mut Columns) {
-        row.iter_mut().filter(|(name, _)| self.0.contains(*name)).for_each(|(_, cell)| *cell = plain_value(cell));
-    }
-}
-
-/// Whether a cell such as `1.10` would lose a digit as a number. Programs write floats as `1.1` or `1.0`.
-fn has_trailing_zero(cell: &Value) -> bool {
-    let decimals = cell.as_str().and_then(|text| text.trim().split_once('.')).map(|(_, decimals)| decimals);
-    decimals.is_some_and(|it| it.len() > 1 && it.ends_with('0') && it.bytes().all(|byte| byte.is_ascii_digit()))
-}
-
-/// A text as a number, a truth value or null, if it is one. `007` is a text.
-fn plain_value(cell: &Value) -> Value {
-    let Some(text) = cell.as_str().filter(|text| text.len() < 25).map(|text| text.trim().to_ascii_lowercase()) else {
-        return cell.clone();
-    };
-    let is_exact = |it: &Value| it.is_boolean() || it.is_i64() || it.is_f64() && text.contains('.');
-    let value = serde_json::from_str(&text).ok().filter(is_exact);
-    if NO_NUMBERS.contains(&text.as_str()) { Value::Null } else { value.unwrap_or_else(|| cell.clone()) }
-}
-
-/// Whether a column has the name of one of ours, but something else in it.
-fn is_added(name: &str, cell: &Value, row: &Columns) -> bool {
-    let has = |name: &str| row.get(name).is_some_and(|cell| !cell.is_null());
-    let answer = |cell: &Value| nested(cell.clone())[0].get("content").map_or_else(|| as_text(cell), as_text);
-    match name {
-        "model" => !has("attempts") && !has("pass_rate"),
-        "output" => has("completion") && answer(cell).trim() != answer(&row["completion"]).trim(),
-        "messages" => !has("output"),
-        _ => false,
-    }
-}
-
-/// An older release may not have had a column yet, and its default then says what that release did.
-fn missing_in(row: &Columns) -> Vec<&'static str> {
-    let is_known = |since| since == 0 || COLUMNS.iter().any(|it| it.since >= since && row.contains_key(it.name));
-    let has_no_empty_value = |it: &&Column| match it.column_type {
-        ColumnType::Count | ColumnType::Share | ColumnType::Flag | ColumnType::Examples => it.name != "attempts",
-        _ => ["code", "function_name"].contains(&it.name),
-    };
-    let missing =
-        COLUMNS.iter().filter(has_no_empty_value).filter(|it| !row.contains_key(it.name) && is_known(it.since));
-    missing.map(|column| column.name).collect()
-}
-
-/// Whether a label says no more than our two splits do.
-pub(super) fn is_own_split(name: &str) -> bool {
-    ["", "train", "training", "val", "valid", "validation"].contains(&name.trim().to_lowercase().as_str())
-}
-
-/// Returns the sample, or what is wrong with the row.
-pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
-    let (mut row, mut others) = (Columns::new(), Columns::new());
-    let split = cells.get(SPLIT).and_then(Value::as_str).filter(|name| !is_own_split(name)).map(Value::from);
-    let added: Vec<String> =
-        cells.iter().filter(|(name, cell)| is_added(name, cell, &cells)).map(|it| it.0.clone()).collect();
-    for (name, cell) in cells.into_iter().filter(|(name, cell)| !cell.is_null() && !POSITIONS.contains(&name.as_str()))
-    {
-        match COLUMNS.iter().find(|column| column.name == name && !added.contains(&name)) {
-            Some(column) => row.extend(Some((name, typed(cell, column)?)).filter(|(_, cell)| !cell.is_null())),
-            None => _ = others.insert(name, cell),
-        }
-    }
-    let missing = missing_in(&row);
-    if row.contains_key("attempts") || row.contains_key("pass_rate") {
-        row.entry("attempts").or_insert(0.into());
-        row.entry("model").or_insert("".into());
-    }
-    if row.get("blind_attempt").is_some_and(|attempt| attempt == "") {
-        row.remove("blind_attempt");
-    }
-    let row = replace_origins(row.into(), &UNKNOWN_ORIGIN.into(), &Value::Null);
-    let mut sample: Sample = serde_path_to_error::deserialize(row).map_err(|error| error.to_string())?;
-    if let Some(index) = sample.shown.iter().find(|index| **index >= sample.examples.len())
-        && !sample.examples.is_empty()
-    {
-        return Err(format!("`shown` has the index {index}, but there are {} examples", sample.examples.len()));
-    }
-    let added = others.clone().into_iter().filter(|(name, _)| !episodes::COLUMNS.contains(&name.as_str()));
-    for (name, cell) in added.chain(split.map(|name| (SPLIT.into(), name))) {
-        if let Some(old) = sample.meta.insert(name.clone(), cell.clone()).filter(|old| as_text(old) != as_text(&cell)) {
-            sample.meta.insert(format!("{name}_before"), old);
-        }
-    }
-    (sample.published, sample.missing) = (others, missing);
-    Ok(sample)
-}
-
-/// Some cells of a sample from one of our own tables, with the values that the whole sample would give them.
+/// Takes some of the cells of a row from one of our own tables, and gives them the values that they would have in the
+/// whole sample. For example, a prompt that is stored as a message becomes a text.
 pub fn plain_cells(mut row: Columns) -> Columns {
     for (name, cell) in &mut row {
-        let Some(column) = COLUMNS.iter().find(|column| column.name == name) else { continue };
-        *cell = match cell[0].get("content") {
-            Some(content) if matches!(column.name, "prompt" | "completion") => content.clone(),
+        let Some(column) = sample_column(name) else { continue };
+        *cell = match first_message_content(cell) {
+            Some(content) if may_hold_messages(column) => content.clone(),
             _ => typed(cell.take(), column).unwrap_or_default(),
         };
     }
     row
 }
 
-/// The cell in the type of its column. The error names the column.
-fn typed(cell: Value, column: &Column) -> Result<Value, String> {
-    let number = cell.as_f64().or_else(|| cell.as_str().filter(|text| text.len() < 32)?.trim().parse().ok());
-    let (converted, wanted) = match column.column_type {
-        ColumnType::Text if matches!(column.name, "prompt" | "completion") && is_messages(&cell) => {
-            return Ok(nested(cell));
+/// Returns the sample in a row. The error says what is wrong with the row.
+pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
+    let split_label = custom_split_label(&cells).map(Value::from);
+    let SortedCells { mut fields, added } = SortedCells::of(cells)?;
+
+    let missing = missing_columns(&fields);
+    restore_empty_cells(&mut fields);
+    let fields = compat::with_null_origins(fields.into());
+    let mut sample: Sample = serde_path_to_error::deserialize(fields).map_err(|error| error.to_string())?;
+    check_shown_indices(&sample)?;
+
+    for (name, cell) in &added {
+        if !episodes::COLUMNS.contains(&name.as_str()) {
+            add_to_meta(&mut sample, name, cell);
         }
-        ColumnType::OptionalText | ColumnType::OptionalJson if cell == "" => return Ok(Value::Null),
-        ColumnType::Text | ColumnType::OptionalText => return Ok(text_cell(cell)),
-        ColumnType::Flag => {
-            (plain_value(&cell).as_bool().or(number.map(|it| it != 0.0)).map(Value::from), "true or false")
+    }
+    if let Some(label) = &split_label {
+        add_to_meta(&mut sample, SPLIT, label);
+    }
+
+    sample.published = added;
+    sample.missing = missing;
+    Ok(sample)
+}
+
+/// The cells of a row that are not empty, in two groups.
+struct SortedCells {
+    /// The cells that are fields of a sample, each in the type of its column.
+    fields: Columns,
+    /// The cells of all other columns.
+    added: Columns,
+}
+
+impl SortedCells {
+    /// Fails if a cell does not fit the type of its column.
+    fn of(cells: Columns) -> Result<Self, String> {
+        let namesakes: Vec<String> = cells.keys().filter(|name| is_namesake(name, &cells)).cloned().collect();
+        let mut fields = Columns::new();
+        let mut added = Columns::new();
+
+        for (name, cell) in cells {
+            if cell.is_null() || POSITION_COLUMNS.contains(&name.as_str()) {
+                continue;
+            }
+
+            match sample_column(&name) {
+                Some(column) if !namesakes.contains(&name) => {
+                    let value = typed(cell, column)?;
+                    if !value.is_null() {
+                        fields.insert(name, value);
+                    }
+                }
+                _ => {
+                    added.insert(name, cell);
+                }
+            }
         }
-        ColumnType::Count | ColumnType::OptionalCount => {
-            let is_count = |number: &f64| number.fract() == 0.0 && (0.0..=f64::from(i32::MAX)).contains(number);
-            (number.filter(is_count).map(|number| json!(number as i64)), "a count")
-        }
-        ColumnType::Share | ColumnType::OptionalShare => (number.map(|number| json!(number)), "a number"),
-        _ => return Ok(nested(cell)),
+        Ok(Self { fields, added })
+    }
+}
+
+/// Whether a user has added this column under a name that one of our optional columns has too.
+fn is_namesake(name: &str, row: &Columns) -> bool {
+    let has = |name: &str| row.get(name).is_some_and(|cell| !cell.is_null());
+
+    match name {
+        // Our column `model` comes with the other columns of `solve`.
+        "model" => !has("attempts") && !has("pass_rate"),
+        // Our column `output` repeats `completion`.
+        "output" => has("completion") && answer_in(&row["output"]).trim() != answer_in(&row["completion"]).trim(),
+        // Our column `messages` comes with `output`.
+        "messages" => !has("output"),
+        _ => false,
+    }
+}
+
+/// Returns the text of a cell that is either a text or a list of messages.
+fn answer_in(cell: &Value) -> String {
+    let messages = nested(cell.clone());
+    as_text(first_message_content(&messages).unwrap_or(cell))
+}
+
+fn first_message_content(messages: &Value) -> Option<&Value> {
+    messages[0].get("content")
+}
+
+/// Returns the columns that a user has removed or emptied, and whose default values would pass for real ones.
+fn missing_columns(fields: &Columns) -> Vec<&'static str> {
+    let is_missing = |column: &Column| {
+        has_misleading_default(column) && !fields.contains_key(column.name) && !is_older_than(column, fields)
     };
-    let empty = Some(plain_value(&cell)).filter(Value::is_null);
-    empty.or(converted).ok_or_else(|| format!("`{}` is {:.50}, not {wanted}", column.name, cell.to_string()))
+    SAMPLE_COLUMNS.iter().filter(|column| is_missing(column)).map(|column| column.name).collect()
 }
 
-fn text_cell(cell: Value) -> Value {
-    if cell.is_number() { as_text(&cell).into() } else { cell }
+/// Whether the default of a column, such as 0 or false, cannot be told from a real value.
+fn has_misleading_default(column: &Column) -> bool {
+    match column.column_type {
+        // Only `solve` writes `attempts`, so it is normal for a sample to lack it.
+        ColumnType::Count | ColumnType::Share | ColumnType::Flag | ColumnType::Examples => column.name != "attempts",
+        _ => ["code", "function_name"].contains(&column.name),
+    }
 }
 
-/// A text as it is, and any other value as JSON.
-pub(super) fn as_text(cell: &Value) -> String {
-    cell.as_str().map_or_else(|| cell.to_string(), str::to_owned)
+/// Whether a row comes from a release that did not have this column yet. The column's default then says what that release
+/// did. The row is that old if it has no column that was added at the same time or later.
+fn is_older_than(column: &Column, fields: &Columns) -> bool {
+    let is_as_new = |other: &Column| other.since >= column.since && fields.contains_key(other.name);
+    column.since > 0 && !SAMPLE_COLUMNS.iter().any(is_as_new)
 }
 
-/// Reads a list or an object that was saved as text.
-pub(super) fn nested(cell: Value) -> Value {
-    cell.as_str().and_then(list_or_object).unwrap_or(cell)
+/// Gives empty cells the form in which a sample can be read from them.
+fn restore_empty_cells(fields: &mut Columns) {
+    // The columns of `solve` are read only together.
+    if fields.contains_key("attempts") || fields.contains_key("pass_rate") {
+        fields.entry("attempts").or_insert(0.into());
+        fields.entry("model").or_insert("".into());
+    }
+
+    // The empty text is not one of the values of this column, so its default must apply.
+    if fields.get("blind_attempt").is_some_and(|attempt| attempt == "") {
+        fields.remove("blind_attempt");
+    }
 }
 
-/// Whether a cell holds a list of messages, perhaps as text.
-pub(super) fn is_messages(cell: &Value) -> bool {
-    let has_role = |list: &Value| list[0].get("role").is_some();
-    has_role(cell)
-        || cell.as_str().filter(|text| text.starts_with("[{")).and_then(list_or_object).is_some_and(|it| has_role(&it))
+/// Fails if `shown` points beyond the examples. A sample without any examples passes, because a user may have removed that
+/// column.
+fn check_shown_indices(sample: &Sample) -> Result<(), String> {
+    let count = sample.examples.len();
+    match sample.shown.iter().find(|index| **index >= count) {
+        Some(index) if count > 0 => Err(format!("`shown` has the index {index}, but there are {count} examples")),
+        _ => Ok(()),
+    }
+}
+
+/// Sets a field of `meta`. If the field had another value, that value is kept as `NAME_before`.
+fn add_to_meta(sample: &mut Sample, name: &str, value: &Value) {
+    let Some(previous) = sample.meta.insert(name.to_owned(), value.clone()) else { return };
+    if as_text(&previous) != as_text(value) {
+        sample.meta.insert(format!("{name}_before"), previous);
+    }
 }

@@ -1,22 +1,34 @@
-//! The expression of `--where`. minijinja evaluates it.
+//! The condition of `--where`, which chooses rows by their columns.
+//!
+//! The template engine minijinja evaluates it. minijinja accepts comparisons that a user cannot have meant, such as that of
+//! an empty value with a number. So this module finds such comparisons in the text of the condition and handles them itself.
 
-use std::{collections::BTreeSet, sync::LazyLock};
+mod scan;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::LazyLock,
+};
 
 use minijinja::{Environment, Expression, UndefinedBehavior, value::Serde};
 use serde_json::Value;
 use tables::Columns;
 
+use self::scan::{ConstantKind, compared_constants, is_followed_by, mask_strings, with_dotted_fields};
+
 static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Chainable);
-    // An empty value is undefined, so that `default` replaces it.
+    // Empty cells are passed as undefined, so that the filter `default` replaces them. `is none` must still be true for them.
     environment.add_test("none", |value: &minijinja::Value| value.is_none() || value.is_undefined());
     environment
 });
 
+/// Advice that is added to each error of minijinja.
 const EXAMPLES: &str = "join conditions with `and`, `or` and `not`; examples: lines > 4 and not prints; 'sort' in function_name; meta.path is startingwith 'src/'";
 
-/// What follows a name that may be empty, without spaces and in lower case.
+/// If one of these follows a name, the condition itself handles an empty value of that name. They are written without
+/// spaces and in lower case.
 const TESTS_FOR_EMPTY: [&str; 10] = [
     "isnone",
     "isnotnone",
@@ -33,29 +45,33 @@ const TESTS_FOR_EMPTY: [&str; 10] = [
 /// What a condition says about a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConditionResult {
-    /// The row meets it.
+    /// The row meets the condition.
     Met,
-    /// It does not.
+    /// The row does not meet the condition.
     Failed,
-    /// A column that it names is empty, so it is not met.
+    /// A column that the condition needs is empty. Such a row does not meet the condition either.
     Unknown,
 }
 
-/// A condition on the columns of a row.
+/// A condition on the columns of a row. Here, a *name* is a column or a field in one, such as `meta.stars`.
 pub struct Condition {
-    /// As the user wrote it.
+    /// The condition as the user wrote it.
     pub text: String,
     expression: Expression<'static, 'static>,
-    /// The columns that it reads.
+    /// The columns that the condition reads.
     pub columns: BTreeSet<String>,
-    /// The columns and fields, such as `meta.stars`, that must not be empty. minijinja would take an empty value for
-    /// less than any number.
-    required: Vec<String>,
-    /// The columns and fields that are compared with a constant, and whether that is a text. minijinja would compare a
-    /// text with a number without a word.
-    compared: Vec<(String, bool)>,
-    /// Whether it compares something with `none`.
-    keeps_none: bool,
+    /// The names whose values must not be empty. minijinja would take an empty value for less than any number.
+    required_names: Vec<String>,
+    /// minijinja would silently compare a text with a number, so the types in these comparisons are checked first.
+    comparisons: Vec<ComparisonWithConstant>,
+    /// Whether the condition has `== none` or `!= none`. Empty values are then passed as none, and not as undefined.
+    compares_with_none: bool,
+}
+
+/// A comparison such as `lines > 4` or `task == 'induction'`.
+struct ComparisonWithConstant {
+    name: String,
+    constant: ConstantKind,
 }
 
 impl Condition {
@@ -64,57 +80,91 @@ impl Condition {
         let source = with_dotted_fields(text);
         let expression = ENVIRONMENT.compile_expression_owned(source.clone()).map_err(|error| describe(&error))?;
         let columns: BTreeSet<String> = expression.undeclared_variables(false).into_iter().collect();
-        let known: BTreeSet<&str> = known.iter().map(AsRef::as_ref).filter(|name| !name.is_empty()).collect();
-        if let Some(unknown) = columns.iter().find(|name| !known.contains(name.as_str())) {
-            let hint = match unknown.as_str() {
-                "pass_rate" | "attempts" => "`case2code solve` adds it",
-                "len" => "write `examples|length`",
-                _ => "a text needs quotes, and a field of `meta` is written as `meta.path`",
-            };
-            let known = known.into_iter().collect::<Vec<_>>().join(", ");
-            return Err(format!("there is no column `{unknown}`; {hint}. The columns are: {known}"));
+        ensure_columns_exist(&columns, known)?;
+
+        let code = mask_strings(&source);
+        let mut required_names = Vec::new();
+        let mut comparisons = Vec::new();
+        let mut compares_with_none = false;
+
+        let includes_fields = true;
+        for name in expression.undeclared_variables(includes_fields) {
+            for constant in compared_constants(&code, &name) {
+                comparisons.push(ComparisonWithConstant { name: name.clone(), constant });
+            }
+            compares_with_none |= is_followed_by(&code, &name, &["==none", "!=none"]);
+            if !is_followed_by(&code, &name, &TESTS_FOR_EMPTY) {
+                required_names.push(name);
+            }
         }
-        let (code, names) = (without_texts(&source), expression.undeclared_variables(true));
-        let is_tested =
-            |name: &str, tests: &[&str]| uses(&code, name).any(|after| tests.iter().any(|it| after.starts_with(it)));
-        let required = names.iter().filter(|name| !is_tested(name, &TESTS_FOR_EMPTY)).cloned().collect();
-        let keeps_none = names.iter().any(|name| is_tested(name, &["==none", "!=none"]));
-        let compared = names.iter().flat_map(|name| comparisons(&code, name)).collect();
-        Ok(Self { text: text.to_owned(), compared, expression, columns, required, keeps_none })
+
+        Ok(Self { text: text.to_owned(), expression, columns, required_names, comparisons, compares_with_none })
     }
 
     /// Evaluates the condition. The error is a message for the user.
     pub fn check(&self, row: &Columns) -> Result<ConditionResult, String> {
-        for (name, with_text) in &self.compared {
-            match (value_of(row, name), with_text) {
-                (Some(Value::Number(_) | Value::Bool(_)), true) => {
-                    return Err(format!("`{name}` is no text; leave out the quotes"));
-                }
-                (Some(Value::String(_)), false) => {
-                    return Err(format!("`{name}` is a text; use quotes, or `{name}|float`"));
-                }
-                _ => {}
-            }
+        for comparison in &self.comparisons {
+            comparison.check_types(row)?;
         }
-        if self.required.iter().any(|name| value_of(row, name).is_none()) {
+        if self.required_names.iter().any(|name| value_of(row, name).is_none()) {
             return Ok(ConditionResult::Unknown);
         }
-        let cell = |name: &String| match row.get(name).unwrap_or(&Value::Null) {
-            Value::Null if !self.keeps_none => minijinja::Value::UNDEFINED,
-            Value::Object(fields) if !self.keeps_none => {
-                Serde(fields.iter().filter(|(_, it)| !it.is_null()).collect::<std::collections::BTreeMap<_, _>>())
-                    .into()
-            }
-            value => Serde(value).into(),
-        };
-        let cells = self.columns.iter().map(|name| (name.clone(), cell(name)));
-        let cells = minijinja::Value::from_object(cells.collect::<std::collections::BTreeMap<_, _>>());
-        let value = self.expression.eval(cells).map_err(|error| describe(&error))?;
+
+        let variables: BTreeMap<_, _> =
+            self.columns.iter().map(|column| (column.clone(), self.variable_for(row, column))).collect();
+        let value = self.expression.eval(minijinja::Value::from_object(variables)).map_err(|error| describe(&error))?;
         Ok(if value.is_true() { ConditionResult::Met } else { ConditionResult::Failed })
+    }
+
+    /// Converts a cell for minijinja. An empty cell or field becomes undefined, unless the condition compares with none.
+    fn variable_for(&self, row: &Columns, column: &str) -> minijinja::Value {
+        let cell = row.get(column).unwrap_or(&Value::Null);
+        if self.compares_with_none {
+            return Serde(cell).into();
+        }
+
+        match cell {
+            Value::Null => minijinja::Value::UNDEFINED,
+            Value::Object(fields) => {
+                let filled_fields: BTreeMap<_, _> = fields.iter().filter(|(_, value)| !value.is_null()).collect();
+                Serde(filled_fields).into()
+            }
+            _ => Serde(cell).into(),
+        }
     }
 }
 
-/// The value of a column or a field, unless it is empty.
+impl ComparisonWithConstant {
+    /// Fails with a message for the user if only one side of the comparison is a text.
+    fn check_types(&self, row: &Columns) -> Result<(), String> {
+        let name = &self.name;
+        match value_of(row, name) {
+            Some(Value::Number(_) | Value::Bool(_)) if self.constant == ConstantKind::Text => {
+                Err(format!("`{name}` is no text; leave out the quotes"))
+            }
+            Some(Value::String(_)) if self.constant == ConstantKind::Number => {
+                Err(format!("`{name}` is a text; use quotes, or `{name}|float`"))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Fails with a message for the user if one of the `used` columns is not `known`.
+fn ensure_columns_exist(used: &BTreeSet<String>, known: &[impl AsRef<str>]) -> Result<(), String> {
+    let known: BTreeSet<&str> = known.iter().map(AsRef::as_ref).filter(|name| !name.is_empty()).collect();
+    let Some(unknown) = used.iter().find(|name| !known.contains(name.as_str())) else { return Ok(()) };
+
+    let hint = match unknown.as_str() {
+        "pass_rate" | "attempts" => "`case2code solve` adds it",
+        "len" => "write `examples|length`",
+        _ => "a text needs quotes, and a field of `meta` is written as `meta.path`",
+    };
+    let known_list = known.into_iter().collect::<Vec<_>>().join(", ");
+    Err(format!("there is no column `{unknown}`; {hint}. The columns are: {known_list}"))
+}
+
+/// Returns the value of a column or a field, or `None` if it is empty.
 fn value_of<'a>(row: &'a Columns, name: &str) -> Option<&'a Value> {
     let (column, field) = name.split_once('.').unwrap_or((name, ""));
     match row.get(column)? {
@@ -124,57 +174,7 @@ fn value_of<'a>(row: &'a Columns, name: &str) -> Option<&'a Value> {
     }
 }
 
-/// The condition with `_` for each byte between quotes.
-fn without_texts(text: &str) -> String {
-    let (mut code, mut quote, mut is_escaped) = (String::new(), None, false);
-    for char in text.chars() {
-        let is_inside = quote.is_some_and(|open| is_escaped || open != char);
-        is_escaped = is_inside && !is_escaped && char == '\\';
-        if is_inside {
-            code += &"_".repeat(char.len_utf8());
-        } else {
-            quote = Some(char).filter(|it| quote.is_none() && "'\"".contains(*it));
-            code.push(char);
-        }
-    }
-    code
-}
-
-/// Writes `meta['stars']` as `meta.stars`, the form in which minijinja lists the fields that it reads.
-fn with_dotted_fields(text: &str) -> String {
-    let (code, mut text) = (without_texts(text), text.to_owned());
-    for (start, _) in code
-        .rmatch_indices('[')
-        .filter(|(at, _)| code[..*at].ends_with(|it: char| it.is_alphanumeric() || "_]".contains(it)))
-    {
-        let Some(end) = code[start..].find(']').map(|length| start + length) else { continue };
-        let name = text.get(start + 1..end).and_then(|it| it.strip_prefix(['\'', '"'])?.strip_suffix(['\'', '"']));
-        let is_name = |it: &&str| {
-            it.starts_with(char::is_alphabetic) && it.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
-        };
-        if let Some(field) = name.filter(is_name).map(|name| format!(".{name}")) {
-            text.replace_range(start..=end, &field);
-        }
-    }
-    text
-}
-
-/// What follows each use of a name, without spaces and in lower case.
-fn uses<'a>(code: &'a str, name: &'a str) -> impl Iterator<Item = String> + 'a {
-    let is_whole = |at: &usize| !code[..*at].ends_with(|it: char| it.is_alphanumeric() || "_.".contains(it));
-    let starts = code.match_indices(name).map(|(at, _)| at).filter(is_whole);
-    starts.map(|at| code[at + name.len()..].replace(' ', "").to_lowercase())
-}
-
-/// Finds where `name` is followed by a comparison with a text or a number.
-fn comparisons(code: &str, name: &str) -> Vec<(String, bool)> {
-    let constant = |after: String| {
-        let first = after.strip_prefix(['<', '>', '=', '!'])?.trim_start_matches('=').chars().next()?;
-        (first.is_ascii_digit() || "'\"".contains(first)).then(|| (name.to_owned(), !first.is_ascii_digit()))
-    };
-    uses(code, name).filter_map(constant).collect()
-}
-
+/// Turns an error of minijinja into a message for the user.
 fn describe(error: &minijinja::Error) -> String {
     let detail = error.detail().map(|detail| format!(": {detail}")).unwrap_or_default();
     format!("{}{detail} ({EXAMPLES})", error.kind())

@@ -1,54 +1,57 @@
 //! Reads the samples of any dataset: an output folder, one of its splits, or tables that another program has saved.
 //!
-//! - [`Dataset`]: its files and its settings
+//! - [`Dataset`]: the files and the settings of a dataset
+//! - `file_rows`: reads the rows of one file
 //! - `cells`: turns the cells of a row into a sample
-//! - [`Condition`]: the expression of `--where`
+//! - `column_names`, `cell_values` and `csv_types`: restore the names and types that another program has changed
+//! - `splits` and `foreign_splits`: tell training rows from validation rows
+//! - [`Condition`]: the condition of `--where`
 
+mod cell_values;
 mod cells;
+mod column_names;
 mod condition;
+mod csv_types;
+mod file_rows;
+mod foreign_splits;
+mod splits;
 
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
-pub use cells::plain_cells;
+pub use cells::{as_row, plain_cells, sample_of};
 pub use condition::{Condition, ConditionResult};
-use records::{Sample, reason::Reason};
+pub use file_rows::{episode_log, rows, rows_of, samples};
+use records::Sample;
 use runtime::{
     error::Failure,
     manifest::Identity,
-    output_folder::{SampleFile, SampleFiles, is_written_by_us, read_manifest, saved_identity},
+    output_folder::{SampleFile, SampleFiles, read_manifest, saved_identity},
 };
-use serde_json::{Value, json};
+use serde_json::json;
+pub use splits::{SPLIT, split_name};
 pub use tables::Columns;
 
-use crate::output::{Layout, counts::RunManifest, episodes, rows::REJECTED};
-
-/// The name under which a row has its split.
-pub const SPLIT: &str = "split";
-
-/// The name of a split, as `datasets` has it.
-pub fn split_name(is_for_validation: bool) -> &'static str {
-    if is_for_validation { "validation" } else { "train" }
-}
+use crate::{
+    compat,
+    output::{Layout, counts::RunManifest, episodes, rows::REJECTED},
+};
 
 /// Samples that a command reads.
 #[derive(Clone, Debug)]
 pub struct Dataset {
-    /// The argument that names it.
+    /// The command-line argument that names the dataset.
     pub path: PathBuf,
-    /// The output folder that is the dataset, or contains it.
+    /// The output folder that is the dataset, or contains it. `None` for the tables of another program.
     pub folder: Option<PathBuf>,
-    /// Whether it is that whole folder.
+    /// Whether the dataset is all of `folder`, and not just one of its splits or parts.
     pub is_whole_folder: bool,
-    /// Its tables.
+    /// The tables of the dataset.
     pub files: Vec<SampleFile>,
-    /// The settings with which it was made. A table of another program has only what its first row shows.
+    /// The settings with which the dataset was made. For a table of another program, only its layout is known.
     pub identity: Identity,
-    /// What its first row looks like. The format is not set.
+    /// The layout that the columns and the first row show. Its field `format` is not set.
     pub layout: Layout,
-    /// The names of its columns.
+    /// The names of the columns.
     pub columns: Vec<String>,
 }
 
@@ -60,31 +63,22 @@ impl Dataset {
     pub fn open(path: &Path) -> Result<Self, Failure> {
         let SampleFiles { folder, is_whole_folder, mut files } = SampleFiles::find(path)?;
         if let Some(folder) = &folder {
-            let is_rejected = |file: &&mut SampleFile| file.path.parent().is_some_and(|it| it.ends_with(REJECTED));
-            for (number, file) in (0..).zip(files.iter_mut().filter(is_rejected)) {
-                (file.number, file.is_for_validation) = (number, is_rejected_from_validation(&file.path, folder)?);
-            }
+            assign_splits_to_rejected_parts(&mut files, folder)?;
         }
-        let first = files.iter().flat_map(sample_rows).next().transpose()?;
-        let first = first.map(|(_, row)| row).unwrap_or_default();
-        files.iter().flat_map(samples).next().transpose()?;
-        let header = files.first().and_then(|file| open(&file.path, None).ok()?.header).unwrap_or_default();
-        let mut columns: Vec<String> = first.keys().cloned().chain(header.into_iter().map(cells::own_name)).collect();
+
+        let first_row = first_row(&files)?;
+        ensure_first_row_is_a_sample(&files)?;
+
+        let mut columns: Vec<String> = first_row.keys().cloned().collect();
+        if let Some(first_file) = files.first() {
+            columns.extend(file_rows::header(&first_file.path));
+        }
         if folder.is_none() {
-            files = by_marked_splits(files, &mut columns)?;
+            files = foreign_splits::divide_into_splits(files, &mut columns)?;
         }
-        let has = |name: &str| columns.iter().any(|column| column == name);
-        let layout = Layout {
-            chat: first.get("prompt").is_some_and(cells::is_messages),
-            legacy_columns: has("messages") && has("output"),
-            has_difficulty: has("attempts") || has("pass_rate"),
-            first_format: crate::output::columns::format_of(has),
-            ..Layout::default()
-        };
-        let identity = match folder.as_deref().map(saved_identity).transpose()?.flatten() {
-            Some(identity) => identity,
-            None => Identity::new(json!({ "chat": layout.chat, "first_format": layout.first_format }))?,
-        };
+
+        let layout = infer_layout(&first_row, &columns);
+        let identity = identity_of(folder.as_deref(), layout)?;
         Ok(Self { path: path.to_owned(), folder, is_whole_folder, files, identity, layout, columns })
     }
 
@@ -92,188 +86,101 @@ impl Dataset {
     pub fn open_finished(path: &Path) -> Result<Self, Failure> {
         let dataset = Self::open(path)?;
         if dataset.is_whole_folder {
+            // Reading the manifest fails unless the command has finished.
             let _: RunManifest = read_manifest(path)?;
         }
         Ok(dataset)
     }
 
-    /// Whether its rows begin episodes.
+    /// Whether the rows of the dataset begin episodes. See [`episodes`].
     pub fn has_episodes(&self) -> bool {
-        self.columns.iter().any(|column| column == episodes::COLUMNS[0])
+        self.has_column(episodes::REQUEST_COLUMN)
     }
 
-    /// The name of a split in a summary. A table that names no split may hold any.
+    /// Returns the name of a split for a summary. If the dataset does not tell splits apart, its rows may be from any
+    /// split, and the name is `unnamed`.
     pub fn split(&self, is_for_validation: bool) -> &'static str {
-        let has_column = self.columns.iter().any(|column| column == SPLIT);
-        let has_splits = self.folder.is_some() || has_column || self.files.iter().any(|file| file.is_for_validation);
+        let has_validation_file = self.files.iter().any(|file| file.is_for_validation);
+        let has_splits = self.folder.is_some() || self.has_column(SPLIT) || has_validation_file;
         if has_splits { split_name(is_for_validation) } else { "unnamed" }
     }
 
-    /// All samples in order, each with whether it is for validation.
+    /// Returns all samples in order. The flag beside each says whether it is for validation.
     pub fn samples(&self) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + Send + use<'_> {
         self.files.iter().flat_map(|file| samples(file).map(|sample| Ok((sample?, file.is_for_validation))))
     }
 
-    /// The ids of all samples. This is much quicker than reading them.
+    /// Returns the ids of all samples. This is much quicker than reading the samples.
     pub fn ids(&self) -> impl Iterator<Item = Result<String, Failure>> + use<'_> {
         let rows = self.files.iter().flat_map(|file| rows_of(file, Some(&["id"])));
-        rows.map(|row| Ok(row?.1.get("id").map(cells::as_text).unwrap_or_default()))
+        rows.map(|row| {
+            let (_number, cells) = row?;
+            Ok(cells.get("id").map(cell_values::as_text).unwrap_or_default())
+        })
+    }
+
+    fn has_column(&self, name: &str) -> bool {
+        self.columns.iter().any(|column| column == name)
     }
 }
 
-/// The tables of another program, by the splits that their rows name. Also adds the columns that only later rows have.
-fn by_marked_splits(files: Vec<SampleFile>, columns: &mut Vec<String>) -> Result<Vec<SampleFile>, Failure> {
-    let (mut parts, mut is_changed) = (Vec::new(), false);
-    let mut unknown = BTreeSet::new();
-    for file in files {
-        let mut has_split = [false; 2];
-        for row in rows(&file.path, None) {
-            let (_, row) = row?;
-            has_split[usize::from(file.is_for_validation || is_held_out(&row))] = true;
-            let label =
-                row.get(SPLIT).and_then(Value::as_str).filter(|_| !file.is_for_validation && !is_held_out(&row));
-            unknown.extend(label.filter(|name| !cells::is_own_split(name)).map(str::to_owned));
-            let new: Vec<String> = row.keys().filter(|name| !columns.contains(name)).cloned().collect();
-            columns.extend(new);
-        }
-        has_split[usize::from(file.is_for_validation)] |= has_split == [false; 2];
-        is_changed |= has_split[1] && !file.is_for_validation;
-        let splits = [false, true].into_iter().filter(|it| has_split[usize::from(*it)]);
-        let has_both_splits = has_split == [true; 2];
-        parts.extend(splits.map(|is_for_validation| SampleFile { is_for_validation, has_both_splits, ..file.clone() }));
+/// The folder `rejected/` of `solve` holds samples too, and has the parts of both splits. This numbers those parts from 0,
+/// and finds the split of each.
+fn assign_splits_to_rejected_parts(files: &mut [SampleFile], folder: &Path) -> Result<(), Failure> {
+    let is_in_rejected = |file: &SampleFile| file.path.parent().is_some_and(|parent| parent.ends_with(REJECTED));
+
+    for (number, file) in (0..).zip(files.iter_mut().filter(|file| is_in_rejected(file))) {
+        file.is_for_validation = is_rejected_from_validation(&file.path, folder)?;
+        file.number = number;
     }
-    if !unknown.is_empty() {
-        let labels: Vec<_> = unknown.into_iter().take(10).collect();
-        tracing::warn!(
-            ?labels,
-            "rows with these values of `split` count as training rows; `meta.split` keeps the value"
-        );
-    }
-    parts.sort_by_key(|part| part.is_for_validation);
-    for split in parts.chunk_by_mut(|a, b| a.is_for_validation == b.is_for_validation).filter(|_| is_changed) {
-        split.iter_mut().zip(0..).for_each(|(part, number)| part.number = number);
-    }
-    Ok(parts)
+    Ok(())
 }
 
-fn is_held_out(row: &Columns) -> bool {
-    row.get(SPLIT).and_then(Value::as_str).is_some_and(SampleFiles::is_held_out)
-}
-
-/// The samples of a file in its split. Columns that samples do not have are moved to `meta`.
-pub fn samples(file: &SampleFile) -> impl Iterator<Item = Result<Sample, Failure>> + Send + use<> {
-    let name = file.path.display().to_string();
-    let is_csv = open(&file.path, None).is_ok_and(|table| table.header.is_some() && !table.is_typed);
-    let types = is_csv.then(|| cells::AddedTypes::of(rows(&file.path, None).flatten().map(|(_, row)| row)));
-    sample_rows(file).map(move |row| {
-        let (number, mut row) = row?;
-        types.iter().for_each(|types| types.apply(&mut row));
-        cells::sample(row).map_err(|problem| Failure::Usage(format!("{name}:{number}: not a sample: {problem}")))
-    })
-}
-
-/// The sample in a row of JSON.
-///
-/// # Errors
-/// The row is no sample.
-pub fn sample_of(row: Value) -> anyhow::Result<Sample> {
-    let Value::Object(columns) = row else { anyhow::bail!("the row is no object") };
-    cells::sample(columns).map_err(anyhow::Error::msg)
-}
-
-/// The rows of a file in its split. See [`rows`].
-pub fn rows_of(file: &SampleFile, only: Option<&[&str]>) -> impl Iterator<Item = NumberedRow> + Send + use<> {
-    let SampleFile { is_for_validation, has_both_splits, .. } = *file;
-    let only = only.map(|only| [only, &[SPLIT]].concat());
-    let is_own = move |(_, row): &(u64, Columns)| !has_both_splits || is_held_out(row) == is_for_validation;
-    rows(&file.path, only.as_deref()).filter(move |row| row.as_ref().map_or(true, is_own))
-}
-
-/// A sample as conditions and pages see it: its columns and its split.
-pub fn as_row(sample: &Sample, is_for_validation: bool) -> Columns {
-    let Value::Object(mut row) = json!(sample) else { return Columns::new() };
-    row.extend(sample.missing.iter().map(|name| ((*name).to_owned(), Value::Null)));
-    row.extend(sample.published.clone());
-    row.insert(SPLIT.into(), split_name(is_for_validation).into());
-    row
-}
-
-/// The rows of a table with their numbers. If `only` names columns, the others may be missing.
-pub fn rows(file: &Path, only: Option<&[&str]>) -> impl Iterator<Item = NumberedRow> + Send + use<> {
-    let name = file.display().to_string();
-    let table: Box<dyn Iterator<Item = _> + Send> = match open(file, only) {
-        Ok(table) => Box::new(table),
-        Err(error) => Box::new(std::iter::once(Err(error))),
-    };
-    table.map(move |row| match row {
-        Ok(tables::Row { number, columns: Ok(columns), .. }) => Ok((number, cells::with_own_names(columns))),
-        Ok(tables::Row { number, columns: Err(error), .. }) => Err(Failure::Usage(format!("{name}:{number}: {error}"))),
-        Err(error) if tables::is_damage(&error) => Err(Failure::Usage(format!("{name}: {error}"))),
-        Err(error) => Err(Failure::Unavailable(format!("{name}: {error}"))),
-    })
-}
-
-/// The rows of `serve --episode-log`, with their numbers. A line that a crash has cut off is left out with a warning.
-///
-/// # Errors
-/// The file cannot be read.
-pub fn episode_log(file: &Path) -> Result<impl Iterator<Item = (u64, Columns)> + Send + use<>, Failure> {
-    let name = file.display().to_string();
-    let table = open(file, None).map_err(|error| Failure::Unavailable(format!("{name}: {error}")))?;
-    Ok(table.filter_map(move |row| match row {
-        Ok(tables::Row { number, columns: Ok(columns), .. }) => Some((number, columns)),
-        Ok(tables::Row { number, columns: Err(error), .. }) => {
-            tracing::warn!("leaving out {name}:{number}: {error}");
-            None
-        }
-        Err(error) => {
-            tracing::warn!("leaving out the rest of {name}: {error}");
-            None
-        }
-    }))
-}
-
-type NumberedRow = Result<(u64, Columns), Failure>;
-
-fn open(file: &Path, only: Option<&[&str]>) -> std::io::Result<tables::Table> {
-    let named = tables::Options::new(only.unwrap_or(&["id", "prompt", "completion", SPLIT]));
-    let is_ours = file.ancestors().nth(2).is_some_and(is_written_by_us);
-    let constants = if is_ours { Columns::new() } else { tables::partitions(file) };
-    tables::open_path(file, &tables::Options { reads_all: only.is_none(), constants, ..named })
-}
-
-/// A sample that `solve --pass-rate` has rejected is in the column `record`.
-fn sample_rows(file: &SampleFile) -> impl Iterator<Item = NumberedRow> + Send + use<> {
-    rows_of(file, None).filter_map(|row| {
-        let Ok((number, row)) = row else { return Some(row) };
-        let Some(record) = rejected_sample(&row) else { return Some(Ok((number, row))) };
-        if row.get("reason").and_then(Value::as_str) != Some(Reason::PassRate.as_str()) {
-            tracing::warn!(id = record["id"].as_str(), "leaving out a sample that `solve` could not score");
-            return None;
-        }
-        Some(Ok((number, record)))
-    })
-}
-
-fn rejected_sample(row: &Columns) -> Option<Columns> {
-    match cells::nested(row.get("record").filter(|_| row.contains_key("reason"))?.clone()) {
-        Value::Object(record) if record.contains_key("id") && record.contains_key("prompt") => Some(record),
-        _ => None,
-    }
-}
-
-/// All rows of a part come from one split.
+/// All rows of a part come from one split, so the first row decides.
 fn is_rejected_from_validation(part: &Path, folder: &Path) -> Result<bool, Failure> {
-    let Some(record) = rows(part, None).next().transpose()?.and_then(|(_, row)| rejected_sample(&row)) else {
+    let first_row = rows(part, None).next().transpose()?;
+    let Some(sample) = first_row.and_then(|(_number, row)| file_rows::rejected_sample(&row)) else {
         return Err(Failure::Usage(format!("{}: these are rejected functions, not samples", part.display())));
     };
-    match record.get(SPLIT) {
-        Some(split) => Ok(split == split_name(true)),
-        None if ["validation", "sft/validation"].iter().any(|name| folder.join(name).exists()) => {
-            let problem = "version 0.2.0 did not record the splits of these samples";
-            let remedy = "`solve DATASET --completions SOLVED/answers` scores the saved answers again";
-            Err(Failure::Usage(format!("{}: {problem}; {remedy}", part.display())))
-        }
-        None => Ok(false),
+
+    let Some(split) = sample.get(SPLIT) else {
+        compat::ensure_rejected_samples_are_for_training(part, folder)?;
+        return Ok(false);
+    };
+    Ok(split == splits::VALIDATION_SPLIT)
+}
+
+/// Returns the cells of the first sample, or no cells if the files have no rows.
+fn first_row(files: &[SampleFile]) -> Result<Columns, Failure> {
+    let Some(row) = files.iter().flat_map(file_rows::sample_rows).next() else { return Ok(Columns::new()) };
+    let (_number, cells) = row?;
+    Ok(cells)
+}
+
+fn ensure_first_row_is_a_sample(files: &[SampleFile]) -> Result<(), Failure> {
+    match files.iter().flat_map(samples).next() {
+        Some(Err(failure)) => Err(failure),
+        Some(Ok(_)) | None => Ok(()),
     }
+}
+
+fn infer_layout(first_row: &Columns, columns: &[String]) -> Layout {
+    let has_column = |name: &str| columns.iter().any(|column| column == name);
+    Layout {
+        chat: first_row.get("prompt").is_some_and(cell_values::is_messages),
+        legacy_columns: has_column("messages") && has_column("output"),
+        has_difficulty: has_column("attempts") || has_column("pass_rate"),
+        first_format: compat::format_of_columns(has_column),
+        ..Layout::default()
+    }
+}
+
+/// Returns the settings that the output folder has saved. Without any, it returns those that the layout shows.
+fn identity_of(folder: Option<&Path>, layout: Layout) -> Result<Identity, Failure> {
+    if let Some(folder) = folder
+        && let Some(identity) = saved_identity(folder)?
+    {
+        return Ok(identity);
+    }
+    Ok(Identity::new(json!({ "chat": layout.chat, "first_format": layout.first_format }))?)
 }

@@ -20,7 +20,7 @@ pub enum AnswerQuality {
     Exposed,
     /// It fits the shown examples and most tests, but not all.
     Ambiguous,
-    /// None of these.
+    /// It is wrong in any other way.
     Wrong,
 }
 
@@ -74,7 +74,7 @@ impl Row for Demonstration {
     }
 }
 
-/// An episode that was won, for supervised fine-tuning.
+/// An episode (a conversation in which the model may use tools) that ended with a right answer, for supervised fine-tuning.
 #[derive(Serialize, Deserialize)]
 #[expect(missing_docs, reason = "its columns describe the fields")]
 pub struct Transcript {
@@ -114,16 +114,19 @@ impl Row for Preference {
     const FOLDERS: &'static [&'static str] = &["dpo/train", "dpo/validation"];
 
     fn columns(_: Layout) -> Vec<Column> {
-        let texts = [("prompt", "the question"), ("chosen", "a right answer"), ("rejected", "a wrong answer")];
-        [ID, TASK]
-            .into_iter()
-            .chain(texts.map(|(name, text)| column(name, ColumnType::Messages, text)))
-            .chain([MODEL])
-            .collect()
+        vec![
+            ID,
+            TASK,
+            column("prompt", ColumnType::Messages, "the question"),
+            column("chosen", ColumnType::Messages, "a right answer"),
+            column("rejected", ColumnType::Messages, "a wrong answer"),
+            MODEL,
+        ]
     }
 }
 
-/// An answer, with the verdict that it had under the prompt and the tests of its time.
+/// An answer with its verdict. `solve` may change a sample between rounds, so the row has the prompt of its own round, and
+/// the verdict is that of the tests in that round.
 #[derive(Serialize, Deserialize)]
 #[expect(missing_docs, reason = "its columns describe the fields")]
 pub struct ScoredAnswer {
@@ -142,7 +145,8 @@ impl Row for ScoredAnswer {
     const FOLDERS: &'static [&'static str] = &["answers"];
 
     fn columns(_: Layout) -> Vec<Column> {
-        let verdicts = "`right`; `unknown`: passes the tests, and too few other inputs exist to compare it; `exposed`: passes the tests but differs from the true function; `ambiguous`: fits the \
+        let verdicts = "`right`; `unknown`: passes the tests, and too few other inputs exist to compare it; \
+                        `exposed`: passes the tests but differs from the true function; `ambiguous`: fits the \
                         shown examples but fails a few tests; `wrong`";
         vec![
             ID,

@@ -1,4 +1,4 @@
-//! The columns of samples and rejections. The Parquet schema and the dataset card are made from the tables in this
+//! The columns of samples and rejections. The Parquet schema and the dataset card are made from the lists in this
 //! file.
 
 use std::sync::Arc;
@@ -14,11 +14,12 @@ pub struct Column {
     pub column_type: ColumnType,
     /// The description in the dataset card.
     pub description: &'static str,
-    /// Only runs that began in this format version or a later one have it.
+    /// Only runs that began in this format version or a later one have the column.
     pub since: u64,
 }
 
 impl Column {
+    /// Marks the column as added in this format version.
     const fn since(self, since: u64) -> Self {
         Self { since, ..self }
     }
@@ -55,11 +56,11 @@ pub enum ColumnType {
     OptionalShare,
     /// Any JSON value, as a string. No other type would fit, because the fields differ between rows.
     Json,
-    /// The same, or null.
+    /// Any JSON value as a string, or null.
     OptionalJson,
 }
 
-/// A column, in one line.
+/// Returns a column that all format versions have.
 pub const fn column(name: &'static str, column_type: ColumnType, description: &'static str) -> Column {
     Column { name, column_type, description, since: 0 }
 }
@@ -69,11 +70,6 @@ pub const SAMPLES: [Column; 38] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
 pub const CHAT_SAMPLES: [Column; 38] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
-
-/// The oldest format version whose samples have all the columns of today's that `has` accepts.
-pub fn format_of(has: impl Fn(&str) -> bool) -> u64 {
-    SAMPLES.iter().filter(|column| has(column.name)).map(|column| column.since).max().unwrap_or(0)
-}
 
 /// The further columns of `data/` with `--legacy-columns`.
 pub const LEGACY: [Column; 2] = [
@@ -88,6 +84,7 @@ pub const DIFFICULTY: [Column; 3] = [
     column("model", ColumnType::Text, "name of the model that answered"),
 ];
 
+/// Returns the columns of samples, with these types for the prompt and the completion.
 const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
     [
         column(
@@ -98,8 +95,8 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "task",
             ColumnType::Text,
-            "`induction` shows examples and asks for the function; `deduction` shows the function and an input and asks \
-         for the output; `abduction` shows the function and an output and asks for an input",
+            "`induction` shows examples and asks for the function; `deduction` shows the function and an input \
+             and asks for the output; `abduction` shows the function and an output and asks for an input",
         ),
         column("prompt", prompt, "the question"),
         column("completion", completion, "the answer"),
@@ -107,17 +104,17 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "code",
             ColumnType::Text,
-            "the complete program: the function, the code of its module that it needs, and the imports of its examples",
+            "the complete program: the function, the code of its module that it needs, and the imports of its \
+             examples",
         ),
         column("given", ColumnType::Text, "the code that the prompt gives, if any; an answer need not repeat it"),
         column(
             "examples",
             ColumnType::Examples,
-            "all examples, shown and held out: `input` is the source of the keyword arguments, `output` the `repr` of the \
-         returned value, and `error` the type and message of the exception; either `output` or `error` is null; \
-         `origin` says where the input comes from: `doctest`, `test`, `call_site`, `model`, `question`, `generator`, \
-         `rules` or `search` \
-         (null or `unknown` if an older release made it)",
+            "all examples, shown and held out: `input` is the source of the keyword arguments, `output` the \
+             `repr` of the returned value, and `error` the type and message of the exception; either `output` or \
+             `error` is null; `origin` says where the input comes from: `doctest`, `test`, `call_site`, `model`, \
+             `question`, `generator`, `rules` or `search` (null or `unknown` if an older release made it)",
         ),
         column("shown", ColumnType::Indices, "indices (from 0) of the examples that the prompt shows, in this order"),
         column("parameters", ColumnType::Names, "names of the function's parameters, in order"),
@@ -145,7 +142,8 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "behaviour",
             ColumnType::Text,
-            "equal for twins: functions that have the same results on a fixed set of inputs; empty if not measured",
+            "equal for twins: functions that have the same results on a fixed set of inputs; empty if not \
+             measured",
         )
         .since(4),
         column("prints", ColumnType::Flag, "whether `code` prints in some call; false if not measured").since(4),
@@ -155,42 +153,74 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "rewritten",
             ColumnType::Flag,
-            "whether prompt, completion and measurements are those of a model's rewrite, which had the same results \
-         as `code`",
+            "whether prompt, completion and measurements are those of a model's rewrite, which had the same \
+             results as `code`",
         )
         .since(4),
         column(
             "blind_attempt",
             ColumnType::Text,
-            "how the reviewing model fared on the prompt alone: `passed`; `differed` if its answer fitted the shown \
-         examples but not the function, so that the prompt got a further example if it could; `failed`; \
-         `unknown` if it could not be compared; or `none`",
+            "how the reviewing model fared on the prompt alone: `passed`; `differed` if its answer fitted the \
+             shown examples but not the function, so that the prompt got a further example if it could; `failed`; \
+             `unknown` if it could not be compared; or `none`",
         )
         .since(4),
         column(
             "generator",
             ColumnType::OptionalText,
-            "Python source that runs after `code` and defines `generate(rng)`, which takes a `random.Random` and returns the \
-         keyword arguments of one realistic call; a model wrote it; null if there is none",
-        ).since(5),
-        column("parent", ColumnType::OptionalText, "if a model has derived the function, the id of its parent; else null").since(5),
-        column("level", ColumnType::Count, "0 for a collected function; a derived one is one level above its parent").since(5),
+            "Python source that runs after `code` and defines `generate(rng)`, which takes a `random.Random` and \
+             returns the keyword arguments of one realistic call; a model wrote it; null if there is none",
+        )
+        .since(5),
+        column(
+            "parent",
+            ColumnType::OptionalText,
+            "if a model has derived the function, the id of its parent; else null",
+        )
+        .since(5),
+        column("level", ColumnType::Count, "0 for a collected function; a derived one is one level above its parent")
+            .since(5),
         column(
             "family",
             ColumnType::OptionalText,
             "equal for all functions that are derived from the same collected one; null at level 0",
-        ).since(5),
+        )
+        .since(5),
         column(
             "episodes_only",
             ColumnType::Flag,
-            "whether the prompt cannot show all rules of a derived function, so that only an episode is a fair task",
-        ).since(5),
-        column("switched_code", ColumnType::OptionalText, "for a variant, the source that all variants of its function share, with the switches and their sentences; else null").since(6),
+            "whether the prompt cannot show all rules of a derived function, so that only an episode is a fair \
+             task",
+        )
+        .since(5),
+        column(
+            "switched_code",
+            ColumnType::OptionalText,
+            "for a variant, the source that all variants of its function share, with the switches and their \
+             sentences; else null",
+        )
+        .since(6),
         column("switches", ColumnType::OptionalJson, "for a variant, whether each switch is on; else null").since(6),
-        column("rules", ColumnType::OptionalCount, "for a variant, the number of rules that are on; else null").since(6),
-        column("mended", ColumnType::Flag, "whether the reviewer has mended a bug in the function; `code` is then the mended one").since(9),
-        column("original_code", ColumnType::OptionalText, "for a collected function that was mended, the program with the bug; else null").since(9),
-        column("masked", ColumnType::Flag, "whether the function has a name without meaning; `provenance` then has its own as `source_name`").since(11),
+        column("rules", ColumnType::OptionalCount, "for a variant, the number of rules that are on; else null")
+            .since(6),
+        column(
+            "mended",
+            ColumnType::Flag,
+            "whether the reviewer has mended a bug in the function; `code` is then the mended one",
+        )
+        .since(9),
+        column(
+            "original_code",
+            ColumnType::OptionalText,
+            "for a collected function that was mended, the program with the bug; else null",
+        )
+        .since(9),
+        column(
+            "masked",
+            ColumnType::Flag,
+            "whether the function has a name without meaning; `provenance` then has its own as `source_name`",
+        )
+        .since(11),
         column(
             "meta",
             ColumnType::Json,
@@ -200,7 +230,7 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
             "provenance",
             ColumnType::Json,
             "how the sample was made: model, prompt and its hash, seeds, Python version, sandbox image, pipeline \
-         version and licence. `source_method` names the method from which a function was made",
+             version and licence. `source_method` names the method from which a function was made",
         ),
     ]
 }
@@ -215,34 +245,57 @@ pub const REJECTIONS: [Column; 5] = [
 ];
 
 impl ColumnType {
-    /// The Arrow type, and its name in the dataset card.
-    pub fn arrow_type(self) -> (DataType, &'static str) {
-        let text = |name, is_nullable| Field::new(name, DataType::Utf8, is_nullable);
-        let structs = |fields: Vec<Field>| list(DataType::Struct(fields.into()));
+    /// The type in which Arrow and Parquet store the values.
+    pub fn arrow_type(self) -> DataType {
+        let text = |name| Field::new(name, DataType::Utf8, false);
+        let optional_text = |name| Field::new(name, DataType::Utf8, true);
+        let list_of_structs = |fields: Vec<Field>| list(DataType::Struct(fields.into()));
+
         match self {
-            Self::Text => (DataType::Utf8, "string"),
-            Self::OptionalText => (DataType::Utf8, "string or null"),
+            Self::Text | Self::OptionalText | Self::Json | Self::OptionalJson => DataType::Utf8,
             Self::Message(_) | Self::Conversation | Self::Messages => {
-                (structs(vec![text("role", false), text("content", false)]), "list of {role, content}")
+                list_of_structs(vec![text("role"), text("content")])
             }
-            Self::Examples => (
-                structs(vec![text("input", false), text("output", true), text("error", true), text("origin", true)]),
-                "list of {input, output, error, origin}",
-            ),
-            Self::Indices => (list(DataType::Int32), "list of int32"),
-            Self::Names => (list(DataType::Utf8), "list of string"),
-            Self::Flag => (DataType::Boolean, "bool"),
-            Self::Count => (DataType::Int32, "int32"),
-            Self::OptionalCount => (DataType::Int32, "int32 or null"),
-            Self::OptionalJson => (DataType::Utf8, "JSON in a string, or null"),
-            Self::Share => (DataType::Float64, "float64"),
-            Self::OptionalShare => (DataType::Float64, "float64 or null"),
-            Self::Json => (DataType::Utf8, "JSON in a string"),
+            Self::Examples => list_of_structs(vec![
+                text("input"),
+                optional_text("output"),
+                optional_text("error"),
+                optional_text("origin"),
+            ]),
+            Self::Indices => list(DataType::Int32),
+            Self::Names => list(DataType::Utf8),
+            Self::Flag => DataType::Boolean,
+            Self::Count | Self::OptionalCount => DataType::Int32,
+            Self::Share | Self::OptionalShare => DataType::Float64,
         }
+    }
+
+    /// What the dataset card calls the type.
+    pub(super) fn name_in_card(self) -> &'static str {
+        match self {
+            Self::Text => "string",
+            Self::OptionalText => "string or null",
+            Self::Message(_) | Self::Conversation | Self::Messages => "list of {role, content}",
+            Self::Examples => "list of {input, output, error, origin}",
+            Self::Indices => "list of int32",
+            Self::Names => "list of string",
+            Self::Flag => "bool",
+            Self::Count => "int32",
+            Self::OptionalCount => "int32 or null",
+            Self::Share => "float64",
+            Self::OptionalShare => "float64 or null",
+            Self::Json => "JSON in a string",
+            Self::OptionalJson => "JSON in a string, or null",
+        }
+    }
+
+    /// Whether a value may be null.
+    pub(super) fn is_optional(self) -> bool {
+        matches!(self, Self::OptionalText | Self::OptionalCount | Self::OptionalShare | Self::OptionalJson)
     }
 }
 
-/// The Parquet format calls the entries of a list `element`.
+/// Returns the type of a list. The Parquet format calls the entries of a list `element`.
 fn list(data_type: DataType) -> DataType {
     DataType::List(Arc::new(Field::new("element", data_type, false)))
 }
@@ -250,17 +303,7 @@ fn list(data_type: DataType) -> DataType {
 /// The Arrow schema of `columns`.
 pub fn schema(columns: &[Column]) -> Arc<Schema> {
     let field = |Column { name, column_type, .. }: &Column| {
-        Field::new(
-            *name,
-            column_type.arrow_type().0,
-            matches!(
-                column_type,
-                ColumnType::OptionalShare
-                    | ColumnType::OptionalText
-                    | ColumnType::OptionalCount
-                    | ColumnType::OptionalJson
-            ),
-        )
+        Field::new(*name, column_type.arrow_type(), column_type.is_optional())
     };
     Arc::new(Schema::new(columns.iter().map(field).collect::<Vec<_>>()))
 }

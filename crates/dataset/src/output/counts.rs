@@ -40,13 +40,13 @@ pub struct RunCounts {
     pub completion_tokens: u64,
     pub executed_by_maker: BTreeMap<String, u64>,
     pub review: ReviewCounts,
-    /// Rows that are no items. Only `run` records them.
+    /// Rows of the input that were skipped, and so did not become items. Only the command `run` records them.
     #[serde(skip_serializing_if = "SkippedRows::is_empty")]
     pub skipped_rows: SkippedRows,
 }
 
 impl RunCounts {
-    /// Adds the counts of another part of the run.
+    /// Adds the counts of another part of the run, apart from `skipped_rows`.
     pub fn add(&mut self, other: &Self) {
         self.items += other.items;
         self.review += other.review;
@@ -56,6 +56,7 @@ impl RunCounts {
         self.without_model += other.without_model;
         self.prompt_tokens += other.prompt_tokens;
         self.completion_tokens += other.completion_tokens;
+
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_reason, &other.rejected_by_reason);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);
@@ -64,7 +65,8 @@ impl RunCounts {
 
     /// The items that the collector has kept.
     pub fn functions(&self) -> u64 {
-        self.items.saturating_sub(self.rejected_by_stage.get(&StageName::Collect).copied().unwrap_or(0))
+        let rejected_by_collector = self.rejected_by_stage.get(&StageName::Collect).copied().unwrap_or(0);
+        self.items.saturating_sub(rejected_by_collector)
     }
 
     /// The part of `rejected` that says nothing about the functions. See [`Reason::is_failure`].
@@ -80,10 +82,12 @@ impl RunCounts {
     }
 }
 
+/// Adds up the rejections whose reason is a failure. See [`Reason::is_failure`].
 pub(crate) fn failures_among(rejected: &BTreeMap<Reason, u64>) -> u64 {
     rejected.iter().filter(|(reason, _)| reason.is_failure()).map(|(_, count)| count).sum()
 }
 
+/// Adds each of the `counts` to the count with the same key in `total`.
 pub(crate) fn add_counts<K: Clone + Ord>(total: &mut BTreeMap<K, u64>, counts: &BTreeMap<K, u64>) {
     for (key, count) in counts {
         *total.entry(key.clone()).or_default() += count;

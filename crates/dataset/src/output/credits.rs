@@ -12,16 +12,16 @@ use serde_json::Value;
 
 use super::table_files::{self, TableFile};
 
-/// A table has at most so many rows.
+/// Each Markdown table of the section has at most this many rows.
 const MAX_ROWS: usize = 200;
-const HEAD: &str = "
+const INTRODUCTION: &str = "
 ## Licences and credits
 
 Each sample keeps the licence of its code. The column `meta`, if the format has it, says what is known of that code's origin.
 Most licences require their text and copyright notice beside a copy. These are in the repositories, not in this dataset.
 ";
 
-/// Common licences of code among those that the Hub accepts in a card's header.
+/// Common licences of code among those that the Hugging Face Hub accepts in a card's header.
 const HUB_LICENSES: &[&str] = &[
     "agpl-3.0",
     "apache-2.0",
@@ -45,19 +45,67 @@ const HUB_LICENSES: &[&str] = &[
     "zlib",
 ];
 
-/// A repository and its commit.
-type Repository = (String, String);
+/// A repository at one commit.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Repository {
+    name: String,
+    /// Empty if the commit is unknown.
+    commit: String,
+}
 
-/// Counts samples by where their code comes from. A corpus has a million repositories, so only the largest keep their names.
+impl Repository {
+    fn hash(&self) -> u64 {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(self.name.as_bytes()).update(&[0]).update(self.commit.as_bytes());
+        u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
+    }
+}
+
+/// Where the code of a sample comes from.
+struct CodeOrigin {
+    license: String,
+    repository: Option<Repository>,
+}
+
+impl CodeOrigin {
+    /// Reads the origin from a sample's `meta`. Corpora have different names for the same field.
+    fn in_meta(meta: &Value) -> Self {
+        let first_filled = |keys: &[&str]| keys.iter().map(|key| table_cell(&meta[key])).find(|text| !text.is_empty());
+
+        let license = first_filled(&assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
+        let repository_name = first_filled(&["repo_url", "repo_name", "max_stars_repo_name"]);
+        let repository = repository_name.map(|name| Repository { name, commit: table_cell(&meta["commit"]) });
+        Self { license, repository }
+    }
+}
+
+/// What is counted for one licence.
+#[derive(Debug)]
+struct LicenseCount {
+    /// A number that stands for the licence in [`Credits::repository_licenses`], where its name would take more memory.
+    id: u32,
+    samples: u64,
+}
+
+/// A repository with its number of samples. The order puts the repository with the most samples first.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct RankedRepository {
+    samples: Reverse<u64>,
+    repository: Repository,
+}
+
+/// Counts samples by where their code comes from. A corpus has a million repositories, so only those with the most samples
+/// keep their names. The others are known by their hashes.
 #[derive(Debug, Default)]
 pub struct Credits {
-    /// For each licence, its number among them, and the number of its samples.
-    by_license: BTreeMap<String, (u32, u64)>,
+    /// The counts of each licence, by its name.
+    by_license: BTreeMap<String, LicenseCount>,
     /// The number of samples, by the hash of their repository.
-    by_repository: HashMap<u64, u64>,
-    /// The hash of a repository with the number of each of its licences.
-    licenses: BTreeSet<(u64, u32)>,
-    largest: BTreeSet<(Reverse<u64>, Repository)>,
+    samples_by_repository: HashMap<u64, u64>,
+    /// Pairs of the hash of a repository and the id of a licence that occurs in it.
+    repository_licenses: BTreeSet<(u64, u32)>,
+    /// The [`MAX_ROWS`] repositories with the most samples.
+    largest: BTreeSet<RankedRepository>,
 }
 
 impl Credits {
@@ -68,95 +116,119 @@ impl Credits {
 
     /// Reads the column `meta` of tables of samples.
     pub fn read(tables: &[TableFile]) -> anyhow::Result<Self> {
-        let origins_in = |table: &TableFile| {
-            let mut origins = Vec::new();
-            table.read(tables::Options::new(&["id", "meta"]), usize::MAX, |row, _| {
-                let meta = row.get("meta").unwrap_or(&Value::Null);
-                origins.push(origin_in(meta.as_str().and_then(tables::nested_value).as_ref().unwrap_or(meta)));
-                Ok(())
-            })?;
-            anyhow::Ok(origins)
+        let mut credits = Self::default();
+        let mut tables = tables.iter();
+
+        let count_all = |origins: anyhow::Result<Vec<CodeOrigin>>| {
+            for origin in origins? {
+                credits.add(origin);
+            }
+            anyhow::Ok(())
         };
-        let (mut credits, mut tables) = (Self::default(), tables.iter());
-        parallel::for_each_in_order(
-            || tables.next(),
-            origins_in,
-            |origins| origins.map(|origins| origins.into_iter().for_each(|origin| credits.add(origin))),
-        )?;
+        parallel::for_each_in_order(|| tables.next(), origins_in, count_all)?;
         Ok(credits)
     }
 
-    /// Counts a sample that may be written without its `meta`.
+    /// Counts one sample. This serves formats without the column `meta`, whose credits cannot be read from the files later.
     pub fn count(&mut self, sample: &Sample) {
-        self.add(origin_in(&serde_json::json!(sample.meta)));
+        self.add(CodeOrigin::in_meta(&serde_json::json!(sample.meta)));
     }
 
-    fn add(&mut self, (license, repository): (String, Option<Repository>)) {
-        let next_number = self.by_license.len() as u32;
-        let (license, samples) = self.by_license.entry(license).or_insert((next_number, 0));
-        *samples += 1;
+    fn add(&mut self, CodeOrigin { license, repository }: CodeOrigin) {
+        let unused_id = self.by_license.len() as u32;
+        let license_count = self.by_license.entry(license).or_insert(LicenseCount { id: unused_id, samples: 0 });
+        license_count.samples += 1;
+
         let Some(repository) = repository else { return };
-        let hash = hash_of(&repository);
-        self.licenses.insert((hash, *license));
-        let count = self.by_repository.entry(hash).or_default();
-        let before = (Reverse(*count), repository);
-        *count += 1;
-        self.largest.remove(&before);
-        self.largest.insert((Reverse(*count), before.1));
+        let hash = repository.hash();
+        self.repository_licenses.insert((hash, license_count.id));
+
+        // The repository leaves the ranking with its old count, if it was there, and enters it with the new one.
+        let samples = self.samples_by_repository.entry(hash).or_default();
+        let mut ranked = RankedRepository { samples: Reverse(*samples), repository };
+        self.largest.remove(&ranked);
+        *samples += 1;
+        ranked.samples = Reverse(*samples);
+        self.largest.insert(ranked);
+
         if self.largest.len() > MAX_ROWS {
             self.largest.pop_last();
         }
     }
 
-    /// The entry `license` of a card's header.
+    /// Returns the entry `license` of a card's header.
     pub(super) fn header(&self) -> String {
-        let mut ids = BTreeSet::new();
-        for license in self.by_license.keys().map(|license| license.to_lowercase()) {
-            let names = license.split([' ', ',', '(', ')']).filter(|word| !["", "or", "and"].contains(word));
-            for name in names.map(|name| name.trim_end_matches("-only").trim_end_matches("-or-later")) {
-                ids.insert(HUB_LICENSES.iter().copied().find(|id| *id == name).unwrap_or("other"));
-            }
+        let mut hub_ids = BTreeSet::new();
+        for expression in self.by_license.keys() {
+            // An expression may name several licences, as `(MIT OR GPL-2.0-only)` does.
+            let expression = expression.to_lowercase();
+            let names = expression.split([' ', ',', '(', ')']).filter(|word| !["", "or", "and"].contains(word));
+            hub_ids.extend(names.map(hub_id));
         }
-        if ids.is_empty() {
-            ids.insert("unknown");
+
+        if hub_ids.is_empty() {
+            hub_ids.insert("unknown");
         }
-        format!("license:\n- {}\n", Vec::from_iter(ids).join("\n- "))
+        format!("license:\n- {}\n", Vec::from_iter(hub_ids).join("\n- "))
     }
 
-    /// The section, or nothing without samples.
+    /// Returns the section of the card. It is empty if no sample was counted.
     pub(super) fn section(&self) -> String {
         if self.by_license.is_empty() {
             return String::new();
         }
+        [INTRODUCTION, &self.license_table(), &self.repository_table()].concat()
+    }
+
+    fn license_table(&self) -> String {
         let mut licenses = Vec::from_iter(&self.by_license);
-        licenses.sort_by_key(|(_, (_, count))| Reverse(*count));
-        let rows = licenses.iter().take(MAX_ROWS).map(|(license, (_, count))| format!("| {license} | {count} |\n"));
-        let of_licenses = table("| licence | samples |\n| --- | --- |", rows.collect(), licenses.len());
-        let rows = self.largest.iter().map(|(Reverse(count), repository @ (name, commit))| {
-            let hash = hash_of(repository);
-            let own = self.by_license.iter().filter(|(_, (number, _))| self.licenses.contains(&(hash, *number)));
-            let own = Vec::from_iter(own.map(|(license, _)| license.as_str())).join("; ");
-            format!("| {name} | {commit:.12} | {own} | {count} |\n")
-        });
+        licenses.sort_by_key(|(_, count)| Reverse(count.samples));
+
+        let rows =
+            licenses.iter().take(MAX_ROWS).map(|(license, count)| format!("| {license} | {} |\n", count.samples));
+        markdown_table("| licence | samples |\n| --- | --- |", rows.collect(), licenses.len())
+    }
+
+    fn repository_table(&self) -> String {
+        let mut rows = String::new();
+        for RankedRepository { samples: Reverse(samples), repository } in &self.largest {
+            let Repository { name, commit } = repository;
+            let licenses = self.licenses_of(repository).join("; ");
+            rows += &format!("| {name} | {commit:.12} | {licenses} | {samples} |\n");
+        }
+
         let header = "| repository | commit | licence | samples |\n| --- | --- | --- | --- |";
-        [HEAD, &of_licenses, &table(header, rows.collect(), self.by_repository.len())].concat()
+        markdown_table(header, rows, self.samples_by_repository.len())
+    }
+
+    fn licenses_of(&self, repository: &Repository) -> Vec<&str> {
+        let hash = repository.hash();
+        let licenses = self.by_license.iter().filter(|(_, count)| self.repository_licenses.contains(&(hash, count.id)));
+        licenses.map(|(name, _)| name.as_str()).collect()
     }
 }
 
-/// The licence and the repository in a sample's `meta`.
-fn origin_in(meta: &Value) -> (String, Option<Repository>) {
-    let first = |keys: &[&str]| keys.iter().map(|key| cell(&meta[key])).find(|text| !text.is_empty());
-    let license = first(&assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
-    (license, first(&["repo_url", "repo_name", "max_stars_repo_name"]).map(|name| (name, cell(&meta["commit"]))))
+/// Reads the origin of each sample in a table.
+fn origins_in(table: &TableFile) -> anyhow::Result<Vec<CodeOrigin>> {
+    let mut origins = Vec::new();
+    table.read(tables::Options::new(&["id", "meta"]), usize::MAX, |row, _| {
+        // Parquet stores `meta` as text.
+        let cell = row.get("meta").unwrap_or(&Value::Null);
+        let parsed_text = cell.as_str().and_then(tables::nested_value);
+        origins.push(CodeOrigin::in_meta(parsed_text.as_ref().unwrap_or(cell)));
+        Ok(())
+    })?;
+    Ok(origins)
 }
 
-fn hash_of((name, commit): &Repository) -> u64 {
-    let hash = blake3::Hasher::new().update(name.as_bytes()).update(&[0]).update(commit.as_bytes()).finalize();
-    u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"))
+/// Returns the Hub's id for the lower-case name of a licence.
+fn hub_id(license: &str) -> &'static str {
+    let name = license.trim_end_matches("-only").trim_end_matches("-or-later");
+    HUB_LICENSES.iter().copied().find(|id| *id == name).unwrap_or("other")
 }
 
-/// `rows` are the largest of `total`.
-fn table(header: &str, rows: String, total: usize) -> String {
+/// Joins the parts of a table. `total` counts all entries, including those that have no room in `rows`.
+fn markdown_table(header: &str, rows: String, total: usize) -> String {
     match total {
         0 => String::new(),
         1..=MAX_ROWS => format!("\n{header}\n{rows}"),
@@ -164,9 +236,12 @@ fn table(header: &str, rows: String, total: usize) -> String {
     }
 }
 
-/// A text or a list of texts, without what would be markup.
-fn cell(value: &Value) -> String {
-    let texts = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-    let text = Vec::from_iter(texts.iter().filter_map(Value::as_str)).join(", ");
+/// Turns a text or a list of texts into the cell of a Markdown table: without markup, and of at most 200 characters.
+fn table_cell(value: &Value) -> String {
+    let values = match value {
+        Value::Array(values) => values.as_slice(),
+        _ => std::slice::from_ref(value),
+    };
+    let text = Vec::from_iter(values.iter().filter_map(Value::as_str)).join(", ");
     format!("{:.200}", text.replace(['|', '<', '>', '[', ']', '`', '\n', '\r'], " ").trim())
 }

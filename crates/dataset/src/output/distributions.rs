@@ -1,24 +1,75 @@
 //! Counts how long the prompts of samples are, how many examples they show, and so on.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use records::{Example, Origin, Sample};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{rows::UNKNOWN_ORIGIN, variety::Variety};
+use super::variety::Variety;
+use crate::compat::UNKNOWN_ORIGIN;
 
-/// The counted numbers, and the lower bounds of their bins.
-const HISTOGRAMS: [(&str, &[usize]); 5] = [
-    ("examples_shown", &[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]),
-    ("examples_held_out", &[0, 2, 5, 10, 20, 30]),
-    ("prompt_chars", &[0, 250, 500, 1_000, 2_000, 4_000, 8_000]),
-    ("coverage_percent", &[0, 50, 75, 90, 100]),
-    ("mutation_score_percent", &[0, 50, 60, 70, 80, 90, 100]),
+/// A number that is measured for each sample, and counted in bins.
+struct HistogramDefinition {
+    name: &'static str,
+    /// The lowest value of each bin, in ascending order.
+    lower_bounds: &'static [usize],
+    /// Returns `None` if the number was not measured for the sample.
+    measure: fn(&Sample) -> Option<usize>,
+}
+
+const HISTOGRAMS: [HistogramDefinition; 5] = [
+    HistogramDefinition {
+        name: "examples_shown",
+        lower_bounds: &[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11],
+        measure: |sample| Some(sample.shown.len()),
+    },
+    HistogramDefinition {
+        name: "examples_held_out",
+        lower_bounds: &[0, 2, 5, 10, 20, 30],
+        measure: |sample| Some(sample.examples.len().saturating_sub(sample.shown.len())),
+    },
+    HistogramDefinition {
+        name: "prompt_chars",
+        lower_bounds: &[0, 250, 500, 1_000, 2_000, 4_000, 8_000],
+        measure: |sample| Some(sample.prompt.chars().count()),
+    },
+    HistogramDefinition {
+        name: "coverage_percent",
+        lower_bounds: &[0, 50, 75, 90, 100],
+        measure: |sample| sample.measures.coverage.map(|share| (share * 100.0) as usize),
+    },
+    HistogramDefinition {
+        name: "mutation_score_percent",
+        lower_bounds: &[0, 50, 60, 70, 80, 90, 100],
+        measure: |sample| {
+            (sample.measures.killed_by_shown as usize * 100).checked_div(sample.measures.mutants as usize)
+        },
+    },
 ];
 
-/// So many groups of twins are named, each with so many functions.
-const NAMED: usize = 5;
+impl HistogramDefinition {
+    /// Returns the index of the bin into which a sample falls.
+    fn bin_of(&self, sample: &Sample) -> Option<usize> {
+        let value = (self.measure)(sample)?;
+        self.lower_bounds.iter().rposition(|bound| *bound <= value)
+    }
+
+    /// Returns the range of a bin as text, such as `3`, `5–9` or `≥ 30`.
+    fn label(&self, bin: usize) -> String {
+        let lowest = self.lower_bounds[bin];
+        let Some(next_bound) = self.lower_bounds.get(bin + 1) else { return format!("≥ {lowest}") };
+
+        let highest = next_bound - 1;
+        if highest == lowest { lowest.to_string() } else { format!("{lowest}–{highest}") }
+    }
+}
+
+/// [`Distributions::twins`] lists at most this many groups, and at most this many functions of each group.
+const MAX_LISTED_TWINS: usize = 5;
 
 /// One bin of a distribution.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -34,13 +85,13 @@ pub struct Bin {
 pub struct Distributions {
     /// The number of samples.
     pub samples: u64,
-    /// For each of the [`HISTOGRAMS`], the count of each bin that is not empty.
-    histograms: [BTreeMap<usize, u64>; 5],
+    /// For each of the [`HISTOGRAMS`], the count of each bin that is not empty, by the bin's index.
+    histograms: [BTreeMap<usize, u64>; HISTOGRAMS.len()],
     /// Types of the outputs of all examples.
     output_types: BTreeMap<&'static str, u64>,
     /// Origins of the inputs of all examples.
     origins: BTreeMap<Option<Origin>, u64>,
-    /// The ids of the functions with each behaviour.
+    /// The ids of the functions with each behaviour. A behaviour is a hash of a function's results on fixed inputs.
     behaviours: BTreeMap<String, BTreeSet<String>>,
     variety: Variety,
 }
@@ -50,40 +101,35 @@ impl Distributions {
     pub fn add(&mut self, sample: &Sample) {
         self.samples += 1;
         self.variety.add(sample);
-        if !sample.traits.behaviour.is_empty() {
-            self.behaviours.entry(sample.traits.behaviour.clone()).or_default().insert(sample.function_id().to_owned());
+
+        let behaviour = &sample.traits.behaviour;
+        if !behaviour.is_empty() {
+            self.behaviours.entry(behaviour.clone()).or_default().insert(sample.function_id().to_owned());
         }
-        let shown = sample.shown.len();
-        let held_out = sample.examples.len().saturating_sub(shown);
-        let coverage_percent = sample.measures.coverage.map(|share| (share * 100.0) as usize);
-        let mutation_score_percent =
-            (sample.measures.killed_by_shown as usize * 100).checked_div(sample.measures.mutants as usize);
-        let prompt_chars = sample.prompt.chars().count();
-        let values = [Some(shown), Some(held_out), Some(prompt_chars), coverage_percent, mutation_score_percent];
-        for ((counts, (_, bounds)), value) in self.histograms.iter_mut().zip(HISTOGRAMS).zip(values) {
-            if let Some(bin) = value.and_then(|value| bounds.iter().rposition(|bound| *bound <= value)) {
+
+        for (histogram, counts) in HISTOGRAMS.iter().zip(&mut self.histograms) {
+            if let Some(bin) = histogram.bin_of(sample) {
                 *counts.entry(bin).or_default() += 1;
             }
         }
+
         for example in &sample.examples {
             *self.output_types.entry(output_type(example)).or_default() += 1;
             *self.origins.entry(example.origin).or_default() += 1;
         }
     }
 
-    /// The distributions with their names.
+    /// Returns the name and the bins of each distribution.
     pub fn bins(&self) -> Vec<(&'static str, Vec<Bin>)> {
-        let histogram = |((name, bounds), counts): ((&'static str, &[usize]), &BTreeMap<usize, u64>)| {
-            let label = |bin: usize| match bounds.get(bin + 1) {
-                Some(next) if next - 1 == bounds[bin] => bounds[bin].to_string(),
-                Some(next) => format!("{}–{}", bounds[bin], next - 1),
-                None => format!("≥ {}", bounds[bin]),
-            };
-            (name, counts.iter().map(|(bin, count)| Bin { label: label(*bin), count: *count }).collect())
-        };
+        let mut distributions = Vec::new();
+        for (histogram, counts) in HISTOGRAMS.iter().zip(&self.histograms) {
+            let bins = counts.iter().map(|(bin, count)| Bin { label: histogram.label(*bin), count: *count });
+            distributions.push((histogram.name, bins.collect()));
+        }
+
         let output_types = self.output_types.iter().map(|(name, count)| Bin { label: (*name).into(), count: *count });
-        let histograms = HISTOGRAMS.into_iter().zip(&self.histograms).map(histogram);
-        histograms.chain([("output_types", output_types.collect())]).collect()
+        distributions.push(("output_types", output_types.collect()));
+        distributions
     }
 
     /// The number of examples of each origin.
@@ -91,19 +137,27 @@ impl Distributions {
         self.origins.iter().map(|(origin, count)| Bin { label: origin_name(*origin), count: *count }).collect()
     }
 
-    /// How many functions have a twin, how many behaviours they share, and the largest groups.
+    /// Describes the *twins*, which are functions with the same behaviour: how many functions have a twin, how many
+    /// behaviours they share, and which groups are the largest.
     pub fn twins(&self) -> Value {
         let mut groups: Vec<_> = self.behaviours.iter().filter(|(_, ids)| ids.len() > 1).collect();
-        groups.sort_by_key(|(_, ids)| std::cmp::Reverse(ids.len()));
-        let group = |(behaviour, ids): &(&String, &BTreeSet<String>)| json!({ "behaviour": behaviour, "functions": ids.len(), "ids": ids.iter().take(NAMED).collect::<Vec<_>>() });
+        groups.sort_by_key(|(_, ids)| Reverse(ids.len()));
+
+        let mut largest = Vec::new();
+        for (behaviour, ids) in groups.iter().take(MAX_LISTED_TWINS) {
+            let listed_ids: Vec<_> = ids.iter().take(MAX_LISTED_TWINS).collect();
+            largest.push(json!({ "behaviour": behaviour, "functions": ids.len(), "ids": listed_ids }));
+        }
+
         json!({
             "functions": groups.iter().map(|(_, ids)| ids.len()).sum::<usize>(),
             "behaviours": groups.len(),
-            "largest": groups.iter().take(NAMED).map(group).collect::<Vec<_>>(),
+            "largest": largest,
         })
     }
 
-    /// The levels of derived functions, and how alike they are. Null without any.
+    /// Describes the functions that a model has derived from others: their levels, and how alike they are. Returns null if
+    /// there are none.
     pub fn derived(&self) -> Value {
         self.variety.to_json()
     }
@@ -114,7 +168,9 @@ impl Distributions {
         for (name, bins) in self.bins() {
             distributions[name] = json!(bins);
         }
-        if let derived @ Value::Object(_) = self.derived() {
+
+        let derived = self.derived();
+        if derived.is_object() {
             distributions["derived"] = derived;
         }
         distributions

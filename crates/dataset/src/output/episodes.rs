@@ -1,25 +1,37 @@
-//! The rows that begin episodes. They are samples with another prompt, and with a few more columns.
+//! The rows that begin episodes. In an *episode*, a model may use tools, such as calling the hidden function, before it
+//! answers. These rows are samples with another prompt, and with a few more columns.
 
 use records::Sample;
 use serde_json::{Value, json};
 
-/// The columns that only such a row has. A sample keeps them in `published`.
-pub const COLUMNS: [&str; 3] = ["responses_create_params", "max_calls", "max_checks"];
+/// The column with the request that begins an episode.
+pub(crate) const REQUEST_COLUMN: &str = "responses_create_params";
 
-/// The name of their file in the output of `select`.
+/// The columns that only the rows of episodes have. A sample keeps them in its field `published`.
+pub const COLUMNS: [&str; 3] = [REQUEST_COLUMN, "max_calls", "max_checks"];
+
+/// The name of the file with these rows in the output of `select`.
 pub const FILE: &str = "episodes.jsonl";
 
-/// `datasets` takes the types of JSON Lines from the first rows. So texts are never null, and objects with any fields are texts.
+/// Returns a sample as a row of [`FILE`].
+///
+/// The library `datasets` takes the types of JSON Lines from the first rows, so all rows must have the same types. An
+/// optional text is therefore empty and never null, and an object whose fields vary is written as a text of JSON.
 pub fn episode_row(sample: &Sample) -> Value {
     let mut row = json!(sample);
     row["prompt"] = json!([{ "role": "user", "content": sample.prompt.trim_end() }]);
+
     for name in ["generator", "parent", "family", "switched_code"] {
         row[name] = row[name].as_str().unwrap_or_default().into();
     }
     for name in ["meta", "provenance"] {
         row[name] = row[name].to_string().into();
     }
-    row["switches"] = sample.traits.switches.as_ref().map(|it| json!(it).to_string()).unwrap_or_default().into();
+    row["switches"] = match &sample.traits.switches {
+        Some(switches) => json!(switches).to_string().into(),
+        None => "".into(),
+    };
+
     for name in COLUMNS {
         row[name] = sample.published.get(name).cloned().unwrap_or_default();
     }

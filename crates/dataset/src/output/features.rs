@@ -1,4 +1,6 @@
-//! Declares the types of JSON Lines for `datasets`. Otherwise it guesses them from the first part, and fails if a later
+//! Declares the types of columns in the form of the library `datasets`, which calls them *features*.
+//!
+//! JSON Lines need this declaration. Without it, `datasets` guesses the types from the first part, and fails if a later
 //! part has other fields, or a value where the first had only null.
 
 use arrow_schema::DataType;
@@ -6,18 +8,18 @@ use serde_json::{Value, json};
 
 use super::columns::{Column, ColumnType};
 
-/// The line `features` of a configuration in the dataset card. JSON is valid YAML.
+/// Returns the line `features` of a configuration in the dataset card. Its value is JSON, which is also valid YAML.
 pub fn declaration(columns: &[Column]) -> String {
     let feature = |Column { name, column_type, .. }: &Column| match column_type {
         ColumnType::Json | ColumnType::OptionalJson => json!({"name": name, "dtype": "json"}),
-        _ => field(name, &column_type.arrow_type().0),
+        _ => field(name, &column_type.arrow_type()),
     };
     format!("  features: {}\n", columns.iter().map(feature).collect::<Value>())
 }
 
-/// The types that the columns have in Parquet files, in the same form.
+/// Returns the features that the columns have in Parquet files, where JSON values are stored as strings.
 pub fn in_parquet(columns: &[Column]) -> Value {
-    columns.iter().map(|column| field(column.name, &column.column_type.arrow_type().0)).collect()
+    columns.iter().map(|column| field(column.name, &column.column_type.arrow_type())).collect()
 }
 
 fn field(name: &str, data_type: &DataType) -> Value {
@@ -29,7 +31,7 @@ fn field(name: &str, data_type: &DataType) -> Value {
 
 fn value_type(data_type: &DataType) -> Value {
     match data_type {
-        DataType::Struct(fields) => fields.iter().map(|it| field(it.name(), it.data_type())).collect(),
+        DataType::Struct(fields) => fields.iter().map(|member| field(member.name(), member.data_type())).collect(),
         DataType::Int32 => "int32".into(),
         DataType::Float64 => "float64".into(),
         DataType::Boolean => "bool".into(),

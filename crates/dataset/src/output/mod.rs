@@ -4,15 +4,19 @@
 //! - [`rows`]: converts records to rows of these columns, and back
 //! - [`answers`]: the rows of the tables that `solve` adds
 //! - [`parts`]: writes the files of a shard, which are called parts
+//! - `atomic_file`: lets a file appear only when it is complete
 //! - [`read`]: reads parts
 //! - [`upgrade_parts`]: gives the parts of an older release the current columns
 //! - [`counts`]: the counts in `run.json`
-//! - [`card`]: the dataset card, `README.md`, with its [`credits`]
+//! - [`card`]: the dataset card, `README.md`, with its [`credits`], [`benchmarks`], [`features`] and [`recipes`]
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
 //! - [`pages`]: what all HTML pages share
-//! - [`report`]: the page `report.html`. It and the card read the [`table_files`]
+//! - [`report`]: the page `report.html`. The report and the card read the [`table_files`]
+//! - [`review_counts`]: counts what the reviews of a run have done
+//! - [`episodes`] and [`trainers`]: samples in the forms that programs for reinforcement learning read
 
 pub mod answers;
+pub(crate) mod atomic_file;
 pub mod benchmarks;
 pub mod card;
 pub mod columns;
@@ -21,7 +25,7 @@ pub mod credits;
 pub mod distributions;
 pub mod episodes;
 pub mod features;
-mod layout;
+pub(crate) mod layout;
 pub mod pages;
 pub mod parts;
 pub mod read;
@@ -31,11 +35,11 @@ pub mod review_counts;
 pub mod rows;
 pub mod table_files;
 pub mod trainers;
-mod upgrade;
 mod variety;
 
 pub use assemble::Format;
 pub use layout::Layout;
 pub use parts::PartWriter;
 pub use read::{read_rejections, read_samples};
-pub use upgrade::upgrade_parts;
+
+pub use crate::compat::upgrade::upgrade_parts;

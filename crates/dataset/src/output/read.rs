@@ -2,7 +2,7 @@
 
 use std::{
     fs::File,
-    io::{self, BufRead, BufReader},
+    io::{BufRead, BufReader},
     path::{Path, PathBuf},
 };
 
@@ -46,26 +46,30 @@ pub fn parts<R: Row>(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
 /// Iterates over the rows of one part, in order. If the part cannot be opened, the iterator returns a single error.
 pub fn rows<R: Row + 'static>(part: &Path) -> impl Iterator<Item = anyhow::Result<R>> + use<R> {
     let reading = format!("reading {}", part.display());
-    let is_parquet = part.extension().is_some_and(|extension| extension == "parquet");
-    let rows = File::open(part).map_err(anyhow::Error::from).and_then(|file| -> anyhow::Result<Rows<R>> {
-        if !is_parquet {
-            let lines = BufReader::new(file).lines().enumerate();
-            let row =
-                |(i, line): (usize, io::Result<String>)| read_line(&line?).with_context(|| format!("line {}", i + 1));
-            return Ok(Box::new(lines.map(row)));
-        }
-        let batches = ParquetRecordBatchReaderBuilder::try_new(file)?.with_batch_size(BATCH_ROWS).build()?;
-        let rows = |batch: Result<RecordBatch, ArrowError>| match batch
-            .map_err(anyhow::Error::from)
-            .and_then(|batch| R::decode(&batch))
-        {
-            Ok(rows) => rows.into_iter().map(Ok).collect(),
-            Err(error) => vec![Err(error)],
-        };
-        Ok(Box::new(batches.flat_map(rows)))
-    });
-    let rows = rows.unwrap_or_else(|error| Box::new(std::iter::once(Err(error))));
+    let rows = open(part).unwrap_or_else(|error| Box::new(std::iter::once(Err(error))));
     rows.map(move |row| row.with_context(|| reading.clone()))
 }
 
-type Rows<R> = Box<dyn Iterator<Item = anyhow::Result<R>>>;
+type RowIterator<R> = Box<dyn Iterator<Item = anyhow::Result<R>>>;
+
+fn open<R: Row + 'static>(part: &Path) -> anyhow::Result<RowIterator<R>> {
+    let file = File::open(part)?;
+    let is_parquet = part.extension().is_some_and(|extension| extension == "parquet");
+    if is_parquet { parquet_rows(file) } else { Ok(json_rows(file)) }
+}
+
+fn json_rows<R: Row + 'static>(file: File) -> RowIterator<R> {
+    let numbered_lines = (1u64..).zip(BufReader::new(file).lines());
+    Box::new(numbered_lines.map(|(number, line)| read_line(&line?).with_context(|| format!("line {number}"))))
+}
+
+/// A batch that cannot be read gives a single error in place of its rows.
+fn parquet_rows<R: Row + 'static>(file: File) -> anyhow::Result<RowIterator<R>> {
+    let batches = ParquetRecordBatchReaderBuilder::try_new(file)?.with_batch_size(BATCH_ROWS).build()?;
+
+    let decode = |batch: Result<RecordBatch, ArrowError>| R::decode(&batch?);
+    Ok(Box::new(batches.map(decode).flat_map(|decoded| match decoded {
+        Ok(rows) => rows.into_iter().map(Ok).collect(),
+        Err(error) => vec![Err(error)],
+    })))
+}

@@ -7,26 +7,29 @@ use records::{
     FlagCounts, Rejection, Sample,
     reason::{Reason, StageName},
 };
+use runtime::random::Random;
 use serde_json::{Value, json};
 
 use super::{
-    counts::{RunCounts, RunManifest},
+    counts::{RunCounts, RunManifest, is_snapshot},
     distributions::{Bin, Distributions},
     pages,
     rows::Row,
     table_files::{self, TableFile, TableFiles},
 };
-use runtime::random::Random;
 
 /// The page shows at most this many samples and this many rejections.
 const MAX_ROWS: usize = 50;
 
+/// Each stage of the funnel names at most this many reasons for its rejections.
 const NAMED_REASONS: usize = 3;
 
 /// Returns the numbers in the report: the content of `run.json` with `per_accepted` and `distributions`.
 pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
     let mut distributions = Distributions::default();
-    table_files::read_some(&table_files::in_folder::<Sample>(out)?, |sample: Sample| distributions.add(&sample))?;
+    let tables = table_files::in_folder::<Sample>(out)?;
+    table_files::read_some(&tables, |sample: Sample| distributions.add(&sample))?;
+
     let mut numbers = json!(run);
     numbers["per_accepted"] = per_accepted(run);
     numbers["distributions"] = distributions.to_json();
@@ -35,18 +38,12 @@ pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
 
 /// Returns the page. `run` is the content of `run.json`. The same run and parts always give the same page.
 pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> {
-    // The first rejection for each reason.
-    let mut examples: BTreeMap<Reason, Value> = BTreeMap::new();
-    let mut flags = FlagCounts::default();
-    let mut counted_rejections = 0;
-    let rejections = random_rows(&tables.rejections, |rejection: &Rejection| {
-        counted_rejections += 1;
-        flags.add(rejection);
-        examples.entry(rejection.reason).or_insert_with(|| rejection_view(rejection));
-    })?;
+    let mut rejection_stats = RejectionStats::default();
+    let rejections = random_rows(&tables.rejections, |rejection: &Rejection| rejection_stats.add(rejection))?;
+
     let counts = &run.counts;
     let values = json!({
-        "is_snapshot": super::counts::is_snapshot(&run.identity),
+        "is_snapshot": is_snapshot(&run.identity),
         "counts": counts,
         "model": run.identity.model,
         "version": run.version,
@@ -55,9 +52,9 @@ pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> 
         "items": counts.items,
         "rejected": counts.rejected,
         "failed": counts.failed(),
-        "reasons": reason_rows(counts, &examples),
-        "flags": flags.largest(),
-        "counted_rejections": counted_rejections,
+        "reasons": reason_rows(counts, &rejection_stats.first_by_reason),
+        "flags": rejection_stats.flags.largest(),
+        "counted_rejections": rejection_stats.count,
         "usage": run.usage,
         "prompt_tokens": counts.prompt_tokens,
         "completion_tokens": counts.completion_tokens,
@@ -67,7 +64,26 @@ pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> 
         "review": counts.review,
         "rejections": rejections.iter().map(rejection_view).collect::<Vec<_>>(),
     });
-    pages::render(include_str!("pages/run.html"), &with_samples_of(values, &tables.samples)?)
+
+    let values = with_samples_of(values, &tables.samples)?;
+    pages::render(include_str!("pages/run.html"), &values)
+}
+
+/// What the page says about the rejections that were read for it. A large run has more.
+#[derive(Default)]
+struct RejectionStats {
+    count: u64,
+    flags: FlagCounts,
+    /// The first rejection for each reason, which the page shows as an example.
+    first_by_reason: BTreeMap<Reason, Value>,
+}
+
+impl RejectionStats {
+    fn add(&mut self, rejection: &Rejection) {
+        self.count += 1;
+        self.flags.add(rejection);
+        self.first_by_reason.entry(rejection.reason).or_insert_with(|| rejection_view(rejection));
+    }
 }
 
 /// Adds what the template `samples.html` shows about the samples in `out`.
@@ -77,7 +93,9 @@ pub fn with_samples(values: Value, out: &Path) -> anyhow::Result<Value> {
 
 fn with_samples_of(mut values: Value, tables: &[TableFile]) -> anyhow::Result<Value> {
     let mut distributions = Distributions::default();
-    values["samples"] = json!(random_rows(tables, |sample: &Sample| distributions.add(sample))?);
+    let samples = random_rows(tables, |sample: &Sample| distributions.add(sample))?;
+
+    values["samples"] = json!(samples);
     values["counted_samples"] = json!(distributions.samples);
     values["charts"] = distributions.bins().iter().map(|(name, bins)| chart(name, bins)).collect();
     values["origins"] = json!(shares(&distributions.origins()));
@@ -91,21 +109,25 @@ fn with_samples_of(mut values: Value, tables: &[TableFile]) -> anyhow::Result<Va
 fn per_accepted(run: &RunManifest) -> Value {
     let RunCounts { accepted, prompt_tokens, completion_tokens, .. } = run.counts;
     let tokens = prompt_tokens + completion_tokens;
-    let seconds = run.last_process.filter(|last| last.outcomes_resumed == 0 && accepted > 0).map(|last| last.seconds);
+
+    let seconds_per_function = match run.last_process {
+        Some(process) if process.outcomes_resumed == 0 && accepted > 0 => Some(process.seconds / accepted as f64),
+        _ => None,
+    };
     json!({
         "tokens": tokens.checked_div(accepted),
-        "seconds": seconds.map(|seconds| (seconds / accepted as f64 * 10_000.0).round() / 10_000.0),
+        "seconds": seconds_per_function.map(|seconds| (seconds * 10_000.0).round() / 10_000.0),
     })
 }
 
+/// Returns each bin with its percentage of the total.
 fn shares(bins: &[Bin]) -> Vec<Value> {
     let total = bins.iter().map(|bin| bin.count).sum();
-    bins.iter()
-        .map(|bin| json!({"label": bin.label, "count": bin.count, "percent": percent(bin.count, total)}))
-        .collect()
+    let share = |bin: &Bin| json!({"label": bin.label, "count": bin.count, "percent": percent(bin.count, total)});
+    bins.iter().map(share).collect()
 }
 
-/// The highest bar has the height 100.
+/// Returns a bar chart with one bar for each bin. The highest bar has the height 100.
 fn chart(name: &str, bins: &[Bin]) -> Value {
     let max = bins.iter().map(|bin| bin.count).max().unwrap_or(0);
     let bar = |bin: &Bin| json!({"label": bin.label, "count": bin.count, "height": percent(bin.count, max)});
@@ -114,41 +136,60 @@ fn chart(name: &str, bins: &[Bin]) -> Value {
 
 /// Returns at most [`MAX_ROWS`] random rows. The choice is always the same. Calls `visit` for every row that is read.
 fn random_rows<R: Row>(tables: &[TableFile], mut visit: impl FnMut(&R)) -> anyhow::Result<Vec<R>> {
-    let (mut random, mut chosen, mut count) = (Random::new(0, "report"), Vec::new(), 0);
+    let mut random = Random::new(0, "report");
+    let mut chosen = Vec::new();
+    let mut count = 0;
+
     table_files::read_some(tables, |row: R| {
         visit(&row);
         count += 1;
-        // Every row has the same chance to remain (reservoir sampling).
+
+        // This is reservoir sampling. The row draws one of `count` positions, and replaces the chosen row there if there
+        // is one. So every row has the same chance to remain.
         if chosen.len() < MAX_ROWS {
             chosen.push(row);
-        } else if let Some(place) = chosen.get_mut(random.below(count)) {
-            *place = row;
+        } else if let Some(replaced) = chosen.get_mut(random.below(count)) {
+            *replaced = row;
         }
     })?;
     Ok(chosen)
 }
 
-/// How many items were left after each stage, with its most frequent reasons.
+/// Returns the steps of the *funnel*, which shows how many items were left after each stage, and why the others were
+/// rejected.
 fn funnel(run: &RunManifest) -> Vec<Value> {
     let counts = &run.counts;
-    let mut left = counts.items;
-    let mut steps = vec![json!({"name": "items", "count": left})];
-    let [first, second] = match run.identity.derive {
+    let [after_collect, after_write_inputs] = match run.identity.derive {
         0 => ["functions that can run", "functions with inputs"],
         _ => ["parents", "derived functions"],
     };
-    let after_stage = [first, second, "functions that ran", "functions accepted"];
-    for (stage, name) in StageName::ALL.into_iter().zip(after_stage) {
-        left = left.saturating_sub(counts.rejected_by_stage.get(&stage).copied().unwrap_or(0));
-        let reasons = counts.reasons().into_iter().filter(|(reason, _)| reason.stage() == stage);
-        let mut why: Vec<_> = reasons.map(|(reason, count)| format!("{count} {reason}")).collect();
-        why.splice(why.len().min(NAMED_REASONS).., (why.len() > NAMED_REASONS).then(|| "…".to_owned()));
-        steps.push(json!({"name": name, "count": left, "why": why.join(", ")}));
+    let names_after_stage = [after_collect, after_write_inputs, "functions that ran", "functions accepted"];
+
+    let mut items_left = counts.items;
+    let mut steps = vec![json!({"name": "items", "count": items_left})];
+    for (stage, name) in StageName::ALL.into_iter().zip(names_after_stage) {
+        let rejected = counts.rejected_by_stage.get(&stage).copied().unwrap_or(0);
+        items_left = items_left.saturating_sub(rejected);
+        steps.push(json!({"name": name, "count": items_left, "why": frequent_reasons(counts, stage)}));
     }
+
     steps.push(json!({"name": "samples", "count": counts.samples}));
     steps
 }
 
+/// Lists the most frequent reasons for the rejections of a stage, with their counts.
+fn frequent_reasons(counts: &RunCounts, stage: StageName) -> String {
+    let reasons = counts.reasons().into_iter().filter(|(reason, _)| reason.stage() == stage);
+    let mut phrases: Vec<_> = reasons.map(|(reason, count)| format!("{count} {reason}")).collect();
+
+    if phrases.len() > NAMED_REASONS {
+        phrases.truncate(NAMED_REASONS);
+        phrases.push("…".to_owned());
+    }
+    phrases.join(", ")
+}
+
+/// Returns one row for each reason for rejections. Its `percent` is relative to the most frequent reason.
 fn reason_rows(counts: &RunCounts, examples: &BTreeMap<Reason, Value>) -> Vec<Value> {
     let max = counts.rejected_by_reason.values().copied().max().unwrap_or(0);
     let row = |(reason, count): (Reason, u64)| {
@@ -165,12 +206,13 @@ fn reason_rows(counts: &RunCounts, examples: &BTreeMap<Reason, Value>) -> Vec<Va
     counts.reasons().into_iter().map(row).collect()
 }
 
+/// Returns what the page shows of a rejection.
 fn rejection_view(rejection: &Rejection) -> Value {
     let Rejection { id, reason, detail, .. } = rejection;
     json!({"id": id, "reason": reason.as_str(), "detail": detail, "source": rejection.source()})
 }
 
-/// Rounded to one decimal place.
+/// Returns `count` as a percentage of `max`, rounded to one decimal place.
 fn percent(count: u64, max: u64) -> f64 {
     (count as f64 / max.max(1) as f64 * 1000.0).round() / 10.0
 }

@@ -1,56 +1,63 @@
-//! What the reviews of a run have done.
+//! Counts what the reviews of a run have done.
+//!
+//! In a review, a model judges a function and its calls. It may also mend a bug, rewrite the function, and write a
+//! generator of further calls. At last, a *blind reader* (the model without the function's code) attempts the prompt.
 
 use std::{fmt, ops::AddAssign};
 
 use records::review::{Attempt, Review};
 use serde::{Deserialize, Serialize};
 
-/// Counts functions, unless a field says otherwise.
+/// What the reviews of some functions have done.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReviewCounts {
-    /// With a usable review.
+    /// Functions with a usable review.
     pub reviewed: u64,
-    /// In which the model has found a fault.
+    /// Functions in which the model has found a fault.
     pub rejected: u64,
-    /// That became samples without a review.
+    /// Functions that became samples without a review.
     pub accepted_unreviewed: u64,
     /// Calls that were removed.
     pub dropped_calls: u64,
     /// Calls that the model has added.
     pub added_calls: u64,
-    /// With a rewrite that equals the original.
+    /// Functions with a rewrite that has the same results as the original.
     pub rewritten: u64,
-    /// With a rewrite that was not taken.
+    /// Functions with a rewrite that was not taken.
     pub refused_rewrites: u64,
     /// Functions that became samples after the reviewer fixed a bug.
     pub mended: u64,
     /// Functions whose fix was refused.
     pub refused_mendings: u64,
-    /// With a generator that has passed its checks.
+    /// Functions with a generator that has passed its checks.
     pub generators: u64,
-    /// With a generator that was left out.
+    /// Functions whose generator was left out.
     pub refused_generators: u64,
-    /// Questions of the blind reader that prompts answer.
+    /// Questions of the blind reader for which a prompt got a further example.
     pub questions: u64,
-    /// See [`Attempt::Passed`].
+    /// Functions whose blind attempt ended as [`Attempt::Passed`].
     pub attempts_passed: u64,
-    /// See [`Attempt::Differed`].
+    /// Functions whose blind attempt ended as [`Attempt::Differed`].
     pub attempts_differed: u64,
-    /// See [`Attempt::Failed`].
+    /// Functions whose blind attempt ended as [`Attempt::Failed`].
     pub attempts_failed: u64,
-    /// See [`Attempt::Unknown`].
+    /// Functions whose blind attempt ended as [`Attempt::Unknown`].
     pub attempts_unknown: u64,
 }
 
 impl ReviewCounts {
     /// Whether no sample was reviewed.
     pub fn is_none(&self) -> bool {
-        // A writer that declines a function counts as its reviewer, also in a run without reviews.
-        self.reviewed == 0 || self.reviewed == self.rejected && self.accepted_unreviewed > 0
+        // If the model that writes inputs declines a function, that function counts as reviewed and rejected, even in a
+        // run without reviews. Such functions must not make the accepted ones look reviewed.
+        let were_only_rejected_ones_reviewed = self.reviewed == self.rejected && self.accepted_unreviewed > 0;
+        self.reviewed == 0 || were_only_rejected_ones_reviewed
     }
 }
 
+/// The counts of a single function. `mended` and `accepted_unreviewed` stay 0, because they depend on whether the function
+/// becomes a sample.
 impl From<&Review> for ReviewCounts {
     fn from(review: &Review) -> Self {
         Self {
@@ -104,16 +111,15 @@ impl fmt::Display for ReviewCounts {
         if self.is_none() {
             return f.write_str("No model has reviewed these samples, so many are not worth training on.");
         }
-        write!(
-            f,
-            "Functions that a model has reviewed: {reviewed}; rejected: {rejected}; rewritten: {rewritten}; with a generator: {generators}. "
-        )?;
-        write!(
-            f,
-            "Prompts in which its blind attempt found a gap: {attempts_differed}. Examples added for its questions: {questions}."
-        )?;
-        if let tried @ 1.. = self.mended + self.refused_mendings {
-            write!(f, " Bugs that it has mended: {} of {tried} tried.", self.mended)?;
+
+        write!(f, "Functions that a model has reviewed: {reviewed}; rejected: {rejected}; ")?;
+        write!(f, "rewritten: {rewritten}; with a generator: {generators}. ")?;
+        write!(f, "Prompts in which its blind attempt found a gap: {attempts_differed}. ")?;
+        write!(f, "Examples added for its questions: {questions}.")?;
+
+        let tried_mendings = self.mended + self.refused_mendings;
+        if tried_mendings > 0 {
+            write!(f, " Bugs that it has mended: {} of {tried_mendings} tried.", self.mended)?;
         }
         if *accepted_unreviewed > 0 {
             write!(f, " Accepted without a usable review: {accepted_unreviewed}.")?;

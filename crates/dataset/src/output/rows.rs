@@ -1,5 +1,5 @@
-//! Converts records to rows with typed columns, and back. Both go through JSON, so only the table of columns must change
-//! if a record gets another field.
+//! Converts records to rows with typed columns, and back. Both directions go through JSON, so only the list of columns
+//! must change if a record gets another field.
 
 use std::sync::Arc;
 
@@ -15,6 +15,7 @@ use super::{
     Format, Layout,
     columns::{CHAT_SAMPLES, Column, ColumnType, DIFFICULTY, LEGACY, REJECTIONS, SAMPLES, schema},
 };
+use crate::compat;
 
 /// The folder of the samples.
 pub const TRAINING: &str = "data";
@@ -22,11 +23,17 @@ pub const TRAINING: &str = "data";
 pub const VALIDATION: &str = "validation";
 /// The folder of the rejections.
 pub const REJECTED: &str = "rejected";
-/// The origin of the examples in upgraded JSON Lines. `datasets` takes the types from the first part, so it would refuse
-/// the origins of later parts if the first had only null.
-pub(crate) const UNKNOWN_ORIGIN: &str = "unknown";
 
-/// A type of record that parts contain: a sample or a rejection.
+/// How a file stores the values of the columns whose type is JSON.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum JsonStorage {
+    /// Each value is a string that contains JSON, as in Parquet.
+    AsText,
+    /// Each value is stored as it is, as in JSON Lines.
+    AsValue,
+}
+
+/// A type of record that parts contain, such as a sample or a rejection.
 pub trait Row: Serialize + DeserializeOwned {
     /// The folders that contain the parts.
     const FOLDERS: &'static [&'static str];
@@ -54,17 +61,31 @@ impl Row for Sample {
     const FOLDERS: &'static [&'static str] = &[TRAINING, VALIDATION];
 
     fn columns(layout: Layout) -> Vec<Column> {
-        let columns = if layout.chat { CHAT_SAMPLES } else { SAMPLES };
-        let columns = columns.into_iter().filter(|it| it.since <= layout.first_format);
-        let legacy = LEGACY.into_iter().filter(|_| layout.legacy_columns);
-        columns.chain(legacy).chain(DIFFICULTY.into_iter().filter(|_| layout.has_difficulty)).collect()
+        let current_columns = if layout.chat { CHAT_SAMPLES } else { SAMPLES };
+        let mut columns: Vec<Column> =
+            current_columns.into_iter().filter(|column| column.since <= layout.first_format).collect();
+
+        if layout.legacy_columns {
+            columns.extend(LEGACY);
+        }
+        if layout.has_difficulty {
+            columns.extend(DIFFICULTY);
+        }
+        columns
     }
 
     fn in_reference_format(&self) -> Value {
         let mut row = json!({ "id": self.id, "prompt": self.prompt, "output": self.completion });
-        self.published.iter().filter(|(name, _)| *name != "output").for_each(|(name, value)| row[name] = value.clone());
+
+        for (name, value) in &self.published {
+            if name != "output" {
+                row[name] = value.clone();
+            }
+        }
         if let Value::Object(difficulty) = json!(self.difficulty) {
-            difficulty.into_iter().for_each(|(name, value)| row[name] = value);
+            for (name, value) in difficulty {
+                row[name] = value;
+            }
         }
         row
     }
@@ -78,7 +99,7 @@ impl Row for Rejection {
     }
 }
 
-/// A run has a hundred million of these, so they do not go through JSON.
+/// A run can have a hundred million rejections, so these are converted directly and not through JSON.
 impl Row for RawRejection {
     const FOLDERS: &'static [&'static str] = Rejection::FOLDERS;
 
@@ -87,14 +108,18 @@ impl Row for RawRejection {
     }
 
     fn encode(rows: &[Self], _: Layout) -> anyhow::Result<RecordBatch> {
-        let cells: [fn(&Self) -> &str; 5] = [
-            |row| &row.id,
-            |row| row.stage.as_str(),
-            |row| row.reason.as_str(),
-            |row| &row.detail,
-            |row| row.record.get(),
+        let column = |cell_of: fn(&Self) -> &str| -> ArrayRef {
+            Arc::new(StringArray::from_iter_values(rows.iter().map(cell_of)))
+        };
+
+        // The order is that of `REJECTIONS`.
+        let columns = [
+            column(|row| &row.id),
+            column(|row| row.stage.as_str()),
+            column(|row| row.reason.as_str()),
+            column(|row| &row.detail),
+            column(|row| row.record.get()),
         ];
-        let columns = cells.map(|cell| Arc::new(StringArray::from_iter_values(rows.iter().map(cell))) as ArrayRef);
         Ok(RecordBatch::try_new(schema(&REJECTIONS), columns.into())?)
     }
 
@@ -103,65 +128,66 @@ impl Row for RawRejection {
         let [Some(id), Some(stage), Some(reason), Some(detail), Some(record)] = columns else {
             anyhow::bail!("it does not have the columns of rejections");
         };
-        let row = |at| {
+
+        let row_at = |index| {
             Ok(Self {
-                id: id.value(at).to_owned(),
-                stage: serde_json::from_value(stage.value(at).into())?,
-                reason: serde_json::from_value(reason.value(at).into())?,
-                detail: detail.value(at).to_owned(),
-                record: RawValue::from_string(record.value(at).to_owned()).context("column record")?,
+                id: id.value(index).to_owned(),
+                stage: serde_json::from_value(stage.value(index).into())?,
+                reason: serde_json::from_value(reason.value(index).into())?,
+                detail: detail.value(index).to_owned(),
+                record: RawValue::from_string(record.value(index).to_owned()).context("column record")?,
             })
         };
-        (0..batch.num_rows()).map(row).collect()
+        (0..batch.num_rows()).map(row_at).collect()
     }
 }
 
 /// Adds the row to `lines` as a line of JSON.
 pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> serde_json::Result<()> {
-    match layout {
-        Layout { format: Format::Reference, .. } => serde_json::to_writer(&mut *lines, &row.in_reference_format())?,
-        _ if layout.chat || layout.legacy_columns || layout.first_format < COLUMN_FORMAT => {
-            serde_json::to_writer(&mut *lines, &with_messages(row, &R::columns(layout))?)?
-        }
-        _ => serde_json::to_writer(&mut *lines, row)?,
+    let differs_from_record = layout.chat || layout.legacy_columns || layout.first_format < COLUMN_FORMAT;
+
+    if layout.format == Format::Reference {
+        serde_json::to_writer(&mut *lines, &row.in_reference_format())?;
+    } else if differs_from_record {
+        serde_json::to_writer(&mut *lines, &fit_to_columns(row, &R::columns(layout))?)?;
+    } else {
+        serde_json::to_writer(&mut *lines, row)?;
     }
     lines.push(b'\n');
     Ok(())
 }
 
-/// Reads a line of JSON, also one of an upgraded part.
+/// Reads a line of JSON.
 pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
-    serde_json::from_str(line).or_else(|_| {
-        serde_json::from_value(replace_origins(serde_json::from_str(line)?, &UNKNOWN_ORIGIN.into(), &Value::Null))
-    })
-}
-
-/// Replaces one origin by another in the examples of a row.
-pub(crate) fn replace_origins(mut row: Value, from: &Value, to: &Value) -> Value {
-    let examples = row.get_mut("examples").and_then(Value::as_array_mut).into_iter().flatten();
-    for origin in examples.filter_map(|example| example.get_mut("origin")) {
-        if *origin == *from {
-            origin.clone_from(to);
-        }
+    if let Ok(row) = serde_json::from_str(line) {
+        return Ok(row);
     }
-    row
+
+    // The line may be from an upgraded part, which needs a slower way of reading.
+    serde_json::from_value(compat::with_null_origins(serde_json::from_str(line)?))
 }
 
-/// The record as JSON, with a list of one message instead of the text in each column of the type `Message`.
-/// It has the legacy columns, and those of later formats, only if `columns` has them.
-fn with_messages<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Value> {
+/// Returns a record as JSON whose fields are those that `columns` describe.
+fn fit_to_columns<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Value> {
     let mut value = serde_json::to_value(row)?;
+
+    // A run that began in an older format version goes on without the columns that were added later.
     if let Some(fields) = value.as_object_mut() {
-        let is_later = |name: &str| SAMPLES.iter().any(|it| it.since > 0 && it.name == name);
-        fields.retain(|name, _| columns.iter().any(|it| it.name == name) || !is_later(name));
+        let is_wanted = |name: &str| columns.iter().any(|column| column.name == name);
+        let was_added_later = |name: &str| SAMPLES.iter().any(|column| column.since > 0 && column.name == name);
+        fields.retain(|name, _| is_wanted(name) || !was_added_later(name));
     }
-    if columns.iter().any(|column| column.column_type == ColumnType::Conversation) {
+
+    let has_legacy_columns = columns.iter().any(|column| column.column_type == ColumnType::Conversation);
+    if has_legacy_columns {
         value["output"] = value["completion"].clone();
         value["messages"] = json!([
             { "role": "user", "content": value["prompt"] },
             { "role": "assistant", "content": value["completion"] },
         ]);
     }
+
+    // With `--chat`, the text of the prompt and that of the completion each become a list of one message.
     for Column { name, column_type, .. } in columns {
         if let ColumnType::Message(role) = column_type {
             let content = value[name].as_str().unwrap_or_default().trim_end();
@@ -173,46 +199,54 @@ fn with_messages<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Valu
 
 fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
     let columns = &R::columns(layout);
-    let mut values = rows.iter().map(|row| with_messages(row, columns)).collect::<Result<Vec<Value>, _>>()?;
-    for (column, is_optional) in json_columns::<R>() {
-        for row in values.iter_mut().filter(|row| !is_optional || !row[column].is_null()) {
-            row[column] = Value::String(row[column].to_string());
+    let mut values = rows.iter().map(|row| fit_to_columns(row, columns)).collect::<Result<Vec<Value>, _>>()?;
+
+    // Parquet stores JSON values as text. In an optional column, null stays null.
+    for Column { name, column_type, .. } in json_columns::<R>() {
+        for row in &mut values {
+            let stays_null = column_type.is_optional() && row[name].is_null();
+            if !stays_null {
+                row[name] = Value::String(row[name].to_string());
+            }
         }
     }
+
+    // Arrow's decoder of JSON builds the columns.
     let mut decoder = ReaderBuilder::new(schema(columns)).build_decoder()?;
     decoder.serialize(&values)?;
     decoder.flush()?.context("there are no rows")
 }
 
 fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {
-    let mut lines = LineDelimitedWriter::new(Vec::new());
-    lines.write(batch)?;
-    lines.finish()?;
-    let lines = lines.into_inner();
+    let mut writer = LineDelimitedWriter::new(Vec::new());
+    writer.write(batch)?;
+    writer.finish()?;
+    let lines = writer.into_inner();
+
     let rows = serde_json::Deserializer::from_slice(&lines).into_iter::<Map<String, Value>>();
-    rows.map(|row| from_columns(row?, true)).collect()
+    rows.map(|row| from_columns(row?, JsonStorage::AsText)).collect()
 }
 
-/// Converts the cells of a row. Parquet `has_json_as_text`.
-pub(super) fn from_columns<R: Row>(mut row: Map<String, Value>, has_json_as_text: bool) -> anyhow::Result<R> {
-    if !has_json_as_text {
-        return Ok(serde_json::from_value(replace_origins(row.into(), &UNKNOWN_ORIGIN.into(), &Value::Null))?);
+/// Converts the cells of a row to a record.
+pub(super) fn from_columns<R: Row>(mut row: Map<String, Value>, json_storage: JsonStorage) -> anyhow::Result<R> {
+    if json_storage == JsonStorage::AsValue {
+        return Ok(serde_json::from_value(compat::with_null_origins(row.into()))?);
     }
-    for (column, is_optional) in json_columns::<R>() {
-        if is_optional && !row.contains_key(column) {
+
+    for Column { name, column_type, .. } in json_columns::<R>() {
+        if column_type.is_optional() && !row.contains_key(name) {
             continue;
         }
-        let text = row.get(column).and_then(Value::as_str).with_context(|| format!("there is no column {column}"))?;
-        let value = serde_json::from_str(text).with_context(|| format!("column {column}"))?;
-        row.insert(column.to_owned(), value);
+
+        let text = row.get(name).and_then(Value::as_str).with_context(|| format!("there is no column {name}"))?;
+        let value = serde_json::from_str(text).with_context(|| format!("column {name}"))?;
+        row.insert(name.to_owned(), value);
     }
     Ok(serde_json::from_value(Value::Object(row))?)
 }
 
-/// Their names, and whether they may be null.
-fn json_columns<R: Row>() -> impl Iterator<Item = (&'static str, bool)> {
-    R::columns(Layout::default())
-        .into_iter()
-        .filter(|column| matches!(column.column_type, ColumnType::Json | ColumnType::OptionalJson))
-        .map(|column| (column.name, column.column_type == ColumnType::OptionalJson))
+/// Returns the columns of `R` whose type is JSON.
+fn json_columns<R: Row>() -> impl Iterator<Item = Column> {
+    let columns = R::columns(Layout::default());
+    columns.into_iter().filter(|column| matches!(column.column_type, ColumnType::Json | ColumnType::OptionalJson))
 }

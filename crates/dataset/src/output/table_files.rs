@@ -1,6 +1,9 @@
 //! The tables of an output, in a folder or in an object store. The report and the card read only a little of each.
 
-use std::{io, path::Path};
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context as _, anyhow};
 use records::{Rejection, Sample};
@@ -8,39 +11,44 @@ use tables::{Columns, Options, Table};
 
 use super::{
     read,
-    rows::{Row, from_columns},
+    rows::{JsonStorage, Row, from_columns},
 };
 
-/// A report reads at most so many tables of a kind, spread evenly.
+/// A report reads at most this many tables of samples, and as many of rejections.
 const MAX_TABLES: usize = 50;
-/// And so many rows of them together, from the start of each.
+/// A report reads at most this many rows from those tables together, from the start of each table.
 const MAX_ROWS: usize = 50_000;
 
-type Open = Box<dyn Fn(&Options) -> io::Result<Table> + Send + Sync>;
+type TableOpener = Box<dyn Fn(&Options) -> io::Result<Table> + Send + Sync>;
 
-/// One table.
+/// One file with rows, which is opened only when it is read.
 pub struct TableFile {
     name: String,
-    open: Open,
+    open: TableOpener,
 }
 
 impl TableFile {
-    /// `name` is for error messages.
+    /// Describes a table that `open` can open. `name` appears in error messages.
     pub fn new(name: String, open: impl Fn(&Options) -> io::Result<Table> + Send + Sync + 'static) -> Self {
         Self { name, open: Box::new(open) }
     }
 
-    /// Passes up to `limit` rows to `visit`, and whether their JSON is stored as text.
+    /// Passes up to `limit` rows to `visit`, each together with the way in which the table stores JSON values.
     pub(super) fn read(
         &self,
         options: Options,
         limit: usize,
-        mut visit: impl FnMut(Columns, bool) -> anyhow::Result<()>,
+        mut visit: impl FnMut(Columns, JsonStorage) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let read = || {
             let table = (self.open)(&Options { max_row_bytes: u32::MAX.into(), ..options })?;
-            let is_typed = table.is_typed;
-            table.take(limit).try_for_each(|row| visit(row?.columns.map_err(|error| anyhow!("{error}"))?, is_typed))
+            let json_storage = if table.is_typed { JsonStorage::AsText } else { JsonStorage::AsValue };
+
+            for row in table.take(limit) {
+                let cells = row?.columns.map_err(|error| anyhow!("{error}"))?;
+                visit(cells, json_storage)?;
+            }
+            anyhow::Ok(())
         };
         read().with_context(|| format!("reading {}", self.name))
     }
@@ -55,36 +63,44 @@ pub struct TableFiles {
 }
 
 impl TableFiles {
-    /// Those of an output folder.
+    /// Finds the tables of an output folder.
     pub fn in_folder(out: &Path) -> anyhow::Result<Self> {
         Ok(Self { samples: in_folder::<Sample>(out)?, rejections: in_folder::<Rejection>(out)? })
     }
 }
 
+/// Finds the tables of an output folder that have rows of the type `R`.
 pub(super) fn in_folder<R: Row>(out: &Path) -> anyhow::Result<Vec<TableFile>> {
-    let table = |path: std::path::PathBuf| {
-        TableFile::new(path.display().to_string(), move |options| tables::open_path(&path, options))
-    };
+    let table =
+        |path: PathBuf| TableFile::new(path.display().to_string(), move |options| tables::open_path(&path, options));
     Ok(read::parts::<R>(out)?.into_iter().map(table).collect())
 }
 
-/// The parts that a report reads. They are spread evenly.
+/// Chooses the parts that a report reads. If there are too many, the chosen ones are spread evenly over all.
 pub fn parts_to_read<T>(parts: Vec<T>) -> Vec<T> {
     let count = parts.len();
-    let is_read = |at: usize| at * MAX_TABLES % count < MAX_TABLES;
-    parts.into_iter().enumerate().filter(|(at, _)| is_read(*at)).map(|(_, part)| part).collect()
+
+    // `index * MAX_TABLES` passes a multiple of `count` exactly `MAX_TABLES` times, at even distances. A part is chosen
+    // whenever that happens.
+    let is_chosen = |index: usize| (index * MAX_TABLES) % count < MAX_TABLES;
+    parts.into_iter().enumerate().filter(|(index, _)| is_chosen(*index)).map(|(_, part)| part).collect()
 }
 
 /// Passes the rows that a report reads to `visit`.
 pub(super) fn read_some<R: Row>(tables: &[TableFile], mut visit: impl FnMut(R)) -> anyhow::Result<()> {
     let tables = parts_to_read(tables.iter().collect());
-    let mut count = 0;
-    for (at, table) in tables.iter().enumerate() {
-        // What a small table leaves goes to the later ones.
-        let limit = (MAX_ROWS - count) / (tables.len() - at);
-        table.read(Options { reads_all: true, ..Options::new(&[]) }, limit, |row, has_json_as_text| {
-            count += 1;
-            from_columns(row, has_json_as_text).map(&mut visit)
+    let mut rows_left = MAX_ROWS;
+
+    for (index, table) in tables.iter().enumerate() {
+        // Each table gets an equal share of the rows that are left. So what a small table does not use goes to later ones.
+        let tables_left = tables.len() - index;
+        let limit = rows_left / tables_left;
+
+        let all_columns = Options { reads_all: true, ..Options::new(&[]) };
+        table.read(all_columns, limit, |row, json_storage| {
+            rows_left -= 1;
+            visit(from_columns(row, json_storage)?);
+            Ok(())
         })?;
     }
     Ok(())

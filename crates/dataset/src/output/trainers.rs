@@ -1,4 +1,4 @@
-//! Tasks in the forms that verl and slime read.
+//! Writes samples as tasks for verl and slime, two frameworks for reinforcement learning.
 
 use std::{fs::File, io::Write, sync::Arc};
 
@@ -12,25 +12,37 @@ use parquet::{
 use records::Sample;
 use serde_json::{Value, json};
 
-/// The columns that a reward needs, and those that only an episode needs.
-const OF_REWARD: [&str; 8] = ["id", "level", "function_name", "code", "given", "examples", "shown", "task"];
-const OF_EPISODE: [&str; 2] = ["max_calls", "max_checks"];
+/// The columns that the reward function needs to score an answer.
+const REWARD_COLUMNS: [&str; 8] = ["id", "level", "function_name", "code", "given", "examples", "shown", "task"];
+/// The further columns that an episode needs. In an episode, the model may use tools before it answers.
+const EPISODE_COLUMNS: [&str; 2] = ["max_calls", "max_checks"];
+/// The fields of `meta` that a label keeps, if the sample has them.
+const META_FIELDS: [&str; 2] = ["timeout", "partial"];
+/// Rows that are converted to columns at a time.
 const BATCH_ROWS: usize = 256;
 
-/// The sample as one text, so that no trainer changes its types.
+/// Returns the *label* of a task: the part of the sample that the trainer hands to the reward function. It is one text of
+/// JSON, so that no trainer changes its types.
 fn label(sample: &Sample) -> String {
     let row = json!(sample);
-    let mut label: Value = OF_REWARD.iter().map(|name| (*name, row[name].clone())).collect();
+    let mut label: Value = REWARD_COLUMNS.iter().map(|name| (*name, row[name].clone())).collect();
+
     if sample.is_episode() {
         label["generator"] = row["generator"].clone();
-        OF_EPISODE.iter().for_each(|name| label[name] = sample.published.get(*name).cloned().unwrap_or_default());
+        for name in EPISODE_COLUMNS {
+            label[name] = sample.published.get(name).cloned().unwrap_or_default();
+        }
     }
-    for name in ["timeout", "partial"] {
-        sample.meta.get(name).into_iter().for_each(|value| label[name] = value.clone());
+
+    for name in META_FIELDS {
+        if let Some(value) = sample.meta.get(name) {
+            label[name] = value.clone();
+        }
     }
     label.to_string()
 }
 
+/// Returns the prompt as a conversation of one message.
 fn messages(sample: &Sample) -> Value {
     json!([{ "role": "user", "content": sample.prompt.trim_end() }])
 }
@@ -44,15 +56,19 @@ pub fn write_for_slime(file: &mut impl Write, sample: &Sample) -> std::io::Resul
 pub struct VerlWriter {
     writer: ArrowWriter<File>,
     schema: SchemaRef,
+    /// The rows that have been added but not yet written.
     batch: Vec<Value>,
+    /// The number of all rows that have been added.
     count: u64,
 }
 
 impl VerlWriter {
     /// Begins the file.
     pub fn new(file: File) -> anyhow::Result<Self> {
+        // The schema is inferred from an example. That needs a tool, because an empty list does not show its type.
         let example = Self::row(&Sample::default(), &["call"], 0);
         let schema = Arc::new(infer_json_schema_from_iterator([Ok(example)].into_iter())?);
+
         let properties = WriterProperties::builder()
             .set_compression(Compression::ZSTD(ZstdLevel::default()))
             .set_max_row_group_row_count(Some(4 * BATCH_ROWS));
@@ -60,11 +76,14 @@ impl VerlWriter {
         Ok(Self { writer, schema, batch: Vec::new(), count: 0 })
     }
 
-    /// All rows have the same fields, so files of prompts and of episodes can be mixed.
+    /// Returns the row of a task. All rows have the same fields, so that files of prompts and of episodes can be mixed.
     fn row(sample: &Sample, tools: &[&str], index: u64) -> Value {
         let label = label(sample);
-        let for_tool =
-            |name: &str| json!({ "create_kwargs": { "row": if tools.contains(&name) { &*label } else { "" } } });
+        let for_tool = |name: &str| {
+            let label_if_offered = if tools.contains(&name) { label.as_str() } else { "" };
+            json!({ "create_kwargs": { "row": label_if_offered } })
+        };
+
         json!({
             "data_source": "case2code",
             "agent_name": if tools.is_empty() { "single_turn_agent" } else { "tool_agent" },
@@ -80,7 +99,7 @@ impl VerlWriter {
         })
     }
 
-    /// Adds a task. `tools` has the names of those that it offers.
+    /// Adds a task. `tools` has the names of the tools that the task offers to the model.
     pub fn add(&mut self, sample: &Sample, tools: &[&str]) -> anyhow::Result<()> {
         self.batch.push(Self::row(sample, tools, self.count));
         self.count += 1;
@@ -90,7 +109,11 @@ impl VerlWriter {
     fn flush(&mut self) -> anyhow::Result<()> {
         let mut decoder = ReaderBuilder::new(Arc::clone(&self.schema)).build_decoder()?;
         decoder.serialize(&std::mem::take(&mut self.batch))?;
-        Ok(decoder.flush()?.iter().try_for_each(|batch| self.writer.write(batch))?)
+
+        if let Some(columns) = decoder.flush()? {
+            self.writer.write(&columns)?;
+        }
+        Ok(())
     }
 
     /// Completes the file.

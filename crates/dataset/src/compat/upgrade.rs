@@ -1,4 +1,5 @@
-//! Gives the parts of an older release the current columns. `datasets` loads a folder only if all parts have the same.
+//! Gives the parts of an older release the current columns. The library `datasets` loads a folder only if all its parts
+//! have the same columns.
 
 use std::{
     fs::File,
@@ -7,17 +8,19 @@ use std::{
 };
 
 use anyhow::{Context, bail};
+use assemble::Format;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use records::{Rejection, Sample};
+use runtime::output_folder::numbered_files;
 use serde::{Deserialize, Serialize, Serializer, ser::Error as _};
 use serde_json::{Map, Value};
 
-use super::{
-    Format, Layout, PartWriter,
-    columns::Column,
-    read,
-    rows::{Row, UNKNOWN_ORIGIN, replace_origins},
-};
+use super::{UNKNOWN_ORIGIN, replace_origins};
+use crate::output::columns::Column;
+use crate::output::layout::Layout;
+use crate::output::parts::PartWriter;
+use crate::output::read;
+use crate::output::rows::Row;
 
 /// Rewrites the parts in `out` that have other columns than `layout`. The rows stay the same. Measurements that
 /// the older release did not make are 0. The caller must hold the lock of the folder.
@@ -36,7 +39,7 @@ pub fn upgrade_parts(out: &Path, layout: Layout) -> anyhow::Result<()> {
     upgrade::<Rejection>(out, layout)
 }
 
-/// A sample that is written with [`UNKNOWN_ORIGIN`] in place of null.
+/// A sample that is written with [`UNKNOWN_ORIGIN`] for each example whose origin is null.
 #[derive(Deserialize)]
 struct UpgradedLine(Sample);
 
@@ -55,32 +58,46 @@ impl Row for UpgradedLine {
     }
 }
 
+/// Upgrades all parts that have rows of the type `R`.
 fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
-    let names = |layout| R::columns(layout).iter().map(|column| column.name).collect::<Vec<_>>();
-    let (wanted, known) = (names(layout), names(Layout { legacy_columns: true, ..layout }));
-    let extension = if layout.format == Format::Parquet { "parquet" } else { "jsonl" };
     for folder in R::FOLDERS.iter().map(|folder| out.join(folder)) {
-        for (shard, part) in runtime::output_folder::numbered_files(&folder, &[extension])? {
-            let found = column_names(&part, layout.format).with_context(|| format!("reading {}", part.display()))?;
-            if let Some(name) = found.iter().find(|name| !known.contains(&name.as_str())) {
-                bail!("{} has the unknown column `{name}`; continue with the version that wrote it", part.display());
+        for (shard, part) in numbered_files(&folder, &[layout.extension()])? {
+            if !needs_upgrade::<R>(&part, layout)? {
+                continue;
             }
-            if found != wanted {
-                let mut writer = PartWriter::<R>::new(&folder, shard, layout)?;
-                read::rows(&part).try_for_each(|row| writer.add(row?))?;
-                writer.finish()?;
+
+            let mut writer = PartWriter::<R>::new(&folder, shard, layout)?;
+            for row in read::rows(&part) {
+                writer.add(row?)?;
             }
+            writer.finish()?;
         }
     }
     Ok(())
 }
 
+/// Whether a part has other columns than `layout`. Fails if it has a column that this release does not know.
+fn needs_upgrade<R: Row>(part: &Path, layout: Layout) -> anyhow::Result<bool> {
+    let names_in = |layout| R::columns(layout).iter().map(|column| column.name).collect::<Vec<_>>();
+    let found_names = column_names(part, layout.format).with_context(|| format!("reading {}", part.display()))?;
+
+    let known_names = names_in(Layout { legacy_columns: true, ..layout });
+    if let Some(name) = found_names.iter().find(|name| !known_names.contains(&name.as_str())) {
+        bail!("{} has the unknown column `{name}`; continue with the version that wrote it", part.display());
+    }
+
+    Ok(found_names != names_in(layout))
+}
+
+/// Returns the columns of a part in their order. For JSON Lines, these are the fields of the first line.
 fn column_names(part: &Path, format: Format) -> anyhow::Result<Vec<String>> {
     let file = File::open(part)?;
     if format == Format::Parquet {
         let reader = ParquetRecordBatchReaderBuilder::try_new(file)?;
         return Ok(reader.schema().fields().iter().map(|field| field.name().clone()).collect());
     }
-    let line = BufReader::new(file).lines().next().context("the file is empty")??;
-    Ok(serde_json::from_str::<Map<String, Value>>(&line)?.into_iter().map(|(name, _)| name).collect())
+
+    let first_line = BufReader::new(file).lines().next().context("the file is empty")??;
+    let first_row: Map<String, Value> = serde_json::from_str(&first_line)?;
+    Ok(first_row.into_iter().map(|(name, _)| name).collect())
 }

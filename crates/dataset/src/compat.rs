@@ -1,0 +1,58 @@
+//! Reads what older releases have stored. The module [`upgrade`] rewrites their parts with the current columns.
+
+pub(crate) mod upgrade;
+
+use std::path::Path;
+
+use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
+use serde_json::Value;
+
+use crate::output::columns::SAMPLES;
+
+/// Older releases did not record the origins of examples. Upgraded JSON Lines have this text in place of null, because
+/// the library `datasets` takes the types from the first part. It would refuse the origins of later parts if the first
+/// part had only null.
+pub(crate) const UNKNOWN_ORIGIN: &str = "unknown";
+
+/// Replaces [`UNKNOWN_ORIGIN`] by null in the examples of a row, so that the row can be read as a sample.
+pub(crate) fn with_null_origins(row: Value) -> Value {
+    replace_origins(row, &UNKNOWN_ORIGIN.into(), &Value::Null)
+}
+
+/// Replaces one origin by another in the examples of a row.
+fn replace_origins(mut row: Value, from: &Value, to: &Value) -> Value {
+    let Some(examples) = row.get_mut("examples").and_then(Value::as_array_mut) else { return row };
+
+    for origin in examples.iter_mut().filter_map(|example| example.get_mut("origin")) {
+        if *origin == *from {
+            origin.clone_from(to);
+        }
+    }
+    row
+}
+
+/// Infers the format version of a table from its columns. It is the version that added the newest column that the table has.
+pub(crate) fn format_of_columns(has_column: impl Fn(&str) -> bool) -> u64 {
+    let present_columns = SAMPLES.iter().filter(|column| has_column(column.name));
+    present_columns.map(|column| column.since).max().unwrap_or(0)
+}
+
+/// Version 0.2.0 did not record the split of a sample that `solve` had rejected. Such a `part` can be taken for training
+/// samples only if its output `folder` has no validation split. Otherwise this function fails.
+pub(crate) fn ensure_rejected_samples_are_for_training(part: &Path, folder: &Path) -> Result<(), Failure> {
+    let has_validation_split = ["validation", "sft/validation"].iter().any(|name| folder.join(name).exists());
+    if !has_validation_split {
+        return Ok(());
+    }
+
+    let problem = "version 0.2.0 did not record the splits of these samples";
+    let remedy = "`solve DATASET --completions SOLVED/answers` scores the saved answers again";
+    Err(Failure::Usage(format!("{}: {problem}; {remedy}", part.display())))
+}
+
+/// Whether a run has counted its contaminated functions by benchmark. Runs that began under version 2 of the rules for
+/// items, or earlier, have a weaker check for contamination and no such counts.
+pub(crate) fn counts_by_benchmark(run: &Identity) -> bool {
+    let rules_version = run.settings().get(ITEM_RULES).and_then(Value::as_u64);
+    rules_version.is_some_and(|version| version > 2)
+}

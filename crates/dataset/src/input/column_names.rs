@@ -1,0 +1,51 @@
+//! Recognises the columns of samples, also if another program has changed the spelling of their names.
+
+use std::sync::LazyLock;
+
+use records::Sample;
+use tables::{Columns, is_same};
+
+use super::splits::SPLIT;
+use crate::output::{Layout, columns::Column, rows::Row as _};
+
+/// All columns that a sample can have.
+pub(super) static SAMPLE_COLUMNS: LazyLock<Vec<Column>> =
+    LazyLock::new(|| Sample::columns(Layout { legacy_columns: true, has_difficulty: true, ..Layout::default() }));
+
+/// Returns the column of samples that has exactly this name.
+pub(super) fn sample_column(name: &str) -> Option<&'static Column> {
+    SAMPLE_COLUMNS.iter().find(|column| column.name == name)
+}
+
+/// If `name` is another spelling of a known column, such as `Function Name`, returns our spelling. Other names stay.
+pub(super) fn standard_name(name: String) -> String {
+    match respelled(&name) {
+        Some(standard) => standard.to_owned(),
+        None => name,
+    }
+}
+
+/// Gives the columns of a row their standard names. A column keeps its name if the row already has another value under the
+/// standard one.
+pub(super) fn with_standard_names(mut row: Columns) -> Columns {
+    let renames: Vec<(String, &str)> =
+        row.keys().filter_map(|name| respelled(name).map(|standard| (name.clone(), standard))).collect();
+
+    for (name, standard) in renames {
+        let would_overwrite = row.get(standard).is_some_and(|existing| *existing != row[&name]);
+        if !would_overwrite {
+            let cell = row.shift_remove(&name).unwrap_or_default();
+            row.insert(standard.to_owned(), cell);
+        }
+    }
+    row
+}
+
+/// Returns our spelling of a known column, or `None` if `name` is unknown or already has that spelling.
+fn respelled(name: &str) -> Option<&'static str> {
+    let known_names = || SAMPLE_COLUMNS.iter().map(|column| column.name).chain([SPLIT]);
+    if known_names().any(|known| known == name) {
+        return None;
+    }
+    known_names().find(|known| is_same(name, known))
+}

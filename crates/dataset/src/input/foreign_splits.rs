@@ -1,0 +1,103 @@
+//! Divides the tables of another program into training and validation. One such table may hold rows of both splits, which
+//! its column `split` marks.
+
+use std::collections::BTreeSet;
+
+use runtime::{error::Failure, output_folder::SampleFile};
+
+use super::{
+    file_rows::rows,
+    splits::{custom_split_label, is_held_out},
+};
+
+/// The warning about unknown values of `split` names at most this many.
+const MAX_NAMED_LABELS: usize = 10;
+
+/// The splits of which a file has rows.
+#[derive(Default)]
+struct SplitsInFile {
+    has_training: bool,
+    has_validation: bool,
+}
+
+/// Reads all rows, and returns one entry for each split of each file. The entries for training come first. Columns that
+/// only later rows have are added to `columns`.
+pub(super) fn divide_into_splits(
+    files: Vec<SampleFile>,
+    columns: &mut Vec<String>,
+) -> Result<Vec<SampleFile>, Failure> {
+    let mut training = Vec::new();
+    let mut validation = Vec::new();
+    let mut unknown_labels = BTreeSet::new();
+    let mut has_moved_rows = false;
+
+    for file in files {
+        let SplitsInFile { has_training, has_validation } = scan_rows(&file, columns, &mut unknown_labels)?;
+        has_moved_rows |= has_validation && !file.is_for_validation;
+
+        let has_both_splits = has_training && has_validation;
+        if has_training {
+            training.push(SampleFile { is_for_validation: false, has_both_splits, ..file.clone() });
+        }
+        if has_validation {
+            validation.push(SampleFile { is_for_validation: true, has_both_splits, ..file });
+        }
+    }
+    warn_about(unknown_labels);
+
+    // Each split has numbers of its own, so a file that has joined the validation split may repeat one.
+    if has_moved_rows {
+        renumber(&mut training);
+        renumber(&mut validation);
+    }
+
+    training.append(&mut validation);
+    Ok(training)
+}
+
+/// Finds the splits of a file's rows. On the way, it collects new column names, and values of `split` that name no known
+/// split.
+fn scan_rows(
+    file: &SampleFile,
+    columns: &mut Vec<String>,
+    unknown_labels: &mut BTreeSet<String>,
+) -> Result<SplitsInFile, Failure> {
+    let mut splits = SplitsInFile::default();
+
+    for row in rows(&file.path, None) {
+        let (_number, row) = row?;
+        if file.is_for_validation || is_held_out(&row) {
+            splits.has_validation = true;
+        } else {
+            splits.has_training = true;
+            unknown_labels.extend(custom_split_label(&row).map(str::to_owned));
+        }
+
+        for name in row.keys() {
+            if !columns.contains(name) {
+                columns.push(name.clone());
+            }
+        }
+    }
+
+    // A file without rows stays in the split that it had.
+    if !splits.has_training && !splits.has_validation {
+        return Ok(SplitsInFile { has_training: !file.is_for_validation, has_validation: file.is_for_validation });
+    }
+    Ok(splits)
+}
+
+fn warn_about(unknown_labels: BTreeSet<String>) {
+    if unknown_labels.is_empty() {
+        return;
+    }
+
+    let labels: Vec<_> = unknown_labels.into_iter().take(MAX_NAMED_LABELS).collect();
+    tracing::warn!(?labels, "rows with these values of `split` count as training rows; `meta.split` keeps the value");
+}
+
+fn renumber(files: &mut [SampleFile]) {
+    for (number, file) in (0..).zip(files) {
+        file.number = number;
+    }
+}

@@ -1,0 +1,127 @@
+//! Makes the samples of one item, and applies the objection of a [`Screen`] to it.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use assemble::{Assembler, assemble};
+use records::{
+    ExecutedFunction, Function, Generation, ItemOutcome, Rejection, Sample, WriteMethod,
+    reason::{Reason, StageName},
+};
+use runtime::failpoint;
+
+use super::{Screen, Screened, summary::ShardSummary};
+use crate::output::review_counts::ReviewCounts;
+
+/// An item with the rows that it gets in the dataset.
+pub(super) struct AssembledItem {
+    /// The outcome of the item, as JSON.
+    pub record: String,
+    /// `None` if the item was rejected before its function was executed.
+    pub function: Option<Function>,
+    /// What the item adds to the counts of its shard. A rejection is not included, because it is counted when it is written.
+    pub counts: ShardSummary,
+    /// The samples of the item, or its rejection.
+    pub rows: Result<Vec<Sample>, Box<Rejection>>,
+}
+
+impl AssembledItem {
+    /// Assembles the outcome in `record`. Fails if the record is no outcome.
+    pub fn of(record: String, assembler: &Assembler) -> serde_json::Result<Self> {
+        let executed = match ItemOutcome::read(&record)? {
+            ItemOutcome::Executed(executed) => executed,
+            ItemOutcome::Rejected(rejection) => {
+                return Ok(Self { record, function: None, counts: ShardSummary::default(), rows: Err(rejection) });
+            }
+        };
+
+        let function = executed.function.clone();
+        let mut counts = counts_of_execution(&executed);
+        let rows = assemble_or_reject(*executed, assembler);
+        if let Ok(samples) = &rows {
+            count_as_accepted(&mut counts, samples);
+        }
+
+        Ok(Self { record, function: Some(function), counts, rows })
+    }
+
+    /// Shows an executed function to the screen. If the screen objects, returns the item that takes this one's place.
+    /// `index` is the position of the item in its shard.
+    pub fn apply_screen(self, index: usize, assembler: &Assembler, screen: &mut impl Screen) -> anyhow::Result<Self> {
+        let Some(function) = &self.function else { return Ok(self) };
+
+        let is_collected = function.lineage.is_none();
+        let screened = Screened {
+            index,
+            program: function.program(),
+            is_accepted: self.rows.is_ok(),
+            is_reviewed: self.counts.review.reviewed > 0,
+            is_mended: self.counts.review.mended > 0 && is_collected,
+        };
+        let Some((reason, detail)) = screen.objection(screened)? else { return Ok(self) };
+
+        // Assembling has consumed the executed function, so it is read from the record again.
+        let ItemOutcome::Executed(executed) = ItemOutcome::read(&self.record)? else { return Ok(self) };
+        let replacement = Self::of(record_after_objection(*executed, reason, detail)?, assembler)?;
+        Ok(Self { function: self.function, ..replacement })
+    }
+}
+
+/// Makes the samples of a function. A panic rejects only this function. If it ended the run, the same panic would end
+/// every restart too.
+pub(crate) fn assemble_or_reject(
+    executed: ExecutedFunction,
+    assembler: &Assembler,
+) -> Result<Vec<Sample>, Box<Rejection>> {
+    let function = executed.collected().clone();
+    let assembled = catch_unwind(AssertUnwindSafe(|| {
+        failpoint::panic_at(&function.id);
+        assemble(executed, assembler)
+    }));
+
+    assembled.unwrap_or_else(|_panic| {
+        let rejection = Rejection::of(&function, Reason::Poison, "making its samples failed with an internal error");
+        Err(Box::new(Rejection { stage: StageName::Assemble, ..rejection }))
+    })
+}
+
+/// Returns the new record of a function to which a screen objects. A mended function gives way to its original. Any other
+/// function is rejected.
+fn record_after_objection(executed: ExecutedFunction, reason: Reason, detail: String) -> serde_json::Result<String> {
+    if executed.original.is_some() {
+        return serde_json::to_string(&executed.unmended(format!("{reason}: {detail}")));
+    }
+    serde_json::to_string(&Rejection { stage: StageName::Assemble, ..Rejection::of(&executed, reason, detail) })
+}
+
+/// Returns the counts that an executed function has whether or not it becomes a sample.
+fn counts_of_execution(executed: &ExecutedFunction) -> ShardSummary {
+    let Generation { prompt_tokens, completion_tokens, ref method, .. } = executed.generation;
+    let review = executed.review.as_deref().map(ReviewCounts::from).unwrap_or_default();
+    let mut counts = ShardSummary { prompt_tokens, completion_tokens, review, ..ShardSummary::default() };
+
+    // A function that the model has declined runs with built-in inputs too, but a model has seen it.
+    if method.write == WriteMethod::Builtin && review.rejected == 0 {
+        counts.without_model = 1;
+    }
+
+    // `made_by` exists to show workers with different settings. Repairs use a prompt of their own, so they are left out.
+    if method.write != WriteMethod::Repaired {
+        counts.made_by.insert(describe_maker(executed), 1);
+    }
+    counts
+}
+
+fn count_as_accepted(counts: &mut ShardSummary, samples: &[Sample]) {
+    counts.items = 1;
+    counts.accepted = 1;
+    counts.samples = samples.len() as u64;
+    counts.review.mended = samples.iter().any(|sample| sample.traits.mended).into();
+    counts.review.accepted_unreviewed = (counts.review.reviewed == 0).into();
+}
+
+/// Names the model, the prompt and the Python version with which a function was executed.
+fn describe_maker(executed: &ExecutedFunction) -> String {
+    let Generation { model, prompt, prompt_sha256, .. } = &executed.generation;
+    let hash = prompt_sha256.get(..8).unwrap_or_default();
+    format!("model {model}, prompt {prompt} {hash}, Python {}", executed.sandbox.python)
+}
