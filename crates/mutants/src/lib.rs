@@ -1,5 +1,5 @@
-//! Makes mutants of a function: copies that differ from it in one small place. Inputs that lead to another result in a
-//! mutant show that they determine this place.
+//! Makes mutants of a function: copies that differ from it in one small place. An input *kills* a mutant if the
+//! mutant has another result for it. That shows that the input determines this place.
 //!
 //! The mutation operators follow the *sufficient* set of Offutt et al. (1996), with the three replacements of each
 //! comparison that Kaminski, Ammann and Offutt (2011) found to be enough, the deletion of statements by Deng, Offutt and
@@ -8,30 +8,23 @@
 //! it. Untch, Offutt and Harrold (1993) call this a mutant schema.
 
 mod calls;
+mod choice;
+mod compat;
 mod operators;
 mod optional;
 mod patterns;
 mod repeats;
+mod schema;
 mod sites;
 mod state;
 mod texts;
 
-use std::collections::{HashMap, HashSet};
-
 use basics::random::Random;
-use python::{
-    Module,
-    presentation::syntax::{Nodes, function},
-    with_module,
-};
-use records::{Mutant, MutantKind};
-use ruff_source_file::LineRanges;
-use ruff_text_size::{Ranged, TextRange};
+use python::{presentation::syntax::function, with_module};
+use records::Mutant;
 
-use self::{
-    operators::find_sites,
-    sites::{Level, Site, Wrap},
-};
+pub use self::compat::classified;
+use self::{choice::choose, operators::find_sites, schema::with_all_mutants};
 
 /// The mutants of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,141 +37,37 @@ pub struct Mutants {
     pub program: String,
     /// What each mutant changes.
     pub changes: Vec<Mutant>,
-    /// Whether a call may change what later calls see. Even if not, the mutants of tables and defaults take effect only
-    /// when the program is defined.
+    /// Whether a call may change what later calls see. Even without such state, the mutants of global constants and of
+    /// defaults take effect only when the program is defined.
     pub has_state: bool,
 }
-
-/// Of `max` mutants, tables and classes get one in this many, and more only if the functions leave room.
-const MAX_SHARE_OF_CONSTANTS: usize = 4;
 
 /// Makes at most `max` mutants of a program. If there are more, `random` chooses. Returns `None` if there are none, or
 /// if no top-level function is called `name`.
 pub fn mutants_of(program: &str, name: &str, max: usize, random: &mut Random) -> Option<Mutants> {
-    let made = with_module(program, |module| {
+    let mutants = with_module(program, |module| {
         function(module, name)?;
-        let (sites, wraps) = find_sites(module);
-        let mut sites = choose(module, sites, max, random);
+
+        let (all_sites, wraps) = find_sites(module);
+        let mut sites = choose(module, all_sites, max, random);
+        if sites.is_empty() {
+            return None;
+        }
         sites.sort_by_key(|site| (site.whole.start(), site.whole.end(), site.edit.start()));
-        (!sites.is_empty()).then(|| Mutants {
+
+        Some(Mutants {
             changes: sites.iter().map(|site| site.describe(module)).collect(),
             program: with_all_mutants(module.source, &sites, wraps),
             has_state: state::has_state(module),
         })
     });
-    made.ok().flatten()
-}
-
-/// Finds kind and offset of the mutants that an older release has recorded without them. A mutant that is no longer
-/// made stays unknown, and gets the offset at which the code of its line starts.
-pub fn classified(program: &str, mutants: &[Mutant]) -> Vec<Mutant> {
-    if mutants.iter().all(|it| it.kind != MutantKind::Unknown) {
-        return mutants.to_vec();
-    }
-    let found = with_module(program, |module| {
-        let all = find_sites(module).0.into_iter().map(|site| site.describe(module));
-        let known: HashMap<_, _> = all.map(|it| ((it.line, it.code.clone()), it)).collect();
-        let classify = |old: &Mutant| {
-            known.get(&(old.line, old.code.clone())).cloned().unwrap_or_else(|| {
-                let mut starts =
-                    module.tokens.iter().filter(|it| !program[it.range()].trim().is_empty()).map(Ranged::start);
-                Mutant {
-                    offset: starts.find(|it| module.line(*it) >= old.line).unwrap_or_default().into(),
-                    ..old.clone()
-                }
-            })
-        };
-        mutants.iter().map(classify).collect()
-    });
-    found.unwrap_or_else(|_| mutants.to_vec())
-}
-
-/// Keeps one mutant of each statement first, then conditions, then the others.
-fn choose(module: &Module, mut sites: Vec<Site>, max: usize, random: &mut Random) -> Vec<Site> {
-    let mut edits = HashSet::new();
-    sites.retain(|it| {
-        module.source[it.edit] != it.replacement && edits.insert((it.edit, it.replacement.clone(), it.others.len()))
-    });
-    for last in 1..sites.len() {
-        sites.swap(last, random.below(last + 1));
-    }
-    sites.sort_by_key(|site| site.kind != MutantKind::Condition);
-    let functions: Vec<_> = module.statements.iter().filter_map(|it| it.node.as_function_def_stmt()).collect();
-    let statements = Nodes::of_module(module).statements;
-    let (mut seen, mut outside, mut ranked) = (HashSet::new(), 0, Vec::new());
-    for site in sites {
-        let is_outside = !functions.iter().any(|it| it.range().contains_range(site.whole));
-        outside += usize::from(is_outside);
-        let rank = match (is_outside, seen.insert(statements.partition_point(|it| it.start() <= site.edit.start()))) {
-            (false, true) => 0,
-            (false, false) if site.kind == MutantKind::Condition => 1,
-            (true, _) if outside <= max / MAX_SHARE_OF_CONSTANTS => 2,
-            (false, false) => 3,
-            (true, _) => 4,
-        };
-        ranked.push((rank, site));
-    }
-    ranked.sort_by_key(|(rank, _)| *rank);
-    ranked.into_iter().take(max).map(|(_, site)| site).collect()
-}
-
-fn with_all_mutants(source: &str, sites: &[Site], mut wraps: Vec<Wrap>) -> String {
-    let counted: Vec<TextRange> =
-        wraps.iter().filter(|wrap| wrap.level == Level::Expression).map(|wrap| wrap.range).collect();
-    for (number, site) in sites.iter().enumerate().flat_map(|(number, it)| it.places().map(move |it| (number, it))) {
-        let mut mutated = site.mutated(source);
-        // The copy lacks the counters of the original, and may be recursive.
-        if counted.iter().any(|range| site.whole.contains_range(*range)) {
-            mutated = if site.is_statement {
-                format!("_steps_.__next__(); {mutated}")
-            } else {
-                format!("_steps_.__next__() and ({mutated})")
-            };
-        }
-        if !site.is_statement {
-            let before = format!("(({mutated}) if _mutant_ == {number} else (");
-            wraps.push(Wrap { range: site.whole, level: Level::Expression, before, after: "))" });
-            continue;
-        }
-        let line_break = wraps.iter().find(|wrap| wrap.level == Level::Line && wrap.range == site.whole);
-        let before = &source[TextRange::new(source.line_start(site.whole.start()), site.whole.start())];
-        let indent = line_break.map_or(before, |wrap| wrap.before.trim_start_matches('\n'));
-        let choice = format!("if _mutant_ == {number}: {mutated}\n{indent}else: ");
-        match wraps.iter_mut().find(|wrap| wrap.level == Level::Statement && wrap.range == site.whole) {
-            // Another mutant of the same statement: `if …: …` newline `elif …: …` newline `else: `.
-            Some(wrap) => {
-                wrap.before.truncate(wrap.before.len() - "else: ".len());
-                wrap.before.push_str(&format!("el{choice}"));
-            }
-            None => wraps.push(Wrap { range: site.whole, level: Level::Statement, before: choice, after: "" }),
-        }
-    }
-    wraps.sort_by_key(|wrap| (wrap.range.start(), std::cmp::Reverse(wrap.range.end()), wrap.level));
-    let (mut text, mut at) = (String::with_capacity(4 * source.len()), 0);
-    let mut open: Vec<&Wrap> = Vec::new();
-    let mut copy_until = |text: &mut String, end: usize| {
-        text.push_str(&source[at..end]);
-        at = end;
-    };
-    for wrap in &wraps {
-        while let Some(inner) = open.pop_if(|inner| inner.range.end() <= wrap.range.start()) {
-            copy_until(&mut text, inner.range.end().to_usize());
-            text.push_str(inner.after);
-        }
-        copy_until(&mut text, wrap.range.start().to_usize());
-        text.push_str(&wrap.before);
-        open.push(wrap);
-    }
-    while let Some(inner) = open.pop() {
-        copy_until(&mut text, inner.range.end().to_usize());
-        text.push_str(inner.after);
-    }
-    copy_until(&mut text, source.len());
-    text
+    mutants.ok().flatten()
 }
 
 #[cfg(test)]
 mod tests {
+    use records::MutantKind;
+
     use super::*;
 
     fn mutants(program: &str, max: usize) -> Mutants {
@@ -189,16 +78,16 @@ mod tests {
     fn helpers_texts_and_library_calls_have_mutants() {
         let program = "def g(s):\n    return s.splitlines()\ndef f(s):\n    s = s.strip('ab')\n    \
                        b = s.encode('utf-8') + b'!'\n    s = max(g(s), key=len)\n    return f'{s:>4}'\n";
-        let all = mutants(program, 99).changes.into_iter().map(|it| it.code).collect::<Vec<_>>().join("\n");
+        let all = mutants(program, 99).changes.into_iter().map(|mutant| mutant.code).collect::<Vec<_>>().join("\n");
         for wanted in ["return [s]", "s.lstrip('ab')", "s.strip('a')", "XX!XX", "max(g(s), )", "min(", "f'{s:}'"] {
             assert!(all.contains(wanted), "{wanted} in {all}");
         }
         assert!(!all.contains("XXutf") && !all.contains(" - "), "{all}");
-        assert_eq!(mutants(program, 5).changes.iter().map(|it| it.line).collect::<Vec<_>>(), [2, 4, 5, 6, 7]);
+        assert_eq!(mutants(program, 5).changes.iter().map(|mutant| mutant.line).collect::<Vec<_>>(), [2, 4, 5, 6, 7]);
     }
 
     fn codes(program: &str) -> Vec<String> {
-        mutants(program, 99).changes.into_iter().map(|it| it.code).collect()
+        mutants(program, 99).changes.into_iter().map(|mutant| mutant.code).collect()
     }
 
     #[test]
@@ -206,22 +95,27 @@ mod tests {
         let program = "def g(a):\n    return a\ndef f(a):\n    return g(a) if a > 'x' else 1\n";
         let made = mutants(program, 99).changes;
         for kind in [MutantKind::DroppedCall("g".into()), MutantKind::Text("x".into()), MutantKind::Comparison] {
-            assert!(made.iter().any(|it| it.kind == kind), "{kind:?}");
+            assert!(made.iter().any(|mutant| mutant.kind == kind), "{kind:?}");
         }
         let old = |line, code: &str| Mutant { line, code: code.into(), ..Mutant::default() };
-        assert_eq!(classified(program, &made.iter().map(|it| old(it.line, &it.code)).collect::<Vec<_>>()), made);
+        assert_eq!(
+            classified(program, &made.iter().map(|mutant| old(mutant.line, &mutant.code)).collect::<Vec<_>>()),
+            made
+        );
         let gone = classified(program, &[old(2, "return ~a"), old(99, "")]);
         assert_eq!(gone, [Mutant { offset: 14, ..old(2, "return ~a") }, old(99, "")]);
     }
 
     #[test]
     fn a_repeated_call_is_dropped_everywhere() {
-        let has = |body: &str, code: &str| codes(&format!("def f(a, b):\n    {body}\n")).iter().any(|it| it == code);
+        let has = |body: &str, code: &str| {
+            codes(&format!("def f(a, b):\n    {body}\n")).iter().any(|mutated| mutated == code)
+        };
         assert!(has("return a.lower() == b.lower()", "return a == b"));
         assert!(has("c = abs(a)\n    return c < abs(b)", "c = a\n    return c < b"));
         assert!(!has("if b: a = abs(a)\n    return abs(b)", "if b: a = a\n    return b"), "in different branches");
         let made = mutants("def f(a, b):\n    return a.lower() == b.lower()\n", 99);
-        let number = made.changes.iter().position(|it| it.code == "return a == b").expect("the mutant");
+        let number = made.changes.iter().position(|mutant| mutant.code == "return a == b").expect("the mutant");
         assert_eq!(made.program.matches(&format!("if _mutant_ == {number} ")).count(), 2, "{}", made.program);
     }
 
@@ -266,7 +160,8 @@ mod tests {
         let source = "def f(a, b=2):\n    '''Doc.'''\n    total = 0\n    while a > 0 and b:\n        total += a  # sum\n        \
                       a -= 1\n    if not total: raise ValueError('none')\n    return [x for x in range(total) if x != abs(b)]\n";
         let made = mutants_of(source, "f", usize::MAX, &mut Random::new(0, "")).expect("a function");
-        let lines: Vec<String> = made.changes.iter().map(|it| format!("{}: {}", it.line, it.code)).collect();
+        let lines: Vec<String> =
+            made.changes.iter().map(|mutant| format!("{}: {}", mutant.line, mutant.code)).collect();
         let expected = [
             "1: def f(a, b=3):",
             "1: def f(a, b=1):",
@@ -308,11 +203,13 @@ mod tests {
         assert_eq!(few.changes.len(), 5);
         let made =
             mutants_of("def f(a):\n    return len(a) == 0\n", "f", 99, &mut Random::new(0, "")).expect("a function");
-        let with_zero = made.changes.iter().filter(|it| it.code.ends_with("= 0")).map(|it| it.code.as_str());
+        let with_zero =
+            made.changes.iter().filter(|mutant| mutant.code.ends_with("= 0")).map(|mutant| mutant.code.as_str());
         assert_eq!(with_zero.collect::<Vec<_>>(), ["return len(a) != 0"], "`<=` would be the same as `==`");
         let table = "SIZES = {'s': 1, 'm': 2}\n\ndef f(a):\n    return SIZES[a]\n";
         let made = mutants_of(table, "f", 99, &mut Random::new(0, "")).expect("a function");
-        let lines: Vec<String> = made.changes.iter().map(|it| format!("{}: {}", it.line, it.code)).collect();
+        let lines: Vec<String> =
+            made.changes.iter().map(|mutant| format!("{}: {}", mutant.line, mutant.code)).collect();
         assert_eq!(lines.len(), 7);
         assert!(lines.contains(&"1: SIZES = {'s': 2, 'm': 2}".to_owned()), "{lines:?}");
     }

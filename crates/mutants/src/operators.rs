@@ -17,11 +17,12 @@ use python::{
 
 use crate::{
     optional::may_be_none_or_empty,
-    sites::{Level, Site, SiteFinder, Wrap},
+    sites::{Site, SiteFinder, Wrap, WrapLevel},
     texts::is_sequence,
 };
 
-/// Finds all places of a program, and the code to insert around them.
+/// Finds all sites at which a mutant can differ from the program. Also returns the wraps that insert step counters and
+/// line breaks.
 pub fn find_sites(module: &Module) -> (Vec<Site>, Vec<Wrap>) {
     let mut finder = SiteFinder::new(module);
     module.statements.iter().for_each(|statement| finder.visit_stmt(statement.node));
@@ -38,40 +39,48 @@ impl SiteFinder<'_, '_> {
         }
     }
 
+    /// Adds a mutant that replaces the part `edit` of a statement. Statements outside of functions get none.
     fn change_statement(&mut self, statement: &Stmt, edit: TextRange, replacement: &str) {
-        if self.assigned.is_some() {
-            let kind = if edit == statement.range() { Kind::Statement } else { Kind::Operator };
-            self.sites
-                .push(Site { is_statement: true, ..Site::new(kind, statement.range(), edit, replacement.to_owned()) });
+        let is_in_function = self.assigned.is_some();
+        if !is_in_function {
+            return;
         }
+
+        let kind = if edit == statement.range() { Kind::Statement } else { Kind::Operator };
+        let site = Site::new(kind, statement.range(), edit, replacement.to_owned());
+        self.sites.push(Site { is_statement: true, ..site });
     }
 
-    /// Deletes the statement, unless every input would fail then. Changes a `return` that has to stay.
+    /// Adds a mutant without the statement, unless every input would fail then. A `return` of `None` returns `True`
+    /// instead, because the function may return `None` without it too.
     fn delete(&mut self, statement: &Stmt) {
         match statement {
-            Stmt::Return(it) => match it.value.as_deref() {
-                None => return self.change_statement(statement, statement.range(), "return True"),
-                Some(value) if value.is_none_literal_expr() => return self.replace(Kind::Statement, value, "True"),
-                // It is negated. To a caller that tests it, `None` is the same as `False`.
-                Some(Expr::BooleanLiteral(_)) => return,
-                Some(_) => {}
+            Stmt::Return(exit) => match exit.value.as_deref() {
+                None => self.change_statement(statement, statement.range(), "return True"),
+                Some(value @ Expr::NoneLiteral(_)) => self.replace(Kind::Statement, value, "True"),
+                // Another mutant negates the value. To a caller that tests it, `None` would be the same as `False`.
+                Some(Expr::BooleanLiteral(_)) => {}
+                Some(_) => self.change_statement(statement, statement.range(), "pass"),
             },
-            Stmt::Assign(it) => {
-                let parts = it.targets.iter().flat_map(|it| Nodes::of_expression(it).expressions);
-                let mut names = parts.filter_map(Expr::as_name_expr).filter(|it| it.ctx.is_store());
-                if names.any(|name| !self.assigned.iter().flatten().any(|it| name.id == *it)) {
-                    return;
-                }
-            }
-            Stmt::Raise(_)
+            Stmt::Assign(assign) if self.defines_new_variable(assign) => {}
+            Stmt::Assign(_)
+            | Stmt::Raise(_)
             | Stmt::AugAssign(_)
             | Stmt::Expr(_)
             | Stmt::Delete(_)
             | Stmt::Break(_)
-            | Stmt::Continue(_) => {}
-            _ => return,
+            | Stmt::Continue(_) => {
+                self.change_statement(statement, statement.range(), "pass");
+            }
+            _ => {}
         }
-        self.change_statement(statement, statement.range(), "pass");
+    }
+
+    /// Whether the assignment sets a variable that has no value yet.
+    fn defines_new_variable(&self, assign: &ast::StmtAssign) -> bool {
+        let has_value = |name: &ast::ExprName| self.assigned.iter().flatten().any(|assigned| name.id == *assigned);
+        let parts = assign.targets.iter().flat_map(|target| Nodes::of_expression(target).expressions);
+        parts.filter_map(Expr::as_name_expr).any(|name| name.ctx.is_store() && !has_value(name))
     }
 
     /// Whether the expression is a text or a list, or a variable that is assigned one.
@@ -81,34 +90,142 @@ impl SiteFinder<'_, '_> {
             || assigned.any(|(name, value)| variable(expression) == Some(name) && is_sequence(value))
     }
 
+    /// Adds the mutants of a binary operation. One on numbers gets another operator. One that joins or repeats
+    /// sequences is replaced by an operand.
     fn change_operation(&mut self, whole: &Expr, operation: &ast::ExprBinOp) {
-        let (operands, source) = ([&*operation.left, &*operation.right], self.module.source);
-        if operands.iter().any(|it| self.holds_sequence(it)) {
-            for kept in operands {
-                if operation.op == Operator::Add || (operation.op == Operator::Mult && self.holds_sequence(kept)) {
+        let source = self.module.source;
+        let left = &*operation.left;
+        let right = &*operation.right;
+
+        if self.holds_sequence(left) || self.holds_sequence(right) {
+            for kept in [left, right] {
+                let is_repeated = operation.op == Operator::Mult && self.holds_sequence(kept);
+                if operation.op == Operator::Add || is_repeated {
                     self.replace(Kind::Operator, whole, format!("({})", &source[kept.range()]));
                 }
             }
-        } else if let Some(other) = other_operator(operation.op).filter(|_| first_name(operands[1]) != "re") {
-            self.add(Kind::Operator, whole, self.operator_between(operands[0], operands[1]), other);
+            return;
+        }
+
+        // In `re.I | re.M`, each flag has a mutant of its own.
+        if let Some(other) = other_operator(operation.op)
+            && first_name(right) != "re"
+        {
+            self.add(Kind::Operator, whole, self.operator_between(left, right), other);
         }
     }
 
+    /// Adds the mutants of a slice: each part is left out, and a bound that is a variable grows by one.
     fn change_subscript(&mut self, whole: &Expr, item: &ast::ExprSubscript) {
         self.fixed_texts.push(item.slice.range());
         let Expr::Slice(slice) = &*item.slice else { return };
         let source = self.module.source;
-        let parts = [&slice.lower, &slice.upper, &slice.step].map(|it| it.as_deref());
-        // A number has mutants of its own.
-        for part in parts.into_iter().flatten().filter(|it| !it.is_number_literal_expr()) {
-            self.add(Kind::Operator, whole, part.range(), "None");
+
+        for part in [&slice.lower, &slice.upper, &slice.step].into_iter().flatten() {
+            // A number has mutants of its own.
+            if !part.is_number_literal_expr() {
+                self.add(Kind::Operator, whole, part.range(), "None");
+            }
         }
-        for bound in parts[..2].iter().flatten().filter(|it| it.is_name_expr()) {
-            self.add(Kind::Operator, whole, bound.range(), format!("{} + 1", &source[bound.range()]));
+        for bound in [&slice.lower, &slice.upper].into_iter().flatten() {
+            if bound.is_name_expr() {
+                self.add(Kind::Operator, whole, bound.range(), format!("{} + 1", &source[bound.range()]));
+            }
         }
     }
 
-    /// The operator between two expressions, without parentheses around them.
+    /// Adds mutants with other operators for each link of a comparison such as `a < b <= c`.
+    fn change_comparison(&mut self, whole: &Expr, compare: &ast::ExprCompare) {
+        let mut left = &*compare.left;
+        for (operator, right) in compare.ops.iter().zip(&compare.comparators) {
+            let edit = self.operator_between(left, right);
+            for other in other_comparisons(*operator, left, right) {
+                self.add(Kind::Comparison, whole, edit, other.as_str());
+            }
+            left = right;
+        }
+    }
+
+    /// Makes a number larger by one. An integer also gets a mutant that is smaller by one.
+    fn change_number(&mut self, literal: &Expr, number: &Number) {
+        match number {
+            Number::Int(value) => {
+                if let Some(value) = value.as_i64() {
+                    self.replace(Kind::Constant, literal, value.saturating_add(1).to_string());
+                    self.replace(Kind::Constant, literal, value.saturating_sub(1).to_string());
+                }
+            }
+            Number::Float(value) => self.replace(Kind::Constant, literal, format!("{:?}", value + 1.0)),
+            Number::Complex { .. } => {}
+        }
+    }
+
+    /// Drops a `not`, and a minus before anything but a number.
+    fn drop_unary_operator(&mut self, whole: &Expr, operation: &ast::ExprUnaryOp) {
+        let negates_variable = operation.op == UnaryOp::USub && !operation.operand.is_number_literal_expr();
+        if operation.op == UnaryOp::Not || negates_variable {
+            let operand = self.module.source[operation.operand.range()].to_owned();
+            self.replace(Kind::Operator, whole, operand);
+        }
+    }
+
+    /// Whether the attribute is a flag of regular expressions, such as `re.I`.
+    fn is_pattern_flag(&self, attribute: &ast::ExprAttribute) -> bool {
+        matches!(&*attribute.attr, "I" | "IGNORECASE" | "M" | "MULTILINE" | "S" | "DOTALL")
+            && attribute.ctx.is_load()
+            && self.is_import(&attribute.value)
+    }
+
+    /// Gives an assignment such as `a += b` another operator.
+    fn change_augmented_assignment(&mut self, statement: &Stmt, assign: &ast::StmtAugAssign) {
+        let edit = self.operator_between(&assign.target, &assign.value);
+        if self.holds_sequence(&assign.target) || self.holds_sequence(&assign.value) {
+            self.change_statement(statement, edit, "=");
+        } else if let Some(other) = other_operator(assign.op) {
+            self.change_statement(statement, edit, &format!("{other}="));
+        }
+    }
+
+    /// Counts the turns of a `for` loop, and adds a mutant in which the loop ends after its first turn.
+    fn change_for(&mut self, for_loop: &ast::StmtFor) {
+        self.count_turns(&for_loop.iter);
+
+        let only_first = format!("dict(zip([0], ({}))).values()", &self.module.source[for_loop.iter.range()]);
+        self.replace(Kind::Statement, &for_loop.iter, only_first);
+    }
+
+    fn visit_while(&mut self, while_loop: &ast::StmtWhile) {
+        self.force(&while_loop.test);
+        self.count_steps(while_loop.test.range(), "_steps_.__next__() and (", ")");
+
+        let sites_before = self.sites.len();
+        self.visit_expr(&while_loop.test);
+        // Most loops count up to a limit one by one. For them, `!=` is the same as `<`.
+        let sites_in_test = self.sites.split_off(sites_before);
+        self.sites.extend(sites_in_test.into_iter().filter(|site| site.replacement != "!="));
+
+        self.visit_body(&while_loop.body);
+        self.visit_body(&while_loop.orelse);
+    }
+
+    /// Visits a function with its own variables, and restores those of the enclosing scope afterwards.
+    fn visit_function(&mut self, function: &ast::StmtFunctionDef) {
+        self.visit_parameters(&function.parameters);
+
+        let parameters = function.parameters.iter().map(|parameter| parameter.name().to_string()).collect();
+        let optional =
+            function.parameters.iter_non_variadic_params().filter(|parameter| may_be_none_or_empty(parameter));
+        let optional_names = optional.map(|parameter| parameter.name().to_string()).collect();
+        let outer_assigned = self.assigned.replace(parameters);
+        let outer_optional = std::mem::replace(&mut self.optional, optional_names);
+
+        self.visit_body(&function.body);
+
+        self.assigned = outer_assigned;
+        self.optional = outer_optional;
+    }
+
+    /// Returns the range of the operator between two expressions. Parentheses around the expressions are not part of it.
     fn operator_between(&self, left: &Expr, right: &Expr) -> TextRange {
         let tokens = self.module.tokens.in_range(TextRange::new(left.end(), right.start())).iter();
         let is_operator = |kind: TokenKind| !kind.is_trivia() && !matches!(kind, TokenKind::Lpar | TokenKind::Rpar);
@@ -119,34 +236,36 @@ impl SiteFinder<'_, '_> {
     /// Puts each statement of a block on a line of its own, because only there can an `if` choose its mutant.
     fn break_lines(&mut self, body: &[Stmt]) {
         let Some(first) = body.first() else { return };
-        let (start, mut indent) = self.logical_line(first);
-        indent += if start == first.start() { "" } else { " " };
+        let line_start = self.logical_line_start(first);
+        let source = self.module.source;
+        let mut indent = source[TextRange::new(source.line_start(line_start), line_start)].to_owned();
+        // A block that shares the line of its header, as in `if a: return`, needs a deeper indentation than the header.
+        if line_start != first.start() {
+            indent.push(' ');
+        }
+
         for statement in body {
-            if self.logical_line(statement).0 != statement.start() {
-                self.wraps.push(Wrap {
-                    range: statement.range(),
-                    level: Level::Line,
-                    before: format!("\n{indent}"),
-                    after: "",
-                });
+            if self.logical_line_start(statement) != statement.start() {
+                let before = format!("\n{indent}");
+                self.wraps.push(Wrap { range: statement.range(), level: WrapLevel::Line, before, after: "" });
             }
         }
     }
 
-    /// Where the logical line with this statement starts, and its indentation.
-    fn logical_line(&self, statement: &Stmt) -> (TextSize, String) {
-        let Module { source, tokens, .. } = self.module;
-        let before = tokens.before(statement.start()).iter().rev();
-        let own =
-            before.take_while(|it| !matches!(it.kind(), TokenKind::Newline | TokenKind::Indent | TokenKind::Dedent));
-        let start = own.filter(|it| !it.kind().is_trivia()).last().map_or(statement.start(), Ranged::start);
-        (start, source[TextRange::new(source.line_start(start), start)].to_owned())
+    /// Returns where the code of the logical line with this statement starts.
+    fn logical_line_start(&self, statement: &Stmt) -> TextSize {
+        let ends_line = |kind| matches!(kind, TokenKind::Newline | TokenKind::Indent | TokenKind::Dedent);
+        let tokens_backwards = self.module.tokens.before(statement.start()).iter().rev();
+        let same_line = tokens_backwards.take_while(|token| !ends_line(token.kind()));
+        same_line.filter(|token| !token.kind().is_trivia()).last().map_or(statement.start(), Ranged::start)
     }
 
+    /// Wraps an expression in code that takes steps from `_steps_`, so that an endless mutant ends.
     fn count_steps(&mut self, range: TextRange, before: &str, after: &'static str) {
-        self.wraps.push(Wrap { range, level: Level::Expression, before: before.to_owned(), after });
+        self.wraps.push(Wrap { range, level: WrapLevel::Expression, before: before.to_owned(), after });
     }
 
+    /// Makes each turn of a loop over `iterable` take a step.
     fn count_turns(&mut self, iterable: &Expr) {
         self.count_steps(iterable.range(), "_compress_((", "), _steps_)");
     }
@@ -156,21 +275,25 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
     fn visit_body(&mut self, body: &'a [Stmt]) {
         self.drop_repeats();
         self.break_lines(body);
-        let (count, assigned) = (self.sites.len(), self.assigned.clone());
+        let sites_before = self.sites.len();
+        let assigned_before = self.assigned.clone();
+
         for (index, statement) in body.iter().enumerate() {
             // An assignment directly before `raise` usually builds the message.
-            if !(statement.is_assign_stmt() && body.get(index + 1).is_some_and(Stmt::is_raise_stmt)) {
+            let builds_message = statement.is_assign_stmt() && body.get(index + 1).is_some_and(Stmt::is_raise_stmt);
+            if !builds_message {
                 self.visit_stmt(statement);
             }
         }
         self.drop_repeats();
-        // Reached sites serve as coverage, so each branch needs one, unless it only writes messages.
-        if self.sites.len() == count
-            && let Some(first) = body.iter().find(|it| it.is_pass_stmt() || it.is_assign_stmt())
+
+        // The sites that a call reaches serve as its coverage. So each block needs a site, unless it only writes messages.
+        if self.sites.len() == sites_before
+            && let Some(first) = body.iter().find(|statement| statement.is_pass_stmt() || statement.is_assign_stmt())
         {
             self.change_statement(first, first.range(), if first.is_pass_stmt() { "raise" } else { "pass" });
         }
-        self.assigned = assigned;
+        self.assigned = assigned_before;
     }
 
     fn visit_stmt(&mut self, statement: &'a Stmt) {
@@ -178,112 +301,62 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
         if is_remark(statement) || is_metadata || statement.is_type_alias_stmt() {
             return;
         }
+
         self.delete(statement);
         match statement {
-            // The wording of messages is not worth an example.
-            Stmt::Raise(_) => return,
+            // The wording of a message is not worth an example, so the messages of `raise` and `assert` are not visited.
+            Stmt::Raise(_) => {}
             Stmt::Assert(assert) => {
                 self.force(&assert.test);
-                return self.visit_expr(&assert.test);
+                self.visit_expr(&assert.test);
             }
             Stmt::AugAssign(assign) => {
-                let edit = self.operator_between(&assign.target, &assign.value);
-                if self.holds_sequence(&assign.target) || self.holds_sequence(&assign.value) {
-                    self.change_statement(statement, edit, "=");
-                } else if let Some(other) = other_operator(assign.op) {
-                    self.change_statement(statement, edit, &format!("{other}="));
+                self.change_augmented_assignment(statement, assign);
+                visitor::walk_stmt(self, statement);
+            }
+            Stmt::If(choice) => {
+                self.force(&choice.test);
+                for test in choice.elif_else_clauses.iter().filter_map(|clause| clause.test.as_ref()) {
+                    self.force(test);
                 }
+                visitor::walk_stmt(self, statement);
             }
-            Stmt::If(r#if) => {
-                let others = r#if.elif_else_clauses.iter().filter_map(|clause| clause.test.as_ref());
-                std::iter::once(&*r#if.test).chain(others).for_each(|test| self.force(test));
+            Stmt::While(while_loop) => self.visit_while(while_loop),
+            Stmt::FunctionDef(function) => self.visit_function(function),
+            Stmt::For(for_loop) if !for_loop.is_async => {
+                self.change_for(for_loop);
+                visitor::walk_stmt(self, statement);
             }
-            Stmt::While(r#while) => {
-                self.force(&r#while.test);
-                self.count_steps(r#while.test.range(), "_steps_.__next__() and (", ")");
-                let count_before = self.sites.len();
-                self.visit_expr(&r#while.test);
-                // Most loops count up to a limit one by one. For them, `!=` is the same as `<`.
-                let in_test = self.sites.split_off(count_before);
-                self.sites.extend(in_test.into_iter().filter(|site| site.replacement != "!="));
-                self.visit_body(&r#while.body);
-                return self.visit_body(&r#while.orelse);
-            }
-            Stmt::FunctionDef(def) => {
-                self.visit_parameters(&def.parameters);
-                let outer = self.assigned.replace(def.parameters.iter().map(|it| it.name().to_string()).collect());
-                let optional = def.parameters.iter_non_variadic_params().filter(|it| may_be_none_or_empty(it));
-                let optional =
-                    std::mem::replace(&mut self.optional, optional.map(|it| it.name().to_string()).collect());
-                self.visit_body(&def.body);
-                (self.assigned, self.optional) = (outer, optional);
-                return;
-            }
-            Stmt::For(r#for) if !r#for.is_async => {
-                self.count_turns(&r#for.iter);
-                // The loop ends after its first turn.
-                self.replace(
-                    Kind::Statement,
-                    &r#for.iter,
-                    format!("dict(zip([0], ({}))).values()", &self.module.source[r#for.iter.range()]),
-                );
-            }
-            _ => {}
+            _ => visitor::walk_stmt(self, statement),
         }
-        visitor::walk_stmt(self, statement);
     }
 
     fn visit_expr(&mut self, expression: &'a Expr) {
         match expression {
-            Expr::Compare(compare) => {
-                let operands: Vec<&Expr> = std::iter::once(&*compare.left).chain(&compare.comparators).collect();
-                for (operator, pair) in compare.ops.iter().zip(operands.windows(2)) {
-                    let edit = self.operator_between(pair[0], pair[1]);
-                    for other in other_comparisons(*operator, pair[0], pair[1]) {
-                        self.add(Kind::Comparison, expression, edit, other.as_str());
-                    }
-                }
-            }
+            Expr::Compare(compare) => self.change_comparison(expression, compare),
             Expr::BinOp(operation) => self.change_operation(expression, operation),
             Expr::Subscript(item) if item.ctx.is_load() => self.change_subscript(expression, item),
             Expr::Name(name) if name.ctx.is_store() => {
-                self.assigned.iter_mut().for_each(|it| it.push(name.id.to_string()))
+                if let Some(assigned) = &mut self.assigned {
+                    assigned.push(name.id.to_string());
+                }
             }
-            Expr::Attribute(flag)
-                if matches!(&*flag.attr, "I" | "IGNORECASE" | "M" | "MULTILINE" | "S" | "DOTALL")
-                    && flag.ctx.is_load()
-                    && self.is_import(&flag.value) =>
-            {
+            Expr::Attribute(attribute) if self.is_pattern_flag(attribute) => {
                 self.replace(Kind::Constant, expression, "0")
             }
             Expr::BoolOp(operation) => {
-                // Without this operand, the result depends on the others alone.
+                // With the neutral value for one operand, the result depends on the others alone.
                 let neutral = if operation.op == ast::BoolOp::And { "True" } else { "False" };
                 operation.values.iter().for_each(|operand| self.replace(Kind::Operator, operand, neutral));
             }
-            Expr::UnaryOp(ast::ExprUnaryOp { op: UnaryOp::Not, operand, .. }) => {
-                let text = self.module.source[operand.range()].to_owned();
-                self.replace(Kind::Operator, expression, text);
-            }
-            Expr::UnaryOp(ast::ExprUnaryOp { op: UnaryOp::USub, operand, .. }) if !operand.is_number_literal_expr() => {
-                let text = self.module.source[operand.range()].to_owned();
-                self.replace(Kind::Operator, expression, text);
-            }
+            Expr::UnaryOp(operation) => self.drop_unary_operator(expression, operation),
             Expr::If(choice) => self.force(&choice.test),
             Expr::BooleanLiteral(literal) => {
                 self.replace(Kind::Constant, expression, if literal.value { "False" } else { "True" })
             }
-            Expr::NumberLiteral(literal) => match &literal.value {
-                Number::Int(value) => {
-                    if let Some(value) = value.as_i64() {
-                        self.replace(Kind::Constant, expression, value.saturating_add(1).to_string());
-                        self.replace(Kind::Constant, expression, value.saturating_sub(1).to_string());
-                    }
-                }
-                Number::Float(value) => self.replace(Kind::Constant, expression, format!("{:?}", value + 1.0)),
-                Number::Complex { .. } => {}
-            },
+            Expr::NumberLiteral(literal) => self.change_number(expression, &literal.value),
             Expr::StringLiteral(_) | Expr::BytesLiteral(_) => self.change_text(expression),
+            // `change_f_string` visits the inner expressions itself.
             Expr::FString(text) => return self.change_f_string(expression, text),
             Expr::Call(call) => {
                 if self.function_names.contains(&last_name(&call.func)) {
@@ -304,7 +377,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
         visitor::walk_comprehension(self, comprehension);
     }
 
-    // These cannot hold the expressions that choose a mutant, or have no influence on the result.
+    // The following nodes get no mutants. They cannot hold an expression that chooses one, or do not affect the result.
     fn visit_annotation(&mut self, _: &'a Expr) {}
     fn visit_decorator(&mut self, _: &'a Decorator) {}
     fn visit_type_params(&mut self, _: &'a TypeParams) {}
@@ -335,9 +408,10 @@ fn is_zero(expression: &Expr) -> bool {
 /// enough: inputs that kill all of them kill every other replacement.
 fn other_comparisons(operator: CmpOp, left: &Expr, right: &Expr) -> Vec<CmpOp> {
     let has_order = !is_unordered(left) && !is_unordered(right);
+    let compares_count_with_zero = (is_count(left) && is_zero(right)) || (is_zero(left) && is_count(right));
     match operator {
         // `len(x) <= 0` is the same as `len(x) == 0`.
-        _ if is_count(left) && is_zero(right) || is_zero(left) && is_count(right) => vec![operator.negate()],
+        _ if compares_count_with_zero => vec![operator.negate()],
         CmpOp::Lt => vec![CmpOp::LtE, CmpOp::NotEq],
         CmpOp::LtE => vec![CmpOp::Lt, CmpOp::Eq],
         CmpOp::Gt => vec![CmpOp::GtE, CmpOp::NotEq],

@@ -17,26 +17,36 @@ pub fn may_be_none_or_empty(parameter: &ParameterWithDefault) -> bool {
     let Some(annotation) = parameter.annotation() else {
         return parameter.default().is_some_and(Expr::is_none_literal_expr);
     };
+
     let parts = Nodes::of_expression(annotation).expressions;
-    let is_none = |it: &Expr| it.is_none_literal_expr() || last_name(it) == "Optional";
-    parts.iter().copied().chain(parameter.default()).any(is_none)
-        && parts.iter().any(|it| WITH_EMPTY_VALUE.contains(&last_name(it)))
+    let means_none = |part: &Expr| part.is_none_literal_expr() || last_name(part) == "Optional";
+    let may_be_none = parts.iter().copied().chain(parameter.default()).any(means_none);
+    may_be_none && parts.iter().any(|part| WITH_EMPTY_VALUE.contains(&last_name(part)))
 }
 
 impl SiteFinder<'_, '_> {
-    /// Swaps a test for truth and a test for `None`.
+    /// Adds the mutants that test an optional parameter for `None` where the condition tests its truth, and vice versa.
     pub fn confuse_none(&mut self, condition: &Expr) {
-        let (tested, before, after) = match condition {
-            Expr::UnaryOp(it) if it.op == UnaryOp::Not => (&*it.operand, "", " is None"),
-            Expr::Compare(_) => match compared_with_none(condition) {
-                Some((tested, is_none)) => (tested, if is_none { "not " } else { "" }, ""),
-                None => return,
-            },
-            Expr::BoolOp(it) => return it.values.iter().for_each(|it| self.confuse_none(it)),
-            _ => (condition, "", " is not None"),
-        };
-        if let Some(name) = variable(tested).filter(|name| self.optional.iter().any(|it| it == name)) {
-            self.replace(Kind::Comparison, condition, format!("{before}{name}{after}"));
+        match condition {
+            Expr::UnaryOp(negation) if negation.op == UnaryOp::Not => {
+                self.replace_test(condition, &negation.operand, |name| format!("{name} is None"));
+            }
+            Expr::Compare(_) => {
+                let Some((tested, is_none)) = compared_with_none(condition) else { return };
+                let negation = if is_none { "not " } else { "" };
+                self.replace_test(condition, tested, |name| format!("{negation}{name}"));
+            }
+            Expr::BoolOp(operation) => operation.values.iter().for_each(|operand| self.confuse_none(operand)),
+            _ => self.replace_test(condition, condition, |name| format!("{name} is not None")),
+        }
+    }
+
+    /// If `tested` is an optional parameter, replaces the condition with the test that `new_test` writes for its name.
+    fn replace_test(&mut self, condition: &Expr, tested: &Expr, new_test: impl FnOnce(&str) -> String) {
+        if let Some(name) = variable(tested)
+            && self.optional.iter().any(|optional| optional == name)
+        {
+            self.replace(Kind::Comparison, condition, new_test(name));
         }
     }
 }

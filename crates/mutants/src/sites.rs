@@ -24,29 +24,36 @@ pub struct Site {
 }
 
 impl Site {
-    /// A place in an expression.
+    /// Returns a site in an expression.
     pub fn new(kind: MutantKind, whole: TextRange, edit: TextRange, replacement: String) -> Self {
         Self { whole, is_statement: false, kind, edit, replacement, others: Vec::new() }
     }
 
-    /// The expression or statement in the mutant.
+    /// Returns the code of the whole expression or statement, as it is in the mutant.
     pub fn mutated(&self, source: &str) -> String {
         let before = &source[TextRange::new(self.whole.start(), self.edit.start())];
         let after = &source[TextRange::new(self.edit.end(), self.whole.end())];
         [before, &self.replacement, after].concat()
     }
 
+    /// Returns the record of the mutant, which shows the changed lines.
     pub fn describe(&self, module: &Module) -> Mutant {
-        let (mut code, mut at) = (String::new(), module.source.line_start(self.edit.start()));
-        for place in self.places() {
-            code.extend([&module.source[TextRange::new(at, place.edit.start())], &place.replacement]);
-            at = place.edit.end();
-        }
-        code.push_str(&module.source[TextRange::new(at, module.source.line_end(at))]);
+        let source = module.source;
         let start = self.edit.start();
+
+        let mut code = String::new();
+        let mut copied = source.line_start(start);
+        for place in self.places() {
+            code.push_str(&source[TextRange::new(copied, place.edit.start())]);
+            code.push_str(&place.replacement);
+            copied = place.edit.end();
+        }
+        code.push_str(&source[TextRange::new(copied, source.line_end(copied))]);
+
         Mutant { line: module.line(start), code: code.trim().to_owned(), kind: self.kind.clone(), offset: start.into() }
     }
 
+    /// Returns this site, followed by the other sites of the same mutant.
     pub fn places(&self) -> impl Iterator<Item = &Self> {
         std::iter::once(self).chain(&self.others)
     }
@@ -55,27 +62,35 @@ impl Site {
 /// Text to put around a part of the source.
 pub struct Wrap {
     pub range: TextRange,
-    pub level: Level,
+    pub level: WrapLevel,
     pub before: String,
     pub after: &'static str,
 }
 
 /// Of wraps with the same range, the first level is the outermost one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
-    /// It starts a new line.
+/// What a [`Wrap`] encloses. If wraps have the same range, the one with the earlier level is the outer one.
+pub enum WrapLevel {
+    /// The wrap puts a statement on a new line.
     Line,
     Statement,
     Expression,
 }
 
-/// Finds the places that mutants change.
+/// A call such as `lower()`, with the site of the mutant that drops it.
+pub struct DroppedCall {
+    pub name: &'static str,
+    pub site: Site,
+}
+
+/// Finds the places that mutants change. Its walk through the program is in `operators.rs`.
 pub struct SiteFinder<'m, 'a> {
     pub module: &'m Module<'a>,
     pub nodes: Nodes<'a>,
-    /// The regular expressions, and the sets of characters.
+    /// The expressions that the program uses as regular expressions.
     pub patterns: Vec<&'a Expr>,
-    pub sets: Vec<&'a Expr>,
+    /// The expressions that the program uses as sets of characters.
+    pub character_sets: Vec<&'a Expr>,
     /// Texts for which any other would fail, such as the name of an encoding.
     pub fixed_texts: Vec<TextRange>,
     /// All functions and methods. Their calls may be recursive.
@@ -84,8 +99,8 @@ pub struct SiteFinder<'m, 'a> {
     pub assigned: Option<Vec<String>>,
     /// The parameters of this function that may be `None` or empty.
     pub optional: Vec<String>,
-    /// Calls such as `lower()` since the last start or end of a block: the name, and the mutant that drops the call.
-    pub dropped: Vec<(&'static str, Site)>,
+    /// The normalising calls since the last start or end of a block. See `repeats.rs`.
+    pub dropped: Vec<DroppedCall>,
     pub sites: Vec<Site>,
     /// Code to insert that counts the turns of loops and the recursive calls, and line breaks.
     pub wraps: Vec<Wrap>,
@@ -97,14 +112,14 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
         Self {
             module,
             patterns: nodes.patterns(),
-            sets: character_sets(&nodes.expressions),
+            character_sets: character_sets(&nodes.expressions),
             fixed_texts: Vec::new(),
             function_names: nodes
                 .statements
                 .iter()
                 .copied()
                 .filter_map(Stmt::as_function_def_stmt)
-                .map(|it| it.name.as_str())
+                .map(|function| function.name.as_str())
                 .collect(),
             nodes,
             assigned: None,
@@ -115,10 +130,12 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
         }
     }
 
+    /// Adds a mutant that replaces the part `edit` of the expression `whole`.
     pub fn add(&mut self, kind: MutantKind, whole: impl Ranged, edit: TextRange, replacement: impl Into<String>) {
         self.sites.push(Site::new(kind, whole.range(), edit, replacement.into()));
     }
 
+    /// Adds a mutant that replaces a whole expression.
     pub fn replace(&mut self, kind: MutantKind, expression: &Expr, replacement: impl Into<String>) {
         self.add(kind, expression, expression.range(), replacement);
     }
@@ -130,7 +147,8 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
         }
         let Expr::Name(name) = expression else { return false };
         let imports = self.nodes.statements.iter().filter_map(|statement| statement.as_import_stmt());
-        let mut modules = imports.flat_map(|import| &import.names).map(|it| it.asname.as_ref().unwrap_or(&it.name));
+        let mut modules =
+            imports.flat_map(|import| &import.names).map(|alias| alias.asname.as_ref().unwrap_or(&alias.name));
         modules.any(|module| module.split('.').next() == Some(name.id.as_str()))
     }
 }
@@ -138,9 +156,9 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
 /// The expressions that the program uses as sets of characters.
 fn character_sets<'e>(expressions: &[&'e Expr]) -> Vec<&'e Expr> {
     let sets = expressions.iter().copied().filter_map(|expression| match expression {
-        Expr::Compare(it) if matches!(&it.ops[..], [CmpOp::In | CmpOp::NotIn]) => it.comparators.first(),
-        Expr::Call(it) if matches!(last_name(expression), "strip" | "lstrip" | "rstrip" | "set" | "frozenset") => {
-            it.arguments.args.first()
+        Expr::Compare(test) if matches!(&test.ops[..], [CmpOp::In | CmpOp::NotIn]) => test.comparators.first(),
+        Expr::Call(call) if matches!(last_name(expression), "strip" | "lstrip" | "rstrip" | "set" | "frozenset") => {
+            call.arguments.args.first()
         }
         _ => None,
     });
