@@ -11,6 +11,7 @@ use records::Function;
 
 use crate::{
     Input,
+    domain::elements,
     search::{Candidate, Goal, Observation, Round, Status},
 };
 
@@ -37,45 +38,51 @@ const TEXTS: [&str; 48] = [
     "(()", "XIV", "GATTACA", "12:30:45", "2024-02-29", "192.168.0.1", "dir/file.tar.gz",
 ];
 
-/// The type of a parameter, as the calls of the function show it.
+/// The type of a parameter, as the calls of the function show it. The names of the variants are part of the hash.
 #[derive(Debug, PartialEq)]
-enum Shape {
+enum ProbedType {
     Bool,
     Int,
     Float,
     Text,
     Bytes,
-    List(Box<Shape>),
-    Set(Box<Shape>),
-    Tuple(Vec<Shape>),
-    Dict(Box<Shape>, Box<Shape>),
+    List(Box<ProbedType>),
+    Set(Box<ProbedType>),
+    Tuple(Vec<ProbedType>),
+    Dict(Box<ProbedType>, Box<ProbedType>),
 }
 
-impl Shape {
-    /// The most frequent type of these values. `None` if that is no literal.
+impl ProbedType {
+    /// Returns the most frequent type of these values, or `None` if that is no literal. Without any value other than
+    /// Python's `None`, the type is `Int`.
     fn of(values: &[&Literal]) -> Option<Self> {
-        let count = |like: &Literal| values.iter().filter(|it| it.has_same_type(like)).count();
-        let Some(usual) = values.iter().rev().filter(|it| ***it != Literal::None).max_by_key(|it| count(it)) else {
-            return Some(Self::Int);
-        };
-        let alike = || values.iter().copied().filter(|it| it.has_same_type(usual));
-        let elements = || alike().filter_map(crate::domain::elements);
-        let of_all = |parts: Vec<&Literal>| Self::of(&parts).map(Box::new);
-        let entries = || alike().flat_map(|it| if let Literal::Dict(entries) = it { &entries[..] } else { &[] });
+        let frequency = |value: &Literal| values.iter().filter(|other| other.has_same_type(value)).count();
+        // `max_by_key` takes the last maximum. So with the reversed order, the earliest value wins a tie.
+        let candidates = values.iter().copied().rev().filter(|value| **value != Literal::None);
+        let Some(usual) = candidates.max_by_key(|value| frequency(value)) else { return Some(Self::Int) };
+
+        let of_usual_type = || values.iter().copied().filter(|value| value.has_same_type(usual));
+        let collections = || of_usual_type().filter_map(elements);
+        let entries =
+            || of_usual_type().flat_map(|value| if let Literal::Dict(entries) = value { &entries[..] } else { &[] });
+        let type_of_all = |parts: Vec<&Literal>| Self::of(&parts).map(Box::new);
+
         Some(match usual {
             Literal::Bool(_) => Self::Bool,
             Literal::Int(_) => Self::Int,
             Literal::Float(_) => Self::Float,
             Literal::Str(_) => Self::Text,
             Literal::Bytes(_) => Self::Bytes,
-            Literal::Tuple(first) if elements().all(|it| it.len() == first.len()) => {
-                let field = |at: usize| Self::of(&elements().map(|it| &it[at]).collect::<Vec<_>>());
-                Self::Tuple((0..first.len()).map(field).collect::<Option<_>>()?)
+            Literal::Tuple(fields) if collections().all(|tuple| tuple.len() == fields.len()) => {
+                let type_of_field = |at: usize| Self::of(&collections().map(|tuple| &tuple[at]).collect::<Vec<_>>());
+                Self::Tuple((0..fields.len()).map(type_of_field).collect::<Option<_>>()?)
             }
-            Literal::List(_) | Literal::Tuple(_) => Self::List(of_all(elements().flatten().collect())?),
-            Literal::Set(_) => Self::Set(of_all(elements().flatten().collect())?),
+            Literal::List(_) | Literal::Tuple(_) => Self::List(type_of_all(collections().flatten().collect())?),
+            Literal::Set(_) => Self::Set(type_of_all(collections().flatten().collect())?),
             Literal::Dict(_) => {
-                Self::Dict(of_all(entries().map(|it| &it.0).collect())?, of_all(entries().map(|it| &it.1).collect())?)
+                let key = type_of_all(entries().map(|(key, _)| key).collect())?;
+                let value = type_of_all(entries().map(|(_, value)| value).collect())?;
+                Self::Dict(key, value)
             }
             Literal::None | Literal::Code { .. } => return None,
         })
@@ -88,12 +95,13 @@ impl Shape {
             Self::Dict(key, value) => {
                 length(number).saturating_mul(key.value_count(number).saturating_add(value.value_count(number)))
             }
-            Self::Tuple(fields) => fields.iter().map(|it| it.value_count(number)).fold(0, usize::saturating_add),
+            Self::Tuple(fields) => fields.iter().map(|field| field.value_count(number)).fold(0, usize::saturating_add),
             _ => 1,
         }
     }
 
-    /// A value for the input with this number. Every other input takes from few small values, so that they repeat.
+    /// Draws a value for the input with this number. Inputs with odd numbers use only the first eight fixed values,
+    /// so that values repeat in them.
     fn value(&self, number: usize, random: &mut Random) -> Literal {
         let at = random.below(if number.is_multiple_of(2) { NUMBERS.len() } else { 8 });
         let mut many = |shape: &Self| (0..length(number)).map(|_| shape.value(number, random)).collect::<Vec<_>>();
@@ -101,11 +109,12 @@ impl Shape {
             Self::List(element) => Literal::List(many(element)),
             Self::Set(element) => Literal::Set(many(element)),
             Self::Dict(key, value) => Literal::Dict(many(key).into_iter().zip(many(value)).collect()),
-            Self::Tuple(fields) => Literal::Tuple(fields.iter().map(|it| it.value(number, random)).collect()),
+            Self::Tuple(fields) => Literal::Tuple(fields.iter().map(|field| field.value(number, random)).collect()),
             _ => self.scalar(at).unwrap_or(Literal::None),
         }
     }
 
+    /// Returns the fixed value with this index, or `None` if the type is a collection or has no such value.
     fn scalar(&self, at: usize) -> Option<Literal> {
         Some(match self {
             Self::Bool => Literal::Bool(at.is_multiple_of(2)),
@@ -125,7 +134,7 @@ fn length(number: usize) -> usize {
 
 /// The fixed inputs for the types of a function.
 pub struct Probe {
-    shapes: Vec<Shape>,
+    types: Vec<ProbedType>,
     /// For each fixed input, its index in the round. Equal inputs are tried only once.
     indices: Vec<usize>,
     /// The round that calls the function. It has no candidates if a type has no fixed values.
@@ -135,58 +144,106 @@ pub struct Probe {
 impl Probe {
     /// `inputs` are those for which the function returns. Parameters that none of them sets keep their defaults.
     pub fn new(function: &Function, inputs: &[Input]) -> Self {
-        let values = |name: &String| {
-            inputs.iter().flat_map(|it| &it.0).filter(|it| it.0 == *name).map(|it| &it.1).collect::<Vec<_>>()
-        };
-        // Fixed inputs would leave `*args` empty, so the code of such a function is hashed.
+        // Fixed inputs would leave `*args` empty. So such a function gets none, and its code is hashed instead.
         let is_variadic = python::Variadic::of(&function.code, &function.name).is_some();
-        let names = Vec::from_iter(function.parameters.iter().filter(|name| !is_variadic && !values(name).is_empty()));
-        let shapes: Vec<Shape> =
-            names.iter().map(|name| Shape::of(&values(name))).collect::<Option<_>>().unwrap_or_default();
-        let mut random = Random::new(0, "behaviour");
-        let input = |number: usize| {
-            // The first parameter gets each fixed value once.
-            let values = shapes.iter().enumerate().map(|(at, shape)| {
-                shape.scalar(number).filter(|_| at == 0).unwrap_or_else(|| shape.value(number, &mut random))
-            });
-            Input(names.iter().map(|name| (*name).clone()).zip(values).collect())
-        };
-        let (mut candidates, mut indices) = (Vec::<Candidate>::new(), Vec::new());
-        let is_small = |number: &usize| shapes.iter().all(|shape| shape.value_count(*number) <= MAX_VALUES);
-        for input in (0..if shapes.is_empty() { 0 } else { INPUTS }).filter(is_small).map(input) {
-            let known = candidates.iter().position(|it| it.input == input);
-            indices.push(known.unwrap_or(candidates.len()));
-            candidates.extend(known.is_none().then_some(Candidate { input, group: 0, required: Vec::new() }));
+        let names = Vec::from_iter(
+            function.parameters.iter().filter(|name| !is_variadic && !values_of(name, inputs).is_empty()),
+        );
+        let types: Option<Vec<ProbedType>> =
+            names.iter().map(|name| ProbedType::of(&values_of(name, inputs))).collect();
+        let types = types.unwrap_or_default();
+
+        let mut candidates = Vec::<Candidate>::new();
+        let mut indices = Vec::new();
+        for input in fixed_inputs(&names, &types) {
+            match candidates.iter().position(|candidate| candidate.input == input) {
+                Some(earlier) => indices.push(earlier),
+                None => {
+                    indices.push(candidates.len());
+                    candidates.push(Candidate::plain(input));
+                }
+            }
         }
+
         let steps_left = 2 * MAX_STEPS * INPUTS as u64;
-        Self {
-            shapes,
-            indices,
-            round: Round { goal: Goal::Measure, candidates, max_steps: MAX_STEPS, steps_left, ..Round::default() },
-        }
+        let round = Round { goal: Goal::Measure, candidates, max_steps: MAX_STEPS, steps_left, ..Round::default() };
+        Self { types, indices, round }
     }
 
-    /// The fingerprint, from what the round has observed. If the fixed inputs miss the function's domain, the results
-    /// would make twins of unrelated functions. The fingerprint is then that of its code without names.
+    /// Returns the fingerprint, from what the round has observed. If the fixed inputs miss the function's domain,
+    /// unrelated functions would have equal results. The fingerprint is then the hash of the code without its names.
     pub fn fingerprint(&self, function: &Function, observations: &[Observation]) -> String {
-        let is_large = |result: &str| result.len() > MAX_DIGITS && result[1..].bytes().all(|it| it.is_ascii_digit());
-        let results = observations.iter().filter(|it| it.status == Status::Returned && it.result.is_char_boundary(1));
-        let in_round: BTreeMap<usize, &str> =
-            results.filter(|it| !is_large(&it.result)).map(|it| (it.index, it.result.as_str())).collect();
-        let results: BTreeMap<usize, &str> =
-            self.indices.iter().enumerate().filter_map(|(at, index)| Some((at, *in_round.get(index)?))).collect();
-        let arguments = |at: usize| &self.round.candidates[self.indices[at]].input.0[..];
-        // A function that returns a foreign text unchanged shows nothing of itself either.
-        let is_echo = |index: usize, result: &str| matches!(arguments(index), [(_, it)] if it.source() == result);
-        let own: Vec<&str> = results.iter().filter(|(at, it)| !is_echo(**at, it)).map(|(_, it)| *it).collect();
-        let count = |result: &str| own.iter().filter(|it| **it == result).count();
-        let most_frequent = own.iter().copied().collect::<BTreeSet<_>>().into_iter().map(count).max().unwrap_or(0);
-        let text = match own.len() - most_frequent >= MIN_OTHER_RESULTS {
-            true => format!("{:?} {results:?}", self.shapes),
-            false => format!("{:?}", with_module(&function.program(), |module| module.structure_of_all())),
+        let results = self.results_by_input(observations);
+        let text = if self.are_telling(&results) {
+            format!("{:?} {results:?}", self.types)
+        } else {
+            format!("{:?}", with_module(&function.program(), |module| module.structure_of_all()))
         };
         blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
     }
+
+    /// Returns the result of each fixed input that has one, by the position of the input.
+    fn results_by_input<'a>(&self, observations: &'a [Observation]) -> BTreeMap<usize, &'a str> {
+        let mut by_round_index = BTreeMap::new();
+        for Observation { index, status, result, .. } in observations {
+            // `is_large_number` cuts off the first byte. The program may have forged a result for which that would panic.
+            if *status == Status::Returned && result.is_char_boundary(1) && !is_large_number(result) {
+                by_round_index.insert(*index, result.as_str());
+            }
+        }
+        self.indices.iter().enumerate().filter_map(|(at, index)| Some((at, *by_round_index.get(index)?))).collect()
+    }
+
+    /// Whether the results vary enough to identify the function. A result that only repeats the single argument does
+    /// not count, because it shows nothing of the function.
+    fn are_telling(&self, results: &BTreeMap<usize, &str>) -> bool {
+        let is_echo = |at: usize, result: &str| {
+            let Input(arguments) = &self.round.candidates[self.indices[at]].input;
+            matches!(&arguments[..], [(_, only)] if only.source() == result)
+        };
+        let computed: Vec<&str> =
+            results.iter().filter(|(at, result)| !is_echo(**at, result)).map(|(_, result)| *result).collect();
+
+        let frequency = |result: &str| computed.iter().filter(|other| **other == result).count();
+        let distinct: BTreeSet<&str> = computed.iter().copied().collect();
+        let highest_frequency = distinct.into_iter().map(frequency).max().unwrap_or(0);
+        computed.len() - highest_frequency >= MIN_OTHER_RESULTS
+    }
+}
+
+/// Returns the values that the inputs pass to a parameter.
+fn values_of<'a>(parameter: &str, inputs: &'a [Input]) -> Vec<&'a Literal> {
+    let arguments = inputs.iter().flat_map(|Input(arguments)| arguments);
+    arguments.filter(|(name, _)| name == parameter).map(|(_, value)| value).collect()
+}
+
+/// Returns the fixed inputs for parameters with these names and types. There are none without types.
+fn fixed_inputs(names: &[&String], types: &[ProbedType]) -> Vec<Input> {
+    if types.is_empty() {
+        return Vec::new();
+    }
+
+    let mut random = Random::new(0, "behaviour");
+    let mut inputs = Vec::new();
+    for number in 0..INPUTS {
+        if types.iter().any(|kind| kind.value_count(number) > MAX_VALUES) {
+            continue;
+        }
+
+        let mut arguments = Vec::new();
+        for (position, (&name, kind)) in names.iter().zip(types).enumerate() {
+            // The first parameter gets each fixed value once, before it gets random ones.
+            let in_turn = if position == 0 { kind.scalar(number) } else { None };
+            arguments.push((name.clone(), in_turn.unwrap_or_else(|| kind.value(number, &mut random))));
+        }
+        inputs.push(Input(arguments));
+    }
+    inputs
+}
+
+/// Whether a result has more than [`MAX_DIGITS`] characters, and only digits after the first one, which may be a sign.
+fn is_large_number(result: &str) -> bool {
+    result.len() > MAX_DIGITS && result[1..].bytes().all(|byte| byte.is_ascii_digit())
 }
 
 #[cfg(test)]
@@ -201,6 +258,6 @@ mod tests {
         };
         assert_eq!(probe("[[1]]").indices.len(), INPUTS);
         let deep = probe("{'a': [{'b': [{'c': [{'d': 'text'}]}]}]}").round.candidates;
-        assert!(!deep.is_empty() && deep.iter().all(|it| it.input.marshalled().len() < 100_000));
+        assert!(!deep.is_empty() && deep.iter().all(|candidate| candidate.input.marshalled().len() < 100_000));
     }
 }

@@ -2,8 +2,10 @@
 //!
 //! A property does not count if the program checks it, because then callers may violate it.
 
+mod collections;
+mod properties;
+
 use std::{
-    cmp::Ordering,
     collections::BTreeMap,
     mem::{Discriminant, discriminant},
 };
@@ -11,14 +13,17 @@ use std::{
 use basics::random::Random;
 use python::literals::Literal;
 
-use crate::{Input, Parameter, Type, facts::ProgramFacts, input::number, texts::tokens, values::ValueWriter};
+use self::properties::{Property, evident_properties, is_sorted};
+pub use self::{
+    collections::{elements, sort, with_elements},
+    properties::{is_code, is_mostly_digits},
+};
+use crate::{Input, Parameter, Type, facts::ProgramFacts, input::number, values::ValueWriter};
 
-/// No word occurs more often in a text, unless it does in a first input.
-const MAX_REPEATS: usize = 3;
 /// A place that holds this many digits and no other number is meant for digits.
 const MIN_DIGITS: usize = 30;
 
-/// Names of parameters whose first one is not larger than the second.
+/// Pairs of words in the names of parameters that are a lower and an upper bound.
 const BOUNDS: [(&str, &str); 8] = [
     ("lo", "hi"),
     ("low", "high"),
@@ -30,147 +35,157 @@ const BOUNDS: [(&str, &str); 8] = [
     ("left", "right"),
 ];
 
-/// A property of values.
-struct Property {
-    /// `None` if the value says nothing about it.
-    holds: fn(&Literal) -> Option<bool>,
-    /// With fewer different values, it may hold by chance.
-    min_support: usize,
-    is_checked: fn(&ProgramFacts) -> bool,
-}
-
-static PROPERTIES: [Property; 13] = [
-    Property { holds: |it| Some(number(it)? >= 0.0), min_support: 1, is_checked: |it| it.checks_signs },
-    Property { holds: |it| Some(number(it)? <= 1.0), min_support: 4, is_checked: |it| it.checks_signs },
-    Property { holds: is_interval, min_support: 6, is_checked: |_| false },
-    Property { holds: is_sorted, min_support: 2, is_checked: |_| false },
-    Property { holds: |it| row_lengths(it).map(|(_, min, max)| min == max), min_support: 1, is_checked: |_| false },
-    Property {
-        holds: |it| row_lengths(it).map(|(rows, min, max)| rows == min && rows == max),
-        min_support: 3,
-        is_checked: |_| false,
-    },
-    Property {
-        holds: |it| consists_of(it, |it| matches!(it, '0' | '1')),
-        min_support: 3,
-        is_checked: |it| it.validates,
-    },
-    Property { holds: |it| consists_of(it, |it| it.is_ascii_digit()), min_support: 1, is_checked: |it| it.validates },
-    Property {
-        holds: |it| consists_of(it, |it| it.is_ascii_hexdigit() || it == '#'),
-        min_support: 3,
-        is_checked: |it| it.validates,
-    },
-    Property { holds: |it| consists_of(it, |it| "ACGTUN".contains(it)), min_support: 3, is_checked: |it| it.validates },
-    Property { holds: is_code, min_support: 1, is_checked: |it| it.validates || it.changes_case },
-    Property { holds: is_mostly_digits, min_support: 1, is_checked: |_| false },
-    Property { holds: has_few_repeats, min_support: 0, is_checked: |_| false },
-];
-
-/// The values that the first inputs have in one place, such as the elements of an argument.
-#[derive(Default)]
-pub struct Shape {
-    /// The different values.
-    pub values: Vec<Literal>,
-    /// Number of values, with repeated ones.
-    pub count: usize,
-    types: Vec<Discriminant<Literal>>,
-    properties: Vec<&'static Property>,
-    length: Option<usize>,
-    holds_digits: bool,
-    /// Whether all values are dicts with the same keys.
-    pub is_record: bool,
-    parts: BTreeMap<usize, Shape>,
-}
-
 /// The inputs that a caller would pass.
 pub struct Domain {
-    shapes: BTreeMap<String, Shape>,
+    /// The shape of each argument, by the name of its parameter.
+    shapes: BTreeMap<String, ValueShape>,
     /// Pairs of arguments that always have the same length.
     same_lengths: Vec<(String, String)>,
+    /// Whether no first input has a lower bound above its upper bound.
     has_ordered_bounds: bool,
 }
 
 impl Domain {
     pub fn of(inputs: &[Input], parameters: &[Parameter], facts: &ProgramFacts) -> Self {
-        let mut values = BTreeMap::<&String, Vec<&Literal>>::new();
-        inputs.iter().flat_map(|input| &input.0).for_each(|(name, value)| values.entry(name).or_default().push(value));
-        let mut shapes: BTreeMap<_, _> =
-            values.into_iter().map(|(name, it)| (name.clone(), Shape::of(&it, facts))).collect();
-        for parameter in parameters {
-            if let Some(shape) = shapes.get_mut(&parameter.name) {
-                // The program names these types, so they are valid.
-                if let Type::AnyOf(kinds) = &parameter.kind {
-                    shape.types.extend(kinds.contains(&Type::None).then_some(discriminant(&Literal::None)));
-                }
-                let example = |kind| ValueWriter::new(&mut Random::of("")).value(kind);
-                shape.types.extend(parameter.named_kinds.iter().map(|kind| discriminant(&example(kind))));
-                if shape.values == [Literal::None] {
-                    shapes.remove(&parameter.name);
-                }
-            }
-        }
-        let mut same_lengths = Vec::new();
-        for (a, b) in shapes.keys().flat_map(|a| shapes.keys().filter(move |b| a < *b).map(move |b| (a, b))) {
-            let known: Vec<bool> = inputs.iter().filter_map(|input| have_same_length(input, a, b)).collect();
-            let are_zipped = [a, b].iter().all(|name| parameters.iter().any(|it| it.name == **name && it.is_zipped));
-            if (known.len() >= 3 || are_zipped) && !known.contains(&false) && !facts.checks_lengths {
-                same_lengths.push((a.clone(), b.clone()));
-            }
-        }
-        Self { shapes, same_lengths, has_ordered_bounds: inputs.iter().all(|it| reversed_bounds(it).is_none()) }
+        let shapes = shapes_of_arguments(inputs, parameters, facts);
+        let same_lengths =
+            if facts.checks_lengths { Vec::new() } else { pairs_of_same_length(&shapes, inputs, parameters) };
+        let has_ordered_bounds = inputs.iter().all(|input| reversed_bounds(input).is_none());
+        Self { shapes, same_lengths, has_ordered_bounds }
     }
 
     /// Allows larger numbers where the first inputs have only digits.
     pub fn allow_larger_numbers(&mut self) {
-        let mut shapes: Vec<&mut Shape> = self.shapes.values_mut().collect();
+        let mut shapes: Vec<&mut ValueShape> = self.shapes.values_mut().collect();
         while let Some(shape) = shapes.pop() {
             shape.holds_digits = false;
             shapes.extend(shape.parts.values_mut());
         }
     }
 
-    pub fn shape(&self, parameter: &str) -> Option<&Shape> {
+    pub fn shape(&self, parameter: &str) -> Option<&ValueShape> {
         self.shapes.get(parameter)
     }
 
     pub fn admits(&self, input: &Input) -> bool {
-        input.0.iter().all(|(name, value)| self.shape(name).is_none_or(|shape| shape.admits(value)))
-            && self.same_lengths.iter().all(|(a, b)| have_same_length(input, a, b) != Some(false))
+        let fits_shape = |(name, value): &(String, Literal)| self.shape(name).is_none_or(|shape| shape.admits(value));
+        let keeps_lengths = |(first, second): &(String, String)| have_same_length(input, first, second) != Some(false);
+
+        input.0.iter().all(fits_shape)
+            && self.same_lengths.iter().all(keeps_lengths)
             && !(self.has_ordered_bounds && reversed_bounds(input).is_some())
     }
 }
 
-impl Shape {
-    fn of(all: &[&Literal], facts: &ProgramFacts) -> Self {
-        let mut shape = Self { count: all.len(), ..Self::default() };
-        for value in all {
-            shape.values.extend((!shape.values.contains(value)).then(|| (*value).clone()));
-            shape.types.extend(Some(discriminant(*value)).filter(|it| !shape.types.contains(it)));
+/// Returns the shape of each argument. An argument that is always `None` gets none, so it may take any value.
+fn shapes_of_arguments(
+    inputs: &[Input],
+    parameters: &[Parameter],
+    facts: &ProgramFacts,
+) -> BTreeMap<String, ValueShape> {
+    let mut values_by_name = BTreeMap::<&String, Vec<&Literal>>::new();
+    for (name, value) in inputs.iter().flat_map(|Input(arguments)| arguments) {
+        values_by_name.entry(name).or_default().push(value);
+    }
+    let mut shapes: BTreeMap<_, _> =
+        values_by_name.into_iter().map(|(name, values)| (name.clone(), ValueShape::of(&values, facts))).collect();
+
+    for parameter in parameters {
+        let Some(shape) = shapes.get_mut(&parameter.name) else { continue };
+        shape.allow_named_types(parameter);
+        if shape.values == [Literal::None] {
+            shapes.remove(&parameter.name);
         }
+    }
+    shapes
+}
+
+/// Returns the pairs of arguments whose lengths never differ. That takes three inputs to show, unless the function
+/// pairs their elements.
+fn pairs_of_same_length(
+    shapes: &BTreeMap<String, ValueShape>,
+    inputs: &[Input],
+    parameters: &[Parameter],
+) -> Vec<(String, String)> {
+    let is_zipped = |name: &str| parameters.iter().any(|parameter| parameter.name == name && parameter.is_zipped);
+
+    let mut pairs = Vec::new();
+    for first in shapes.keys() {
+        for second in shapes.keys().filter(|second| first < *second) {
+            let results: Vec<bool> = inputs.iter().filter_map(|input| have_same_length(input, first, second)).collect();
+            let has_support = results.len() >= 3 || (is_zipped(first) && is_zipped(second));
+            if has_support && !results.contains(&false) {
+                pairs.push((first.clone(), second.clone()));
+            }
+        }
+    }
+    pairs
+}
+
+/// The values that the first inputs have in one place, such as an argument or its elements, and what they have in common.
+#[derive(Default)]
+pub struct ValueShape {
+    /// The different values.
+    pub values: Vec<Literal>,
+    /// Number of values, with repeated ones.
+    pub count: usize,
+    types: Vec<Discriminant<Literal>>,
+    properties: Vec<&'static Property>,
+    /// The length that all values must have.
+    length: Option<usize>,
+    /// Whether all values must be integers from 0 to 9.
+    holds_digits: bool,
+    /// Whether all values are dicts with the same keys.
+    pub is_record: bool,
+    /// The shapes of the values inside, by their [`Self::part_index`].
+    parts: BTreeMap<usize, ValueShape>,
+}
+
+impl ValueShape {
+    /// `all_values` must not be empty.
+    fn of(all_values: &[&Literal], facts: &ProgramFacts) -> Self {
+        let mut shape = Self { count: all_values.len(), ..Self::default() };
+        for &value in all_values {
+            if !shape.values.contains(value) {
+                shape.values.push(value.clone());
+            }
+            if !shape.types.contains(&discriminant(value)) {
+                shape.types.push(discriminant(value));
+            }
+        }
+
         let values = &shape.values;
-        let is_evident = |property: &&Property| {
-            let known: Vec<bool> = values.iter().filter_map(property.holds).collect();
-            known.len() >= property.min_support && !known.contains(&false) && !(property.is_checked)(facts)
-        };
-        shape.properties = PROPERTIES.iter().filter(is_evident).collect();
-        // A program that knows larger numbers than those of a checksum may expect them.
-        shape.holds_digits =
-            all.len() >= MIN_DIGITS && values.iter().all(is_digit) && facts.numbers.iter().all(|it| it.abs() <= 11.0);
-        let min_support = if matches!(values[0], Literal::Tuple(_)) { 1 } else { 4 };
-        let is_fixed = values.len() >= min_support && values.iter().all(|it| length(it) == length(&values[0]));
-        shape.length = length(&values[0]).filter(|_| is_fixed && !facts.checks_lengths);
-        shape.is_record = keys(&values[0]).is_some() && values.iter().all(|it| keys(it) == keys(&values[0]));
+        shape.properties = evident_properties(values, facts);
+        // A checksum of digits needs numbers up to 11. A program with larger numbers may also expect larger ones.
+        let has_only_small_numbers = facts.numbers.iter().all(|number| number.abs() <= 11.0);
+        shape.holds_digits = all_values.len() >= MIN_DIGITS && values.iter().all(is_digit) && has_only_small_numbers;
+        shape.length = if facts.checks_lengths { None } else { fixed_length(values) };
+        shape.is_record = keys(&values[0]).is_some() && values.iter().all(|value| keys(value) == keys(&values[0]));
+
         let mut parts = BTreeMap::<usize, Vec<&Literal>>::new();
-        all.iter()
-            .flat_map(|it| shape.parts_of(it))
-            .for_each(|(place, part)| parts.entry(place).or_default().push(part));
-        shape.parts = parts.into_iter().map(|(place, values)| (place, Self::of(&values, facts))).collect();
+        for (index, part) in all_values.iter().flat_map(|value| shape.parts_of(value)) {
+            parts.entry(index).or_default().push(part);
+        }
+        shape.parts = parts.into_iter().map(|(index, values)| (index, Self::of(&values, facts))).collect();
         shape
     }
 
-    /// The fields of a record have a shape each. The elements of other collections share one.
-    fn place(&self, value: &Literal, at: usize) -> usize {
+    /// Allows the types that the program names for the parameter, even if no first input has them.
+    fn allow_named_types(&mut self, parameter: &Parameter) {
+        if let Type::AnyOf(kinds) = &parameter.kind
+            && kinds.contains(&Type::None)
+        {
+            self.types.push(discriminant(&Literal::None));
+        }
+        for kind in &parameter.named_kinds {
+            let example = ValueWriter::new(&mut Random::of("")).value(kind);
+            self.types.push(discriminant(&example));
+        }
+    }
+
+    /// Returns which shape describes the part of `value` at the position `at`. The arguments in code, and the fields of
+    /// records and of tuples with a fixed length, have a shape each. The elements of other collections share one.
+    fn part_index(&self, value: &Literal, at: usize) -> usize {
         match value {
             Literal::Code { .. } => at,
             Literal::Tuple(_) if self.length.is_some() => at,
@@ -181,63 +196,75 @@ impl Shape {
 
     /// The shape of the element at this position. For a dict, it is that of the value.
     pub fn part(&self, value: &Literal, at: usize) -> Option<&Self> {
-        self.parts.get(&self.place(value, at))
+        self.parts.get(&self.part_index(value, at))
     }
 
+    /// Returns the values inside `value`, each after its [`Self::part_index`].
     fn parts_of<'a>(&self, value: &'a Literal) -> Vec<(usize, &'a Literal)> {
-        let placed = |(at, part)| (self.place(value, at), part);
+        let indexed = |(at, part)| (self.part_index(value, at), part);
         match value {
-            Literal::Dict(entries) => entries.iter().map(|(_, value)| value).enumerate().map(placed).collect(),
-            Literal::Code { values, .. } => values.iter().enumerate().map(placed).collect(),
-            _ => elements(value).unwrap_or_default().iter().enumerate().map(placed).collect(),
+            Literal::Dict(entries) => entries.iter().map(|(_, value)| value).enumerate().map(indexed).collect(),
+            Literal::Code { values, .. } => values.iter().enumerate().map(indexed).collect(),
+            _ => elements(value).unwrap_or_default().iter().enumerate().map(indexed).collect(),
         }
     }
 
+    /// Whether at least two of the values are evidently sorted, and none is unsorted.
     pub fn is_sorted(&self) -> bool {
-        self.values.iter().all(|it| is_sorted(it) != Some(false))
+        self.values.iter().all(|value| is_sorted(value) != Some(false))
             && self.values.iter().filter_map(is_sorted).count() > 1
     }
 
     fn admits(&self, value: &Literal) -> bool {
         let is_special_float = matches!(value, Literal::Code { pieces, .. } if pieces[0] == "float(");
-        (is_special_float || self.types.contains(&discriminant(value)))
-            && (!self.holds_digits || is_digit(value))
-            && self.length.zip(length(value)).is_none_or(|(fixed, length)| fixed == length)
-            && self.properties.iter().all(|property| (property.holds)(value) != Some(false))
-            && (!self.is_record || keys(value).is_none_or(|it| Some(it) == keys(&self.values[0])))
-            && self
-                .parts_of(value)
-                .into_iter()
-                .all(|(place, part)| self.parts.get(&place).is_none_or(|it| it.admits(part)))
+        if !is_special_float && !self.types.contains(&discriminant(value)) {
+            return false;
+        }
+        if self.holds_digits && !is_digit(value) {
+            return false;
+        }
+        if let Some(fixed) = self.length
+            && length(value).is_some_and(|length| length != fixed)
+        {
+            return false;
+        }
+        if self.properties.iter().any(|property| (property.holds)(value) == Some(false)) {
+            return false;
+        }
+        if self.is_record && matches!(value, Literal::Dict(_)) && keys(value) != keys(&self.values[0]) {
+            return false;
+        }
+
+        let mut parts = self.parts_of(value).into_iter();
+        parts.all(|(index, part)| self.parts.get(&index).is_none_or(|shape| shape.admits(part)))
     }
 }
 
-/// The positions of a lower and an upper bound that are in the wrong order.
+/// Returns the positions of a lower and an upper bound that are in the wrong order.
 pub fn reversed_bounds(Input(arguments): &Input) -> Option<(usize, usize)> {
-    let find = |word: &str| arguments.iter().position(|(name, _)| name.split('_').any(|it| it == word));
-    let number = |at: usize| number(&arguments[at].1);
-    BOUNDS.iter().filter(|_| arguments.len() > 1).find_map(|(low, high)| {
-        let (low, high) = (find(low)?, find(high)?);
-        (number(low)? > number(high)?).then_some((low, high))
+    if arguments.len() < 2 {
+        return None;
+    }
+
+    let position_of = |word: &str| arguments.iter().position(|(name, _)| name.split('_').any(|part| part == word));
+    let number_at = |at: usize| arguments.get(at).and_then(|(_, value)| number(value));
+    BOUNDS.iter().find_map(|(low_word, high_word)| {
+        let low = position_of(low_word)?;
+        let high = position_of(high_word)?;
+        (number_at(low)? > number_at(high)?).then_some((low, high))
     })
+}
+
+/// Returns the length that all these different values have. One tuple is enough to show it, but other types need four.
+fn fixed_length(values: &[Literal]) -> Option<usize> {
+    let min_support = if matches!(values[0], Literal::Tuple(_)) { 1 } else { 4 };
+    let first_length = length(&values[0])?;
+    let is_fixed = values.len() >= min_support && values.iter().all(|value| length(value) == Some(first_length));
+    is_fixed.then_some(first_length)
 }
 
 fn is_digit(value: &Literal) -> bool {
     matches!(value, Literal::Int(0..=9))
-}
-
-pub fn elements(value: &Literal) -> Option<&[Literal]> {
-    let (Literal::List(items) | Literal::Tuple(items) | Literal::Set(items)) = value else { return None };
-    Some(items)
-}
-
-/// A collection of the same type as `like`.
-pub fn with_elements(like: &Literal, items: Vec<Literal>) -> Literal {
-    match like {
-        Literal::Tuple(_) => Literal::Tuple(items),
-        Literal::Set(_) => Literal::Set(items),
-        _ => Literal::List(items),
-    }
 }
 
 fn keys(value: &Literal) -> Option<Vec<&Literal>> {
@@ -253,73 +280,9 @@ fn length(value: &Literal) -> Option<usize> {
     }
 }
 
-fn have_same_length(input: &Input, a: &str, b: &str) -> Option<bool> {
-    let of = |name: &str| length(&input.0.iter().find(|(other, _)| other == name)?.1);
-    Some(of(a)? == of(b)?)
-}
-
-fn order(a: &Literal, b: &Literal) -> Option<Ordering> {
-    match (a, b) {
-        (Literal::Str(a), Literal::Str(b)) => Some(a.cmp(b)),
-        _ => number(a)?.partial_cmp(&number(b)?),
-    }
-}
-
-/// Sorts a list or tuple of numbers or of texts.
-pub fn sort(value: &mut Literal) {
-    if let Literal::List(items) | Literal::Tuple(items) = value
-        && items.iter().all(|it| order(it, &items[0]).is_some())
-    {
-        items.sort_by(|a, b| order(a, b).unwrap_or(Ordering::Equal));
-    }
-}
-
-fn is_sorted(value: &Literal) -> Option<bool> {
-    let items = elements(value)?;
-    let orders: Vec<Ordering> = items.windows(2).map(|pair| order(&pair[0], &pair[1])).collect::<Option<_>>()?;
-    // Two elements are in order by chance.
-    if orders.contains(&Ordering::Greater) { Some(false) } else { (items.len() > 2).then_some(true) }
-}
-
-fn is_interval(value: &Literal) -> Option<bool> {
-    let [start, end] = elements(value)? else { return None };
-    Some(number(start)? <= number(end)?)
-}
-
-/// The number of rows of a matrix, and the lengths of the shortest and the longest one.
-fn row_lengths(value: &Literal) -> Option<(usize, usize, usize)> {
-    let lengths: Vec<usize> = elements(value)?.iter().map(|row| Some(elements(row)?.len())).collect::<Option<_>>()?;
-    Some((lengths.len(), *lengths.iter().min()?, *lengths.iter().max()?))
-}
-
-fn text(value: &Literal) -> Option<&str> {
-    if let Literal::Str(text) = value
-        && !text.is_empty()
-    {
-        Some(text)
-    } else {
-        None
-    }
-}
-
-fn consists_of(value: &Literal, is_allowed: fn(char) -> bool) -> Option<bool> {
-    Some(text(value)?.chars().all(is_allowed))
-}
-
-/// Dates, versions and account numbers are.
-pub fn is_mostly_digits(value: &Literal) -> Option<bool> {
-    let count = |is_counted: fn(char) -> bool| Some(text(value)?.matches(is_counted).count());
-    Some(count(char::is_numeric)? >= count(char::is_alphabetic)?.max(1))
-}
-
-/// Whether a text is a code, such as a board or a serial number, and does not consist of words.
-pub fn is_code(value: &Literal) -> Option<bool> {
-    Some(!text(value).filter(|it| it.len() > 4)?.contains(char::is_lowercase))
-}
-
-fn has_few_repeats(value: &Literal) -> Option<bool> {
-    let tokens = tokens(text(value)?);
-    let is_frequent = |token: &&str| token.len() > 1 && tokens.iter().filter(|it| *it == token).count() > MAX_REPEATS;
-    let has_run = tokens.windows(MAX_REPEATS + 2).any(|run| run[0] != " " && run.iter().all(|it| *it == run[0]));
-    Some(!has_run && !tokens.iter().any(is_frequent))
+/// Compares the lengths of two arguments. Returns `None` if one of them is missing or has no length.
+fn have_same_length(Input(arguments): &Input, first: &str, second: &str) -> Option<bool> {
+    let length_of =
+        |wanted: &str| arguments.iter().find(|(name, _)| name == wanted).and_then(|(_, value)| length(value));
+    Some(length_of(first)? == length_of(second)?)
 }

@@ -2,7 +2,7 @@
 
 use python::{AllowedImports, imports_of, literals::Literal, presentation::constants, with_module};
 use ruff_python_ast::{
-    Expr, Stmt,
+    Expr, ExprCompare, Stmt,
     visitor::{self, Visitor},
 };
 
@@ -22,7 +22,7 @@ pub struct ProgramFacts {
     /// Whether it expects letters in another case.
     pub changes_case: bool,
     pub imports_pandas: bool,
-    /// Its numbers.
+    /// The different numbers in its code.
     pub numbers: Vec<f64>,
     /// Its short texts, without patterns, formats and messages. Also characters that it escapes.
     pub texts: Vec<String>,
@@ -34,19 +34,48 @@ impl ProgramFacts {
     pub fn of(program: &str) -> Self {
         let mut facts = Self::default();
         // A program with a syntax error has no facts.
-        let _ = with_module(program, |module| module.statements.iter().for_each(|it| facts.visit_stmt(it.node)));
-        let is_format_or_table =
-            |text: &str| text.len() > 1 && text.contains(['%', '{']) || text.matches(char::is_numeric).count() > 4;
+        let _ = with_module(program, |module| {
+            module.statements.iter().for_each(|statement| facts.visit_stmt(statement.node))
+        });
+
         for constant in constants(program) {
-            facts.numbers.extend(number(&constant.value).filter(|it| !facts.numbers.contains(it)));
-            let text = text_in(&constant.value)
-                .filter(|it| (1..=MAX_TEXT_BYTES).contains(&it.len()) && !is_format_or_table(it));
-            facts.texts.extend(text.filter(|it| !facts.texts.contains(it)));
+            if let Some(number) = number(&constant.value)
+                && !facts.numbers.contains(&number)
+            {
+                facts.numbers.push(number);
+            }
+            if let Some(text) = text_in(&constant.value)
+                && may_be_part_of_input(&text)
+                && !facts.texts.contains(&text)
+            {
+                facts.texts.push(text);
+            }
         }
         facts
     }
+
+    /// Notes whether a comparison checks a length or a sign.
+    fn note_comparison(&mut self, compare: &ExprCompare) {
+        let operands = || compare.comparators.iter().chain([&*compare.left]);
+        if operands().any(|operand| called_name(operand) == "len") {
+            self.checks_lengths = true;
+            return;
+        }
+
+        let is_order = compare.ops.iter().any(|operator| matches!(operator.as_str(), "<" | "<=" | ">" | ">="));
+        let mut numbers = operands().filter_map(|operand| number(&Literal::of(operand)?));
+        self.checks_signs |= is_order && numbers.any(|number| number <= 0.0);
+    }
 }
 
+/// Whether a text of the program is short, and is neither a format nor a long run of digits.
+fn may_be_part_of_input(text: &str) -> bool {
+    let is_format = text.len() > 1 && text.contains(['%', '{']);
+    let has_many_digits = text.matches(char::is_numeric).count() > 4;
+    (1..=MAX_TEXT_BYTES).contains(&text.len()) && !is_format && !has_many_digits
+}
+
+/// Returns the name of the function or method that the expression calls. It is empty for other expressions.
 fn called_name(expression: &Expr) -> &str {
     match expression.as_call_expr().map(|call| &*call.func) {
         Some(Expr::Name(name)) => &name.id,
@@ -59,7 +88,7 @@ impl<'a> Visitor<'a> for ProgramFacts {
     fn visit_stmt(&mut self, statement: &'a Stmt) {
         self.validates |= statement.is_try_stmt();
         let mut imports = imports_of(statement, &AllowedImports::all()).into_iter();
-        self.imports_pandas |= imports.any(|(_, it)| it.full_name().split('.').next() == Some("pandas"));
+        self.imports_pandas |= imports.any(|(_, import)| import.full_name().split('.').next() == Some("pandas"));
         visitor::walk_stmt(self, statement);
     }
 
@@ -78,12 +107,7 @@ impl<'a> Visitor<'a> for ProgramFacts {
             _ => {}
         }
         if let Expr::Compare(compare) = expression {
-            let operands = || compare.comparators.iter().chain([&*compare.left]);
-            let has_length = operands().any(|it| called_name(it) == "len");
-            let is_order = compare.ops.iter().any(|it| matches!(it.as_str(), "<" | "<=" | ">" | ">="));
-            self.checks_lengths |= has_length;
-            self.checks_signs |=
-                is_order && !has_length && operands().filter_map(|it| number(&Literal::of(it)?)).any(|it| it <= 0.0);
+            self.note_comparison(compare);
         }
         visitor::walk_expr(self, expression);
     }

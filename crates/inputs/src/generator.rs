@@ -1,4 +1,7 @@
 //! Compares the types in the calls of a generator with the function's annotations and with known calls.
+//!
+//! Types are compared by *place*. A place is a parameter such as `rows`, or a part of it: `rows[]` stands for the elements
+//! of `rows`, `rows[]['id']` for a field of these, and `ages.keys()` and `ages.values()` for the parts of a dict.
 
 use std::collections::BTreeSet;
 
@@ -13,123 +16,164 @@ use ruff_python_ast::Expr;
 const INT: &str = "an int";
 const FLOAT: &str = "a float";
 
-/// A type with its place, such as `rows[]` for the elements of `rows`, and `rows[]['id']` for a field of these.
-type Placed = (String, &'static str);
+/// A type that occurs at some place.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct PlacedType {
+    place: String,
+    /// The type as a message names it, such as "an int".
+    name: &'static str,
+}
 
 /// The types that a function is known to take.
 #[derive(Debug, Default)]
 pub struct Types {
-    known: BTreeSet<Placed>,
+    known: BTreeSet<PlacedType>,
     /// The places whose annotation says `int`. At others, a caller may pass a float for an int.
-    whole: BTreeSet<String>,
+    int_places: BTreeSet<String>,
     /// The places whose annotation says `Any`. They and their parts take every type.
-    open: BTreeSet<String>,
+    open_places: BTreeSet<String>,
 }
 
 impl Types {
-    /// Those that the annotations of the function `name` allow, and those of these calls.
+    /// Collects the types that these calls have, and those that the annotations and defaults of the function `name` allow.
     pub fn new<'a>(program: &str, name: &str, calls: impl IntoIterator<Item = &'a Call>) -> Self {
         let mut types = Self { known: calls.into_iter().flat_map(types_in).collect(), ..Self::default() };
+
         // A program that does not parse has no annotations.
         let _ = with_module(program, |module| {
-            for parameter in function(module, name).into_iter().flat_map(|it| it.parameters.iter_non_variadic_params())
-            {
+            let Some(definition) = function(module, name) else { return };
+            for parameter in definition.parameters.iter_non_variadic_params() {
                 let place = parameter.name().as_str();
-                parameter.annotation().inspect(|annotation| types.declare(place, annotation));
-                parameter.default().and_then(Literal::of).inspect(|default| types.allow(place, type_of(default)));
+                if let Some(annotation) = parameter.annotation() {
+                    types.declare(place, annotation);
+                }
+                if let Some(default) = parameter.default().and_then(Literal::of) {
+                    types.allow(place, type_of(&default));
+                }
             }
         });
         types
     }
 
-    /// Allows a further type. A place of which nothing is known allows all of them anyway.
-    fn allow(&mut self, place: &str, name: &'static str) {
-        if self.knows(place) {
-            self.known.insert((place.to_owned(), name));
-        }
-    }
-
-    fn knows(&self, place: &str) -> bool {
-        self.known.iter().any(|(known, _)| known == place)
-    }
-
-    fn declare(&mut self, place: &str, annotation: &Expr) {
-        let (head, inner): (&Expr, Vec<&Expr>) = match annotation {
-            Expr::BinOp(union) => return [&union.left, &union.right].iter().for_each(|it| self.declare(place, it)),
-            Expr::NoneLiteral(_) => return self.allow(place, "None"),
-            Expr::Subscript(it) => {
-                (&it.value, it.slice.as_tuple_expr().map_or(vec![&it.slice], |it| it.iter().collect()))
-            }
-            other => (other, Vec::new()),
-        };
-        let (names, inner_place): (&[&'static str], _) = match &*last_name(head).to_lowercase() {
-            "optional" => (&["None"], place.to_owned()),
-            "union" => (&[], place.to_owned()),
-            "literal" => {
-                return inner.into_iter().filter_map(Literal::of).for_each(|it| self.allow(place, type_of(&it)));
-            }
-            "int" => {
-                self.whole.insert(place.to_owned());
-                return self.allow(place, INT);
-            }
-            "any" | "object" => {
-                self.open.insert(place.to_owned());
-                return;
-            }
-            "float" => return self.allow(place, FLOAT),
-            "bool" => return self.allow(place, "a bool"),
-            "str" => return self.allow(place, "a str"),
-            "bytes" => return self.allow(place, "bytes"),
-            "list" => (&["a list"], format!("{place}[]")),
-            "tuple" => (&["a tuple"], format!("{place}[]")),
-            "set" => (&["a set"], format!("{place}[]")),
-            "sequence" | "iterable" | "collection" => (&["a list", "a tuple"], format!("{place}[]")),
-            "dict" | "mapping" | "mutablemapping" | "defaultdict" => {
-                self.allow(place, "a dict");
-                if let [key, value] = inner[..] {
-                    self.declare(&format!("{place}.keys()"), key);
-                    let fields = self.known.iter().map(|it| it.0.clone()).filter(|it| field_of(it) == Some(place));
-                    let fields: BTreeSet<String> = fields.chain([format!("{place}.values()")]).collect();
-                    fields.iter().for_each(|field| self.declare(field, value));
-                }
-                return;
-            }
-            _ => return,
-        };
-        names.iter().for_each(|name| self.allow(place, name));
-        inner.into_iter().for_each(|it| self.declare(&inner_place, it));
-    }
-
-    fn is_new(&self, (place, name): &Placed) -> bool {
-        let has = |name| self.known.iter().any(|known| known.1 == name && may_be_same(&known.0, place));
-        let is_other_number = *name == INT && has(FLOAT) || *name == FLOAT && has(INT) && !self.whole.contains(place);
-        let is_inside = |open: &String| {
-            place.strip_prefix(open).is_some_and(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
-        };
-        self.knows(place) && !has(name) && !is_other_number && !self.open.iter().any(is_inside)
-    }
-
     /// Whether an element, a key or a value in an argument has a type that is not known there.
     pub fn has_new_part(&self, call: &Call) -> bool {
-        types_in(call).iter().any(|it| it.0.ends_with([']', ')']) && self.is_new(it))
+        let is_part = |placed: &PlacedType| placed.place.ends_with([']', ')']);
+        types_in(call).iter().any(|placed| is_part(placed) && self.is_new(placed))
     }
 
     /// Says where a call has a type that is not known there.
     pub fn mismatch(&self, call: &Call) -> Option<String> {
-        types_in(call).into_iter().find(|it| self.is_new(it)).map(|(place, name)| format!("{name} for `{place}`"))
+        let PlacedType { place, name } = types_in(call).into_iter().find(|placed| self.is_new(placed))?;
+        Some(format!("{name} for `{place}`"))
+    }
+
+    /// Whether other types are known at the place, but not this one.
+    fn is_new(&self, PlacedType { place, name }: &PlacedType) -> bool {
+        let is_known = |wanted| self.known.iter().any(|known| known.name == wanted && may_be_same(&known.place, place));
+        let suits_other_number = match *name {
+            INT => is_known(FLOAT),
+            FLOAT => is_known(INT) && !self.int_places.contains(place),
+            _ => false,
+        };
+        self.knows(place) && !is_known(name) && !suits_other_number && !self.is_open(place)
+    }
+
+    fn knows(&self, place: &str) -> bool {
+        self.known.iter().any(|known| known.place == place)
+    }
+
+    /// Whether the place is one that takes every type, or a part of such a place.
+    fn is_open(&self, place: &str) -> bool {
+        let mut rests = self.open_places.iter().filter_map(|open| place.strip_prefix(open));
+        rests.any(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
+    }
+
+    /// Allows a further type. A place of which nothing is known allows all of them anyway.
+    fn allow(&mut self, place: &str, name: &'static str) {
+        if self.knows(place) {
+            self.known.insert(PlacedType { place: place.to_owned(), name });
+        }
+    }
+
+    /// Allows the types that an annotation names, at the place and at its parts.
+    fn declare(&mut self, place: &str, annotation: &Expr) {
+        match annotation {
+            Expr::BinOp(union) => {
+                self.declare(place, &union.left);
+                self.declare(place, &union.right);
+            }
+            Expr::NoneLiteral(_) => self.allow(place, "None"),
+            Expr::Subscript(generic) => match &*generic.slice {
+                Expr::Tuple(arguments) => self.declare_class(place, &generic.value, &arguments.elts),
+                only => self.declare_class(place, &generic.value, std::slice::from_ref(only)),
+            },
+            class => self.declare_class(place, class, &[]),
+        }
+    }
+
+    /// Handles an annotation such as `int`, or `list[int]` with the argument `int`.
+    fn declare_class(&mut self, place: &str, class: &Expr, arguments: &[Expr]) {
+        match &*last_name(class).to_lowercase() {
+            "optional" => {
+                self.allow(place, "None");
+                self.declare_all(place, arguments);
+            }
+            "union" => self.declare_all(place, arguments),
+            "literal" => arguments.iter().filter_map(Literal::of).for_each(|value| self.allow(place, type_of(&value))),
+            "int" => {
+                self.int_places.insert(place.to_owned());
+                self.allow(place, INT);
+            }
+            "any" | "object" => _ = self.open_places.insert(place.to_owned()),
+            "float" => self.allow(place, FLOAT),
+            "bool" => self.allow(place, "a bool"),
+            "str" => self.allow(place, "a str"),
+            "bytes" => self.allow(place, "bytes"),
+            "list" => self.declare_collection(place, &["a list"], arguments),
+            "tuple" => self.declare_collection(place, &["a tuple"], arguments),
+            "set" => self.declare_collection(place, &["a set"], arguments),
+            "sequence" | "iterable" | "collection" => self.declare_collection(place, &["a list", "a tuple"], arguments),
+            "dict" | "mapping" | "mutablemapping" | "defaultdict" => self.declare_dict(place, arguments),
+            _ => {}
+        }
+    }
+
+    fn declare_all(&mut self, place: &str, annotations: &[Expr]) {
+        annotations.iter().for_each(|annotation| self.declare(place, annotation));
+    }
+
+    fn declare_collection(&mut self, place: &str, names: &[&'static str], element_annotations: &[Expr]) {
+        names.iter().for_each(|name| self.allow(place, name));
+        self.declare_all(&format!("{place}[]"), element_annotations);
+    }
+
+    fn declare_dict(&mut self, place: &str, arguments: &[Expr]) {
+        self.allow(place, "a dict");
+        let [key, value] = arguments else { return };
+        self.declare(&format!("{place}.keys()"), key);
+
+        // The annotation of the values also holds for each known field.
+        let fields = self.known.iter().map(|known| &known.place).filter(|known| dict_of_field(known) == Some(place));
+        let value_places: BTreeSet<String> = fields.cloned().chain([format!("{place}.values()")]).collect();
+        value_places.iter().for_each(|value_place| self.declare(value_place, value));
     }
 }
 
-/// A record with only some of its fields may look like a table, so `.values()` can stand for any field.
+/// Whether two places may be the same. `.values()` can stand for any field, because a record with only some of its fields
+/// may look like a dict whose values are all alike.
 fn may_be_same(one: &str, other: &str) -> bool {
     let is_field_and_values = |field: &str, values: &str| field.starts_with('\'') && values == "values()";
-    let [one, other] = [one, other].map(|place| place.split(['[', '.']));
-    one.clone().count() == other.clone().count()
-        && one.zip(other).all(|(a, b)| a == b || is_field_and_values(a, b) || is_field_and_values(b, a))
+    let match_up = |(left, right): (&str, &str)| {
+        left == right || is_field_and_values(left, right) || is_field_and_values(right, left)
+    };
+
+    let steps = one.split(['[', '.']);
+    let other_steps = other.split(['[', '.']);
+    steps.clone().count() == other_steps.clone().count() && steps.zip(other_steps).all(match_up)
 }
 
-/// The `row` of `row['id']`.
-fn field_of(place: &str) -> Option<&str> {
+/// Returns `row` for the place `row['id']`, and `None` for a place that is no field.
+fn dict_of_field(place: &str) -> Option<&str> {
     place.strip_suffix("']")?.rsplit_once("['").map(|(dict, _)| dict)
 }
 
@@ -150,38 +194,45 @@ fn type_of(value: &Literal) -> &'static str {
     }
 }
 
-fn types_in(call: &Call) -> BTreeSet<Placed> {
+/// Returns the types at all places of a call.
+fn types_in(call: &Call) -> BTreeSet<PlacedType> {
     let mut types = BTreeSet::new();
     for (name, source) in call {
-        Literal::parse_with_code(source).inspect(|value| add(&mut types, name.clone(), value));
+        if let Some(value) = Literal::parse_with_code(source) {
+            add_types(&mut types, name.clone(), &value);
+        }
     }
     types
 }
 
-fn add(types: &mut BTreeSet<Placed>, place: String, value: &Literal) {
+/// Adds the type of the value at this place, and the types of all its parts.
+fn add_types(types: &mut BTreeSet<PlacedType>, place: String, value: &Literal) {
     match value {
         Literal::List(items) | Literal::Tuple(items) | Literal::Set(items) => {
-            items.iter().for_each(|item| add(types, format!("{place}[]"), item));
+            items.iter().for_each(|item| add_types(types, format!("{place}[]"), item));
         }
-        Literal::Dict(pairs) => {
-            // A record has fields of different types, and each is judged by itself. In a table, all values are alike.
-            let is_record =
-                pairs.iter().any(|(_, item)| !item.has_same_type(&pairs[0].1) && !are_numbers(item, &pairs[0].1));
-            for (key, item) in pairs {
-                add(types, format!("{place}.keys()"), key);
+        Literal::Dict(entries) => {
+            // Each field of a record is a place of its own. In any other dict, all values share one place.
+            let is_record = has_mixed_values(entries);
+            for (key, item) in entries {
+                add_types(types, format!("{place}.keys()"), key);
                 match key {
-                    Literal::Str(_) if is_record => add(types, format!("{place}[{}]", key.source()), item),
-                    _ => add(types, format!("{place}.values()"), item),
+                    Literal::Str(_) if is_record => add_types(types, format!("{place}[{}]", key.source()), item),
+                    _ => add_types(types, format!("{place}.values()"), item),
                 }
             }
         }
         _ => {}
     }
-    types.insert((place, type_of(value)));
+    types.insert(PlacedType { place, name: type_of(value) });
 }
 
-fn are_numbers(a: &Literal, b: &Literal) -> bool {
-    [a, b].iter().all(|it| [INT, FLOAT].contains(&type_of(it)))
+/// Whether the values of a dict have different types. Integers and floats count as one type.
+fn has_mixed_values(entries: &[(Literal, Literal)]) -> bool {
+    let Some((_, first)) = entries.first() else { return false };
+    let is_number = |value: &Literal| [INT, FLOAT].contains(&type_of(value));
+    let is_like_first = |value: &Literal| value.has_same_type(first) || (is_number(value) && is_number(first));
+    !entries.iter().all(|(_, value)| is_like_first(value))
 }
 
 #[cfg(test)]

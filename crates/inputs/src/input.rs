@@ -16,6 +16,11 @@ impl Input {
         arguments.iter().map(argument).collect::<Option<_>>().map(Self)
     }
 
+    /// Returns the values of the arguments, without their names.
+    pub(crate) fn values(&self) -> impl Iterator<Item = &Literal> {
+        self.0.iter().map(|(_, value)| value)
+    }
+
     /// Sets an argument. The arguments keep the order of the parameters.
     pub(crate) fn set(&mut self, name: &str, value: Literal, parameters: &[Parameter]) {
         self.0.retain(|(other, _)| other != name);
@@ -23,18 +28,19 @@ impl Input {
         self.0.sort_by_key(|(name, _)| parameters.iter().position(|parameter| parameter.name == *name));
     }
 
-    /// About as many as the characters that a reader sees.
+    /// Estimates the number of characters that a reader sees.
     pub fn size(&self) -> usize {
         let mut size = 0;
         let mut add = |value: &Literal| {
-            size += 2 + match value {
+            let content = match value {
                 Literal::Str(text) => text.len(),
                 Literal::Bytes(bytes) => bytes.len(),
                 Literal::Int(_) | Literal::Float(_) => value.source().len(),
                 _ => 1,
-            }
+            };
+            size += content + 2;
         };
-        self.0.iter().for_each(|(_, value)| value.walk(&mut add));
+        self.values().for_each(|value| value.walk(&mut add));
         size
     }
 
@@ -51,7 +57,7 @@ impl Input {
     /// The arguments in the format of Python's module `marshal`. They are a dict if all of them are literals, and
     /// otherwise a string with the source code of that dict.
     pub fn marshalled(&self) -> Vec<u8> {
-        if !self.0.iter().any(|(_, value)| value.has_code()) {
+        if !self.values().any(Literal::has_code) {
             return Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)));
         }
         let mut bytes = Vec::new();

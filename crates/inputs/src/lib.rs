@@ -6,12 +6,17 @@
 //! - [`search`] decides which changed inputs a sandbox tries, and how much work that may take.
 //! - [`generator`] checks the types in the calls of a model's generator, and [`fresh`] has the calls that test answers.
 //! - [`wide`] has the calls that go beyond the examples.
-//! - [`behaviour`] has the fixed inputs on which twins have the same results.
+//! - [`behaviour`] has the fixed inputs by which functions with the same results are recognised.
+//! - [`affordable`] finds the calls that are fast enough to become examples.
+//!
+//! The number and the order of the random draws in this crate decide the inputs of every dataset. A draw whose result
+//! goes unused still matters, because it shifts all later ones.
 
 pub mod affordable;
 pub mod behaviour;
 pub mod calls;
 mod domain;
+mod draw;
 mod facts;
 pub mod fresh;
 pub mod generator;
@@ -20,11 +25,13 @@ mod input;
 mod rules;
 pub mod search;
 mod shrink;
+mod text_edits;
 mod texts;
 mod topics;
 mod values;
 mod variations;
 pub mod wide;
+mod written;
 
 pub use inference::{Parameter, Type, imports_for_inputs, parameter_types};
 pub use input::Input;

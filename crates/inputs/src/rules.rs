@@ -1,4 +1,7 @@
 //! Writes the first inputs of a function without a model. Calls that people wrote come first, and set the domain.
+//!
+//! A *hint* is a known call that lacks arguments, or whose values were passed to a related function. A record marks it
+//! with [`Origin::Rules`].
 
 use basics::random::Random;
 use python::literals::Literal;
@@ -7,6 +10,7 @@ use records::{Function, Origin};
 use crate::{
     Input, Parameter, Type,
     domain::{Domain, is_mostly_digits, reversed_bounds, sort},
+    draw::pick_if_any,
     facts::ProgramFacts,
     inference::names::words,
     parameter_types, random_arguments,
@@ -17,6 +21,9 @@ const INPUTS: usize = 20;
 const MAX_ATTEMPTS: usize = 80;
 /// With this many known calls, changed copies of them are better than guesses.
 const ENOUGH_CALLS: usize = 5;
+/// A function with one of these in its name expects sorted lists.
+const NEED_SORTED_LISTS: [&str; 8] =
+    ["bisect", "binarysearch", "bsearch", "insort", "mergesorted", "searchsorted", "lowerbound", "upperbound"];
 
 /// The known calls of a function, followed by inputs that rules write.
 ///
@@ -29,10 +36,13 @@ pub fn first_inputs(function: &Function, random: &mut Random) -> Result<Vec<Inpu
     if parameters.is_empty() {
         return Err("the function has no parameter that can be passed by name".into());
     }
-    let (mut inputs, hints) = (known_inputs(function, false), known_inputs(function, true));
+
+    let mut inputs = complete_calls_of(function);
     if inputs.len() >= ENOUGH_CALLS {
         return Ok(inputs);
     }
+
+    let hints = hints_of(function);
     let domain = Domain::of(&inputs, &parameters, &ProgramFacts::of(&program));
     for _ in 0..MAX_ATTEMPTS {
         let input = guess(function, &parameters, &hints, random);
@@ -46,52 +56,90 @@ pub fn first_inputs(function: &Function, random: &mut Random) -> Result<Vec<Inpu
     Ok(inputs)
 }
 
-/// The complete calls that people wrote, or the hints.
-pub(crate) fn known_inputs(function: &Function, are_hints: bool) -> Vec<Input> {
-    let calls = function.calls.iter().filter(|call| (call.origin == Origin::Rules) == are_hints);
+/// Returns the complete calls that people wrote.
+fn complete_calls_of(function: &Function) -> Vec<Input> {
+    let calls = function.calls.iter().filter(|call| call.origin != Origin::Rules);
     calls.filter_map(|call| Input::parse(&call.arguments)).collect()
 }
 
-/// Random arguments that fit together. Values from `hints` take the place of most of them.
+pub(crate) fn hints_of(function: &Function) -> Vec<Input> {
+    let hints = function.calls.iter().filter(|call| call.origin == Origin::Rules);
+    hints.filter_map(|hint| Input::parse(&hint.arguments)).collect()
+}
+
+/// Writes random arguments that fit together. Values from one of the `hints` take the place of most of them.
 pub(crate) fn guess(function: &Function, parameters: &[Parameter], hints: &[Input], random: &mut Random) -> Input {
-    let Input(mut arguments) = random_arguments(parameters, random);
-    let name = words(&function.name).concat();
-    let needs_order =
-        ["bisect", "binarysearch", "bsearch", "insort", "mergesorted", "searchsorted", "lowerbound", "upperbound"];
-    for (parameter, value) in &mut arguments {
-        if needs_order.iter().any(|it| name.contains(it)) || parameter.starts_with("sorted") || parameter == "heap" {
+    let mut input = random_arguments(parameters, random);
+    sort_where_expected(&mut input, &function.name);
+    shorten_zipped_lists(&mut input, parameters);
+    take_values_from_hint(&mut input, parameters, hints, random);
+    put_bounds_in_order(&mut input);
+    input
+}
+
+/// Sorts the arguments for which the name of the function or of the parameter suggests it.
+fn sort_where_expected(Input(arguments): &mut Input, function_name: &str) {
+    let joined_name = words(function_name).concat();
+    let sorts_all = NEED_SORTED_LISTS.iter().any(|word| joined_name.contains(word));
+    for (parameter, value) in arguments {
+        if sorts_all || parameter.starts_with("sorted") || parameter == "heap" {
             sort(value);
         }
     }
-    // Lists that the function pairs have the same length.
-    let zipped = arguments.iter_mut().filter(|(name, _)| parameters.iter().any(|it| it.name == *name && it.is_zipped));
-    let lists: Vec<_> =
-        zipped.filter_map(|(_, it)| if let Literal::List(items) = it { Some(items) } else { None }).collect();
-    let length = lists.iter().map(|it| it.len()).min().unwrap_or(0);
-    lists.into_iter().for_each(|it| it.truncate(length));
-    let mut input = Input(arguments);
-    for (name, value) in hints.get(random.below(hints.len())).into_iter().flat_map(|hint| &hint.0) {
+}
+
+/// Gives all lists that the function pairs the length of the shortest one.
+fn shorten_zipped_lists(Input(arguments): &mut Input, parameters: &[Parameter]) {
+    let mut lists = Vec::new();
+    for (name, value) in arguments {
+        let is_zipped = parameters.iter().any(|parameter| parameter.name == *name && parameter.is_zipped);
+        if is_zipped && let Literal::List(items) = value {
+            lists.push(items);
+        }
+    }
+
+    let shortest = lists.iter().map(|list| list.len()).min().unwrap_or(0);
+    for list in lists {
+        list.truncate(shortest);
+    }
+}
+
+/// Chooses a hint, and copies some of its values into the input. The more hints there are, the more values are copied.
+fn take_values_from_hint(input: &mut Input, parameters: &[Parameter], hints: &[Input], random: &mut Random) {
+    let Some(Input(hinted)) = pick_if_any(hints, random) else { return };
+    let percent_copied = (40 + 10 * hints.len()).min(90);
+
+    for (name, value) in hinted {
         // A hint may come from another function's parameter of the same name. A lambda fits only if ours is called.
-        let is_called = parameters.iter().any(|it| it.name == *name && matches!(it.kind.first(), Type::Function(_)));
-        if !is_called && matches!(value, Literal::Code { pieces, .. } if pieces[0].starts_with("lambda")) {
+        let is_lambda = matches!(value, Literal::Code { pieces, .. } if pieces[0].starts_with("lambda"));
+        let is_called =
+            |parameter: &Parameter| parameter.name == *name && matches!(parameter.kind.first(), Type::Function(_));
+        if is_lambda && !parameters.iter().any(is_called) {
             continue;
         }
-        // Rules cannot guess the form of a code, such as an account number.
-        if is_mostly_digits(value) == Some(true) || random.chance((40 + 10 * hints.len()).min(90)) {
+
+        // Rules cannot guess the form of a code, such as an account number. So a code is always copied.
+        if is_mostly_digits(value) == Some(true) || random.chance(percent_copied) {
             input.set(name, value.clone(), parameters);
         }
     }
-    if let Some((low, high)) = reversed_bounds(&input) {
-        (input.0[low].1, input.0[high].1) = (input.0[high].1.clone(), input.0[low].1.clone());
+}
+
+/// Swaps the values of a lower and an upper bound if the lower one is larger.
+fn put_bounds_in_order(input: &mut Input) {
+    if let Some((low, high)) = reversed_bounds(input)
+        && let Ok([(_, low_value), (_, high_value)]) = input.0.get_disjoint_mut([low, high])
+    {
+        std::mem::swap(low_value, high_value);
     }
-    input
 }
 
 /// Whether rules need not guess: all parameters are evidently plain numbers or truth values, with names that give them
 /// no unit or meaning.
 pub fn has_evident_domain(function: &Function) -> bool {
     let is_plain = |parameter: &Parameter| {
-        let has_plain_name = words(&parameter.name).iter().all(|it| it.len() == 1 || it == "num" || it == "number");
+        let has_plain_name =
+            words(&parameter.name).iter().all(|word| word.len() == 1 || word == "num" || word == "number");
         match parameter.kind {
             Type::Bool => true,
             Type::Int { .. } | Type::Float => {
@@ -100,8 +148,11 @@ pub fn has_evident_domain(function: &Function) -> bool {
             _ => false,
         }
     };
+    let is_evident =
+        |parameter: &Parameter| parameter.has_evidence && !parameter.has_unknown_class && is_plain(parameter);
+
     let parameters = parameter_types(&function.program(), &function.name).unwrap_or_default();
-    !parameters.is_empty() && parameters.iter().all(|it| it.has_evidence && !it.has_unknown_class && is_plain(it))
+    !parameters.is_empty() && parameters.iter().all(is_evident)
 }
 
 #[cfg(test)]
@@ -127,20 +178,23 @@ mod tests {
             meta: Default::default(),
         };
         let inputs = first_inputs(&function, &mut Random::new(1, "")).expect("inputs");
-        inputs.iter().filter_map(|input| Some(input.0.iter().find(|it| it.0 == parameter)?.1.source())).collect()
+        inputs.iter().filter_map(|input| Some(input.0.iter().find(|(name, _)| name == parameter)?.1.source())).collect()
     }
 
     #[test]
     fn a_call_over_several_lines_shows_the_type() {
         let code = "import base64\ndef f(rows, a):\n    return (base64  # why\n        .b64encode(a), rows)\n";
         let values = values("a", code, None);
-        assert!(values.iter().all(|it| it.starts_with('b')), "{values:?}");
+        assert!(values.iter().all(|value| value.starts_with('b')), "{values:?}");
     }
 
     #[test]
     fn an_annotation_outweighs_a_name() {
         let values = values("number", "def f(rows, number: int | float):\n    return [number, rows]\n", None);
-        assert!(values.iter().any(|it| it.contains('.')) && !values.iter().all(|it| it.contains('.')), "{values:?}");
+        assert!(
+            values.iter().any(|value| value.contains('.')) && !values.iter().all(|value| value.contains('.')),
+            "{values:?}"
+        );
     }
 
     #[test]
@@ -148,7 +202,7 @@ mod tests {
         let hint = "lambda v: v[0]";
         for (result, is_used) in [("sorted(rows, key=key)", true), ("[key in row for row in rows]", false)] {
             let values = values("key", &format!("def f(rows, key):\n    return {result}\n"), Some(hint));
-            assert_eq!(values.iter().any(|it| it == hint), is_used, "{values:?}");
+            assert_eq!(values.iter().any(|value| value == hint), is_used, "{values:?}");
         }
     }
 }

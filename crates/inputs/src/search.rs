@@ -2,29 +2,35 @@
 //!
 //! The first round measures the written inputs. Later ones try changed inputs, and keep those that kill a mutant or show
 //! a behaviour that has too few examples. The last ones shrink what was found. No input is tried twice.
+//!
+//! An input *kills* a mutant if the mutant has another result for it. A *find* is an input that the search has added.
 
-use std::{collections::BTreeMap, time::Duration};
+mod limits;
+mod round;
+
+use std::{borrow::Cow, collections::BTreeMap};
 
 use basics::random::Random;
 use records::{Function, Origin};
 
+pub use self::{
+    limits::{BUDGET, MAX_PROCESSES, MAX_PROGRAM_BYTES, VARIETY, trial_limit},
+    round::{Candidate, Goal, Observation, Round, Status},
+};
 use crate::{
-    Input, Variations,
-    rules::{guess, known_inputs},
+    Input, Parameter, Variations,
+    rules::{guess, hints_of},
     shrink::simpler_inputs,
-    variations::written_inputs,
+    written::written_inputs,
 };
 
 /// Each mutant should be killed by two examples to show, and by two to test an answer with.
 const WANTED_KILLS: u32 = 4;
-/// The same for [`Extent::Survivors`]: one to show, and one to test with.
+/// With [`Extent::Survivors`], a mutant needs only one example to show, and one to test with.
 const WANTED_KILLS_OF_SURVIVORS: u32 = 2;
 /// On the screened inputs of [`Extent::Table`], a mutant stops running after this many kills.
 const ENOUGH_KILLS: u32 = 6;
-/// Number of inputs in a round.
-pub(crate) const CANDIDATES: usize = 160;
-/// Calls with data frames are far slower than others.
-pub(crate) const CANDIDATES_WITH_PANDAS: usize = 50;
+/// The maximum number of rounds that explore changed inputs.
 const MAX_SEARCH_ROUNDS: usize = 6;
 /// Below this mutation score, the search goes on after one round without a find.
 const GOOD_SCORE_PERCENT: usize = 85;
@@ -43,54 +49,24 @@ const SEARCH_STEPS: u64 = 60_000;
 const WRITTEN_STEPS: u64 = 5_000;
 const GUESSED_STEPS: u64 = 600;
 const CANDIDATE_STEPS: u64 = 200;
-/// CPU time for one call of a mutant. It only ends calls that take long without taking steps.
-pub fn trial_limit(program: &str) -> Duration {
-    // pandas needs about a millisecond for the smallest operation.
-    Duration::from_millis(if python::imports_package(program, &["pandas"]) { 1_000 } else { 100 })
-}
-/// A longer program is not measured. No sample contains one.
-pub const MAX_PROGRAM_BYTES: usize = 200_000;
-/// The search drops an input whose result has more characters than this.
-const MAX_RESULT_CHARS: usize = 300;
-/// The search ends after its mutants or inputs have ended this many processes.
-pub const MAX_PROCESSES: usize = 6;
-
-/// The limits of a round, by their names in the runner.
-pub const BUDGET: [(&str, i64); 8] = [
-    ("max_steps", 5_000),      // of the program's definition
-    ("definition_steps", 40),  // A definition costs so many steps besides its own,
-    ("call_steps", 4),         // and a call so many.
-    ("step_factor", 3),        // A mutant may take this many times the steps of the function,
-    ("spare_steps", 20),       // and this many more.
-    ("max_idle_steps", 2_500), // without a kill, on one way through the function
-    ("max_finds", 24),
-    ("max_result_chars", MAX_RESULT_CHARS as i64),
-];
-
-/// The further limits of a round that looks for variety. In other rounds they are 0.
-pub const VARIETY: [(&str, i64); 4] = [
-    ("wanted_values", 14),  // different returned values
-    ("wanted_per_kind", 7), // examples for each of None, True and False
-    ("wanted_per_error", 3),
-    ("max_paths", 16), // So many ways through the function get two examples each.
-];
 
 /// How much is done for a function. Each extent includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
     /// Only calls the function, on the [`crate::affordable`] inputs if there are any. It measures no mutants.
     Calls,
-    /// Finds all mutants that each of those inputs kills.
+    /// Finds all mutants that each affordable input kills.
     Affordable,
     /// Finds all mutants that each written input kills.
     Measure,
     /// Also takes the fingerprint of the function's [`crate::behaviour`].
     Fingerprint,
-    /// Does that for the first inputs. Among the next ones, it finds some that kill each mutant. The rest are only called.
+    /// Measures the first inputs fully. Among the next ones, it only finds some that kill each mutant. The rest are
+    /// only called.
     Table {
-        /// The number of the first inputs.
+        /// The number of inputs that run on all mutants.
         measured: usize,
-        /// The number of the next ones.
+        /// The number of further inputs, on which a mutant runs only until it has enough kills.
         screened: usize,
     },
     /// Also searches for inputs that kill the mutants that survive all written ones. A reviewer adds the other inputs.
@@ -103,81 +79,6 @@ impl Extent {
     fn wanted_kills(self) -> u32 {
         if self == Self::Survivors { WANTED_KILLS_OF_SURVIVORS } else { WANTED_KILLS }
     }
-}
-
-/// What the sandbox does in a round.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Goal {
-    /// It reports every input. If the round has none, it takes the list `examples`.
-    #[default]
-    Measure,
-    /// It reports inputs that show something wanted.
-    Explore,
-    /// Of each group it reports the first input that kills the required mutants.
-    Shrink,
-    /// It runs no mutant, and reports each input that ends within its steps.
-    Weigh,
-}
-
-/// The inputs that a sandbox tries together.
-#[derive(Clone, Debug, Default)]
-pub struct Round {
-    /// What to report.
-    pub goal: Goal,
-    /// The inputs to try.
-    pub candidates: Vec<Candidate>,
-    /// For each mutant, how many more inputs should kill it.
-    pub wanted_kills: Vec<u32>,
-    /// For [`Goal::Measure`]: from this input on, a mutant stops running once it has its wanted kills.
-    pub first_screened: usize,
-    /// Whether it also reports inputs that only show a rare result or path.
-    pub wants_variety: bool,
-    /// The result and the path of each example so far.
-    pub seen: Vec<(String, String)>,
-    /// The steps that the function may take for one input.
-    pub max_steps: u64,
-    /// What is left of the function's budget.
-    pub steps_left: u64,
-}
-
-/// An input to try.
-#[derive(Clone, Debug)]
-pub struct Candidate {
-    /// The input.
-    pub input: Input,
-    /// For shrinking: the example that it would replace.
-    pub group: usize,
-    /// For shrinking: the mutants that it must kill.
-    pub required: Vec<u32>,
-}
-
-/// How a call of the unchanged function ended.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Status {
-    /// It returned a value that a sample can show.
-    Returned,
-    /// It raised an exception on purpose.
-    Raised,
-    /// It failed by accident, or no sample can show its result.
-    Failed,
-    /// It took too long, or the budget did not reach it.
-    #[default]
-    TooSlow,
-}
-
-/// What the sandbox has found out about an input. The program may have forged it.
-#[derive(Clone, Debug, Default)]
-pub struct Observation {
-    /// The index of the input in its round.
-    pub index: usize,
-    /// How the call ended.
-    pub status: Status,
-    /// Equal for equal results.
-    pub result: String,
-    /// Equal for calls that reach the same places.
-    pub path: String,
-    /// All mutants that have another result.
-    pub killed: Vec<u32>,
 }
 
 /// An input that the search has added.
@@ -204,12 +105,14 @@ pub struct Search<'a> {
     pub measured: BTreeMap<usize, Observation>,
     /// The added inputs.
     pub finds: Vec<Find>,
+    /// For each mutant, how many more inputs should kill it.
     wanted_kills: Vec<u32>,
     steps_left: u64,
     /// The goals of the rounds so far.
     rounds: Vec<Goal>,
+    /// The number of exploring rounds since an input was the first to kill a mutant.
     idle_rounds: usize,
-    /// So many candidates of the current round are guesses.
+    /// The number of guesses in the current round. They are its first candidates.
     guesses: usize,
 }
 
@@ -245,39 +148,65 @@ impl<'a> Search<'a> {
 
     /// The next round, or `None` if the search is over. [`Self::end_round`] takes its results.
     pub fn next_round(&mut self) -> Option<Round> {
-        let plain = |inputs: Vec<Input>| {
-            inputs.into_iter().map(|input| Candidate { input, group: 0, required: Vec::new() }).collect()
-        };
-        let (goal, candidates): (Goal, Vec<Candidate>) = if self.rounds.is_empty() {
-            (Goal::Measure, plain(self.written.iter().cloned().collect::<Option<_>>().unwrap_or_default()))
-        } else if self.steps_left == 0 || self.extent < Extent::Survivors {
-            return None;
-        } else if let Some(inputs) = self.further_inputs().filter(|inputs| !inputs.is_empty()) {
-            (Goal::Explore, plain(inputs))
-        } else {
-            (Goal::Shrink, Some(self.simpler_inputs()).filter(|it| !it.is_empty())?)
-        };
+        let (goal, candidates) = self.next_candidates()?;
         self.rounds.push(goal);
-        let observations = self.measured.values().chain(self.finds.iter().map(|find| &find.observation));
-        let valid = observations.filter(|it| matches!(it.status, Status::Returned | Status::Raised));
-        let seen = valid.map(|it| (it.result.clone(), it.path.clone())).collect();
+
         let (max_steps, steps_left) = match goal {
             Goal::Measure if self.are_guessed => (GUESSED_STEPS, MEASURE_STEPS),
             Goal::Measure if matches!(self.extent, Extent::Table { .. }) => (WRITTEN_STEPS, 2 * MEASURE_STEPS),
             Goal::Measure => (WRITTEN_STEPS, MEASURE_STEPS),
             _ => (CANDIDATE_STEPS, self.steps_left),
         };
-        let wanted_kills = match (goal, self.extent) {
-            (Goal::Measure, Extent::Table { .. }) => vec![ENOUGH_KILLS; self.wanted_kills.len()],
-            (Goal::Measure, _) => Vec::new(),
+        let wanted_kills = match goal {
+            Goal::Measure if matches!(self.extent, Extent::Table { .. }) => vec![ENOUGH_KILLS; self.wanted_kills.len()],
+            Goal::Measure => Vec::new(),
             _ => self.wanted_kills.clone(),
         };
-        let wants_variety = self.extent == Extent::Full;
-        let first_screened = self.fully_measured();
-        Some(Round { goal, candidates, wanted_kills, first_screened, wants_variety, seen, max_steps, steps_left })
+
+        Some(Round {
+            goal,
+            candidates,
+            wanted_kills,
+            first_screened: self.fully_measured(),
+            wants_variety: self.extent == Extent::Full,
+            seen: self.seen_results_and_paths(),
+            max_steps,
+            steps_left,
+        })
     }
 
-    /// So many of the written inputs run on all mutants.
+    /// Decides whether the next round measures, explores or shrinks, and which inputs it tries.
+    fn next_candidates(&mut self) -> Option<(Goal, Vec<Candidate>)> {
+        let as_candidates = |inputs: Vec<Input>| inputs.into_iter().map(Candidate::plain).collect();
+
+        if self.rounds.is_empty() {
+            // If any input is not written out, the round gets no candidates. The sandbox then builds the list itself.
+            let written: Option<Vec<Input>> = self.written.iter().cloned().collect();
+            return Some((Goal::Measure, as_candidates(written.unwrap_or_default())));
+        }
+        if self.steps_left == 0 || self.extent < Extent::Survivors {
+            return None;
+        }
+
+        if self.should_explore() {
+            let inputs = self.inputs_to_explore();
+            if !inputs.is_empty() {
+                return Some((Goal::Explore, as_candidates(inputs)));
+            }
+        }
+
+        let simpler = self.shrink_candidates();
+        if simpler.is_empty() { None } else { Some((Goal::Shrink, simpler)) }
+    }
+
+    /// Returns the result and the path of each input so far that can be an example.
+    fn seen_results_and_paths(&self) -> Vec<(String, String)> {
+        let observations = self.measured.values().chain(self.finds.iter().map(|find| &find.observation));
+        let usable = observations.filter(|observation| matches!(observation.status, Status::Returned | Status::Raised));
+        usable.map(|observation| (observation.result.clone(), observation.path.clone())).collect()
+    }
+
+    /// Returns how many of the written inputs run on all mutants.
     fn fully_measured(&self) -> usize {
         match self.extent {
             Extent::Table { measured, .. } => measured,
@@ -287,59 +216,96 @@ impl<'a> Search<'a> {
 
     /// The inputs that are known to return.
     pub fn returning_inputs(&self) -> Vec<Input> {
-        let returns = |it: &Observation| it.status == Status::Returned;
-        let written = self.measured.range(..self.fully_measured()).filter(|(_, it)| returns(it));
-        let written = written.filter_map(|(index, _)| self.written.get(*index)?.clone());
-        written.chain(self.finds.iter().filter(|it| returns(&it.observation)).map(|it| it.input.clone())).collect()
+        let written = self
+            .measured
+            .range(..self.fully_measured())
+            .filter(|(_, observation)| observation.status == Status::Returned)
+            .filter_map(|(index, _)| self.written_input(*index));
+        let found = self.finds.iter().filter(|find| find.observation.status == Status::Returned);
+        written.chain(found.map(|find| find.input.clone())).collect()
     }
 
-    fn count(&self, goal: Goal) -> usize {
-        self.rounds.iter().filter(|it| **it == goal).count()
+    fn written_input(&self, index: usize) -> Option<Input> {
+        self.written.get(index)?.clone()
     }
 
-    fn further_inputs(&mut self) -> Option<Vec<Input>> {
-        let (rounds, mutants) = (self.count(Goal::Explore), self.wanted_kills.len());
+    fn rounds_with(&self, goal: Goal) -> usize {
+        self.rounds.iter().filter(|earlier| **earlier == goal).count()
+    }
+
+    /// Whether another round with changed inputs is worth its cost.
+    fn should_explore(&self) -> bool {
+        let explored_rounds = self.rounds_with(Goal::Explore);
+        let has_begun_to_shrink = self.rounds_with(Goal::Shrink) > 0;
+        if has_begun_to_shrink || explored_rounds == MAX_SEARCH_ROUNDS {
+            return false;
+        }
+
         let killed = self.wanted_kills.iter().filter(|wanted| **wanted < self.extent.wanted_kills()).count();
-        let max_idle_rounds = if killed * 100 < mutants * GOOD_SCORE_PERCENT { 2 } else { 1 };
-        let is_complete =
-            (rounds > 0 || self.extent < Extent::Full) && self.wanted_kills.iter().all(|wanted| *wanted == 0);
-        if is_complete
-            || rounds == MAX_SEARCH_ROUNDS
-            || self.idle_rounds >= max_idle_rounds
-            || self.count(Goal::Shrink) > 0
-        {
-            return None;
+        let has_low_score = killed * 100 < self.wanted_kills.len() * GOOD_SCORE_PERCENT;
+        let max_idle_rounds = if has_low_score { 2 } else { 1 };
+        if self.idle_rounds >= max_idle_rounds {
+            return false;
         }
-        let variations = &mut self.variations;
-        let count = if variations.facts.imports_pandas { CANDIDATES_WITH_PANDAS } else { CANDIDATES };
-        let is_stuck = variations.parents.is_empty();
-        let (mut inputs, hints) = (Vec::new(), if is_stuck { Vec::new() } else { known_inputs(self.function, true) });
-        for _ in 0..if self.are_guessed { count / 4 } else { 0 } {
-            let mut parameters = std::borrow::Cow::from(&variations.parameters);
-            // No input works, so the types were probably wrong.
-            if is_stuck && inputs.len() > count / 16 {
-                for parameter in parameters.to_mut() {
-                    let other = parameter.other_kinds.get(variations.random.below(parameter.other_kinds.len() + 2));
-                    parameter.kind = other.unwrap_or(&parameter.kind).clone();
-                }
-            }
-            let input = guess(self.function, &parameters, &hints, &mut variations.random);
-            inputs.extend(variations.accepts(&input).then_some(input));
-        }
-        self.guesses = inputs.len();
-        inputs.extend(variations.take(count - inputs.len()));
-        Some(inputs)
+
+        // A full search also looks for rare results and paths, so it explores at least once.
+        let needs_variety = self.extent == Extent::Full && explored_rounds == 0;
+        needs_variety || self.wanted_kills.iter().any(|wanted| *wanted > 0)
     }
 
-    fn simpler_inputs(&mut self) -> Vec<Candidate> {
+    /// Returns the inputs of an exploring round: first any new guesses, and then changed copies of known inputs.
+    fn inputs_to_explore(&mut self) -> Vec<Input> {
+        let count = self.variations.inputs_per_round();
+        let mut inputs = if self.are_guessed { self.new_guesses(count) } else { Vec::new() };
+        self.guesses = inputs.len();
+
+        inputs.extend(self.variations.take(count - inputs.len()));
+        inputs
+    }
+
+    /// Guesses inputs for up to a quarter of a round with `round_size` inputs.
+    fn new_guesses(&mut self, round_size: usize) -> Vec<Input> {
+        let variations = &mut self.variations;
+        let no_input_works = variations.parents.is_empty();
+        let hints = if no_input_works { Vec::new() } else { hints_of(self.function) };
+
+        let mut inputs = Vec::new();
+        for _ in 0..round_size / 4 {
+            let mut parameters = Cow::from(&variations.parameters);
+            // If no input works, the types are probably wrong. So only the first few guesses keep them.
+            if no_input_works && inputs.len() > round_size / 16 {
+                try_other_types(parameters.to_mut(), &mut variations.random);
+            }
+
+            let input = guess(self.function, &parameters, &hints, &mut variations.random);
+            if variations.accept(&input) {
+                inputs.push(input);
+            }
+        }
+        inputs
+    }
+
+    /// Returns simpler versions of the finds that may still shrink.
+    fn shrink_candidates(&mut self) -> Vec<Candidate> {
+        if self.rounds_with(Goal::Shrink) >= MAX_SHRINK_ROUNDS {
+            return Vec::new();
+        }
+
         let mut candidates = Vec::new();
-        if self.count(Goal::Shrink) < MAX_SHRINK_ROUNDS {
-            for (group, find) in self.finds.iter_mut().enumerate() {
-                let required = std::mem::take(&mut find.required);
-                if !required.is_empty() && find.input.size() >= MIN_SIZE_TO_SHRINK {
-                    let inputs = simpler_inputs(&find.input, &self.variations.parameters).into_iter();
-                    let inputs = inputs.filter(|input| self.variations.accepts(input)).take(SHRINK_CANDIDATES);
-                    candidates.extend(inputs.map(|input| Candidate { input, group, required: required.clone() }));
+        for (group, find) in self.finds.iter_mut().enumerate() {
+            // The find gets its required mutants back only if a simpler input replaces it. Otherwise it stops shrinking.
+            let required = std::mem::take(&mut find.required);
+            if required.is_empty() || find.input.size() < MIN_SIZE_TO_SHRINK {
+                continue;
+            }
+
+            let full_length = candidates.len() + SHRINK_CANDIDATES;
+            for input in simpler_inputs(&find.input, &self.variations.parameters) {
+                if self.variations.accept(&input) {
+                    candidates.push(Candidate { input, group, required: required.clone() });
+                }
+                if candidates.len() == full_length {
+                    break;
                 }
             }
         }
@@ -348,58 +314,98 @@ impl<'a> Search<'a> {
 
     /// Takes the results of a round, which has used this many steps.
     pub fn end_round(&mut self, round: &Round, observations: Vec<Observation>, steps: u64) {
-        self.steps_left = self.steps_left.saturating_sub(if round.goal == Goal::Measure { 0 } else { steps });
-        self.idle_rounds += usize::from(round.goal == Goal::Explore);
-        for mut observation in observations {
-            observation.killed.retain(|mutant| (*mutant as usize) < self.wanted_kills.len());
-            match (round.goal, round.candidates.get(observation.index).cloned()) {
-                (Goal::Measure, _) => {
-                    self.count_kills(&observation);
-                    self.measured.insert(observation.index, observation);
-                }
-                (Goal::Explore, Some(Candidate { input, .. })) => self.add(input, observation),
-                (Goal::Shrink, Some(Candidate { input, group, required }))
-                    if observation.status == self.finds[group].observation.status =>
-                {
-                    self.finds[group] = Find { input, origin: Origin::Search, observation, required };
-                }
-                _ => {}
-            }
+        // Measuring has a budget of its own.
+        if round.goal != Goal::Measure {
+            self.steps_left = self.steps_left.saturating_sub(steps);
         }
+        // The round counts as idle until `add_find` sees a first kill.
+        if round.goal == Goal::Explore {
+            self.idle_rounds += 1;
+        }
+
+        for observation in observations {
+            self.take_observation(round, observation);
+        }
+
         if round.goal == Goal::Measure && self.extent == Extent::Survivors {
-            self.wanted_kills.iter_mut().filter(|it| **it < WANTED_KILLS_OF_SURVIVORS).for_each(|it| *it = 0);
+            self.want_only_survivors();
         }
         if round.goal == Goal::Measure && self.extent >= Extent::Survivors {
-            let is_variadic = python::Variadic::of(&self.function.code, &self.function.name).is_some();
-            let with = |status| {
-                let indices = self.measured.iter().filter(move |(_, it)| it.status == status);
-                let is_named = |input: &Input| {
-                    input.0.iter().all(|(name, _)| self.function.parameters.contains(name))
-                        || is_variadic && self.variations.can_vary(input)
-                };
-                indices.filter_map(|(index, _)| self.written.get(*index)?.clone()).filter(is_named).collect::<Vec<_>>()
-            };
-            let (returning, raising) = (with(Status::Returned), with(Status::Raised));
-            self.variations.start_from(if returning.is_empty() && !self.are_guessed {
-                raising.clone()
-            } else {
-                returning
-            });
-            raising.iter().for_each(|input| _ = self.variations.accepts(input));
+            self.start_variations();
         }
     }
 
-    /// Returns the mutants that were still wanted.
-    fn count_kills(&mut self, observation: &Observation) -> Vec<u32> {
-        let mut killed = observation.killed.clone();
-        killed.retain(|mutant| {
-            let wanted = &mut self.wanted_kills[*mutant as usize];
-            std::mem::replace(wanted, wanted.saturating_sub(1)) > 0
-        });
-        killed
+    fn take_observation(&mut self, round: &Round, mut observation: Observation) {
+        // The program may have forged the observation, so its indices are checked.
+        observation.killed.retain(|mutant| (*mutant as usize) < self.wanted_kills.len());
+        if round.goal == Goal::Measure {
+            self.count_kills(&observation);
+            self.measured.insert(observation.index, observation);
+            return;
+        }
+
+        let Some(Candidate { input, group, required }) = round.candidates.get(observation.index).cloned() else {
+            return;
+        };
+        match round.goal {
+            Goal::Explore => self.add_find(input, observation),
+            Goal::Shrink if observation.status == self.finds[group].observation.status => {
+                self.finds[group] = Find { input, origin: Origin::Search, observation, required };
+            }
+            _ => {}
+        }
     }
 
-    fn add(&mut self, input: Input, observation: Observation) {
+    /// Wants no further kills of the mutants that a written input has killed.
+    fn want_only_survivors(&mut self) {
+        for wanted in &mut self.wanted_kills {
+            if *wanted < WANTED_KILLS_OF_SURVIVORS {
+                *wanted = 0;
+            }
+        }
+    }
+
+    /// Chooses the written inputs that later rounds change. These are the ones that return. If none returns, they are
+    /// the ones that raise an exception, unless rules have only guessed them.
+    fn start_variations(&mut self) {
+        let is_variadic = python::Variadic::of(&self.function.code, &self.function.name).is_some();
+        let returning = self.changeable_inputs(Status::Returned, is_variadic);
+        let raising = self.changeable_inputs(Status::Raised, is_variadic);
+
+        let parents = if returning.is_empty() && !self.are_guessed { raising.clone() } else { returning };
+        self.variations.start_from(parents);
+
+        // The inputs that raise are remembered in any case, so that they are not tried again.
+        for input in &raising {
+            self.variations.accept(input);
+        }
+    }
+
+    /// Returns the written inputs with this status whose arguments all belong to parameters of the function.
+    fn changeable_inputs(&self, status: Status, is_variadic: bool) -> Vec<Input> {
+        let fits_parameters = |input: &Input| {
+            let has_known_names = input.0.iter().all(|(name, _)| self.function.parameters.contains(name));
+            has_known_names || (is_variadic && self.variations.can_vary(input))
+        };
+        let with_status = self.measured.iter().filter(|(_, observation)| observation.status == status);
+        with_status.filter_map(|(index, _)| self.written_input(*index)).filter(fits_parameters).collect()
+    }
+
+    /// Subtracts the kills of an input from the wanted ones. Returns the killed mutants that were still wanted.
+    fn count_kills(&mut self, observation: &Observation) -> Vec<u32> {
+        let mut still_wanted = Vec::new();
+        for &mutant in &observation.killed {
+            let wanted = &mut self.wanted_kills[mutant as usize];
+            if *wanted > 0 {
+                *wanted -= 1;
+                still_wanted.push(mutant);
+            }
+        }
+        still_wanted
+    }
+
+    /// Keeps an input that an exploring round has reported, if it is in the domain and there is room for it.
+    fn add_find(&mut self, input: Input, observation: Observation) {
         if self.variations.parents.is_empty() {
             if observation.status != Status::Returned {
                 return;
@@ -407,35 +413,49 @@ impl<'a> Search<'a> {
             // The first guess that works decides the types.
             self.variations.start_from(vec![input.clone()]);
         }
-        let is_alive = |mutant: &u32| self.wanted_kills[*mutant as usize] == self.extent.wanted_kills();
-        let is_first = observation.killed.iter().any(is_alive);
-        if !is_first && self.finds.len() >= MAX_ADDED || !self.variations.domain.admits(&input) {
+
+        let has_no_kill_yet = |mutant: &u32| self.wanted_kills[*mutant as usize] == self.extent.wanted_kills();
+        let is_first_kill = observation.killed.iter().any(has_no_kill_yet);
+        let has_room = is_first_kill || self.finds.len() < MAX_ADDED;
+        if !has_room || !self.variations.domain.admits(&input) {
             return;
         }
-        let mut required = self.count_kills(&observation);
-        if is_first {
+
+        let wanted_mutants = self.count_kills(&observation);
+        if is_first_kill {
             self.idle_rounds = 0;
         }
-        // Inputs that reach something new are changed more often.
-        let copies = if is_first { 4 } else { usize::from(!required.is_empty()) };
+
+        // An input that reaches something new is listed among the parents several times, so it is changed more often.
+        let copies = if is_first_kill { 4 } else { usize::from(!wanted_mutants.is_empty()) };
         self.variations.parents.extend(std::iter::repeat_n(input.clone(), copies));
-        let origin = if observation.index < self.guesses { Origin::Rules } else { Origin::Search };
-        required.retain(|_| origin == Origin::Search);
+
+        // A guess requires no mutants, so it is never shrunk.
+        let is_guess = observation.index < self.guesses;
+        let origin = if is_guess { Origin::Rules } else { Origin::Search };
+        let required = if is_guess { Vec::new() } else { wanted_mutants };
         self.finds.push(Find { input, origin, observation, required });
     }
 }
 
-/// Where each written input comes from. `writer` is the origin of those that are no known calls.
+/// Gives each parameter one of its less likely types. Keeping the type is twice as likely as each of those.
+fn try_other_types(parameters: &mut [Parameter], random: &mut Random) {
+    for parameter in parameters {
+        if let Some(other) = parameter.other_kinds.get(random.below(parameter.other_kinds.len() + 2)) {
+            parameter.kind = other.clone();
+        }
+    }
+}
+
+/// Returns a function that tells where the written input with some index comes from. An input that is no known call has
+/// the origin `writer`.
 pub fn origins(function: &Function, examples: &str, writer: Origin) -> impl Fn(usize) -> Origin + use<> {
-    let calls: Vec<_> = function
-        .calls
-        .iter()
-        .filter(|it| it.origin != Origin::Rules)
-        .filter_map(|it| Some((Input::parse(&it.arguments)?, it.origin)))
-        .collect();
-    let written = if calls.is_empty() { Vec::new() } else { written_inputs(&function.program(), examples) };
+    let complete_calls = function.calls.iter().filter(|call| call.origin != Origin::Rules);
+    let known: Vec<_> = complete_calls.filter_map(|call| Some((Input::parse(&call.arguments)?, call.origin))).collect();
+    let written = if known.is_empty() { Vec::new() } else { written_inputs(&function.program(), examples) };
+
     move |index| {
-        let input = written.get(index).and_then(Option::as_ref);
-        calls.iter().find(|(call, _)| Some(call) == input).map_or(writer, |(_, origin)| *origin)
+        let Some(Some(input)) = written.get(index) else { return writer };
+        known.iter().find(|(call, _)| call == input).map_or(writer, |(_, origin)| *origin)
     }
 }

@@ -8,23 +8,27 @@ use crate::{
     texts::{bytes_of, text_in, tokens},
 };
 
-/// Inputs that are one step simpler, the simplest first.
+/// Returns the inputs that are one step simpler, the simplest first.
 pub fn simpler_inputs(input: &Input, parameters: &[Parameter]) -> Vec<Input> {
+    let Input(arguments) = input;
     let mut inputs = Vec::new();
-    for (at, (name, value)) in input.0.iter().enumerate() {
-        if parameters.iter().any(|it| it.name == *name && it.is_optional) {
-            inputs.push(Input([&input.0[..at], &input.0[at + 1..]].concat()));
+    for (at, (name, value)) in arguments.iter().enumerate() {
+        if parameters.iter().any(|parameter| parameter.name == *name && parameter.is_optional) {
+            inputs.push(Input([&arguments[..at], &arguments[at + 1..]].concat()));
         }
-        inputs.extend(simpler(value).into_iter().map(|value| Input(replaced(&input.0, at, (name.clone(), value)))));
+        for simpler in simpler_values(value) {
+            inputs.push(Input(replaced(arguments, at, (name.clone(), simpler))));
+        }
     }
+
     let size = input.size();
-    inputs.retain(|it| it.size() < size);
+    inputs.retain(|simpler| simpler.size() < size);
     inputs.sort_by_cached_key(Input::size);
     inputs
 }
 
-/// Words stay whole and collections keep two elements, so that the result still looks like a real argument.
-fn simpler(value: &Literal) -> Vec<Literal> {
+/// Returns the values that are one step simpler. They still look like real arguments.
+fn simpler_values(value: &Literal) -> Vec<Literal> {
     match value {
         Literal::Int(number) if number.unsigned_abs() >= 100 => {
             [number % 100, number / 100, number / 10].map(Literal::Int).into()
@@ -32,39 +36,62 @@ fn simpler(value: &Literal) -> Vec<Literal> {
         Literal::Float(number) if number.abs() < 1e9 => {
             [number.round(), (number * 10.0).round() / 10.0].map(Literal::Float).into()
         }
-        Literal::Str(_) | Literal::Bytes(_) => {
-            let text = text_in(value).unwrap_or_default();
-            let is_letter = |it: Option<char>| it.is_some_and(char::is_alphanumeric);
-            let ends = |it: &str| (is_letter(it.chars().next()), is_letter(it.chars().next_back()));
-            let kept = without_runs(&tokens(&text)).into_iter().map(|it| (it.len(), it.concat()));
-            // Removing a separator alone would join two words.
-            let texts = kept.filter(|(count, it)| {
-                tokens(it).len() == *count && ends(it) == ends(&text) && it.contains(char::is_alphanumeric)
-            });
-            texts
-                .map(|(_, it)| if matches!(value, Literal::Str(_)) { Literal::Str(it) } else { bytes_of(&it) })
-                .collect()
+        Literal::Str(text) => shorter_texts(text).into_iter().map(Literal::Str).collect(),
+        Literal::Bytes(_) => {
+            shorter_texts(&text_in(value).unwrap_or_default()).iter().map(|text| bytes_of(text)).collect()
         }
         Literal::Dict(entries) => without_runs(entries).into_iter().map(Literal::Dict).collect(),
         _ => {
             let items = elements(value).unwrap_or_default();
-            let changed = |at: usize| simpler(&items[at]).into_iter().take(2).map(move |it| replaced(items, at, it));
-            let shorter = without_runs(items).into_iter().filter(|it| it.len() >= 2);
-            shorter.chain((0..items.len().min(8)).flat_map(changed)).map(|it| with_elements(value, it)).collect()
+            simpler_lists(items).into_iter().map(|simpler| with_elements(value, simpler)).collect()
         }
     }
 }
 
-/// The items without a run of them, long runs first.
+/// Returns the text without some of its words and separators. Words stay whole.
+fn shorter_texts(text: &str) -> Vec<String> {
+    let starts_with_word = |text: &str| text.starts_with(char::is_alphanumeric);
+    let ends_with_word = |text: &str| text.ends_with(char::is_alphanumeric);
+
+    let mut texts = Vec::new();
+    for kept_tokens in without_runs(&tokens(text)) {
+        let shorter = kept_tokens.concat();
+        // Removing a separator alone would join two words.
+        let joins_no_words = tokens(&shorter).len() == kept_tokens.len();
+        let has_like_ends =
+            starts_with_word(&shorter) == starts_with_word(text) && ends_with_word(&shorter) == ends_with_word(text);
+        if joins_no_words && has_like_ends && shorter.contains(char::is_alphanumeric) {
+            texts.push(shorter);
+        }
+    }
+    texts
+}
+
+/// Returns shorter lists with at least two items, and then lists in which one of the first items is simpler.
+fn simpler_lists(items: &[Literal]) -> Vec<Vec<Literal>> {
+    let mut lists = without_runs(items);
+    lists.retain(|shorter| shorter.len() >= 2);
+
+    for (at, item) in items.iter().enumerate().take(8) {
+        for simpler in simpler_values(item).into_iter().take(2) {
+            lists.push(replaced(items, at, simpler));
+        }
+    }
+    lists
+}
+
+/// Returns copies of the items, each of which lacks one run of consecutive items. Those without long runs come first.
 fn without_runs<T: Clone>(items: &[T]) -> Vec<Vec<T>> {
-    let lengths = [16, 8, 4, 2, 1].into_iter().filter(|length| *length < items.len());
-    let without = |length: usize| {
+    let run_lengths = [16, 8, 4, 2, 1].into_iter().filter(|length| *length < items.len());
+    let without_run_of = |length: usize| {
+        // The runs start at the end of the list, and overlap by half.
         let starts = (0..=items.len() - length).rev().step_by((length / 2).max(1));
         starts.map(move |start| [&items[..start], &items[start + length..]].concat())
     };
-    lengths.flat_map(without).take(40).collect()
+    run_lengths.flat_map(without_run_of).take(40).collect()
 }
 
+/// Returns a copy of the items in which `item` stands at the position `at`.
 fn replaced<T: Clone>(items: &[T], at: usize, item: T) -> Vec<T> {
     [&items[..at], &[item], &items[at + 1..]].concat()
 }

@@ -1,9 +1,12 @@
-//! Writes and edits texts word by word, so that they stay such as people would write them.
+//! Writes texts that look as if people had written them, and that contain what a function looks for.
 
 use basics::random::Random;
 use python::literals::Literal;
 
-use crate::topics::Topic;
+use crate::{draw::pick_if_any, topics::Topic};
+
+/// The opening and the closing character of each kind of brackets and quotes.
+const BRACKETS: [&str; 7] = ["()", "[]", "{}", "<>", "\"\"", "''", "``"];
 
 pub const WORDS: [&str; 24] = [
     "apple", "river", "stone", "cat", "level", "blue", "main", "data", "hello", "world", "item", "test", "tree",
@@ -31,6 +34,13 @@ pub struct Fragment {
     pub role: FragmentPosition,
 }
 
+impl Fragment {
+    /// Whether the function compares the whole text with this fragment.
+    pub fn is_whole(&self) -> bool {
+        self.role == FragmentPosition::Whole
+    }
+}
+
 /// What is known about the content of a text. Bytes count as Latin-1.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TextType {
@@ -53,28 +63,39 @@ pub fn text_in(value: &Literal) -> Option<String> {
     }
 }
 
+/// Encodes a text as Latin-1, and leaves out the characters that it lacks.
 pub fn bytes_of(text: &str) -> Literal {
     Literal::Bytes(text.chars().filter_map(|character| u8::try_from(character).ok()).collect())
 }
 
-/// Splits a text into words, numbers and single other characters.
+/// Splits a text into words, numbers and single other characters. In `camelCase`, the capital starts a new word.
 pub fn tokens(text: &str) -> Vec<&str> {
-    let (mut tokens, mut start, mut previous) = (Vec::new(), 0, ' ');
+    let mut tokens = Vec::new();
+    let mut start = 0;
+    let mut previous = ' ';
     for (at, next) in text.char_indices() {
-        let continues =
-            previous.is_alphabetic() && next.is_alphabetic() && (next.is_lowercase() || !previous.is_lowercase())
-                || previous.is_ascii_digit() && next.is_ascii_digit();
-        if at > 0 && !continues {
+        if at > 0 && !belong_to_one_token(previous, next) {
             tokens.push(&text[start..at]);
             start = at;
         }
         previous = next;
     }
-    tokens.extend((start < text.len()).then(|| &text[start..]));
+
+    if start < text.len() {
+        tokens.push(&text[start..]);
+    }
     tokens
 }
 
-fn is_word(token: &str) -> bool {
+fn belong_to_one_token(previous: char, next: char) -> bool {
+    if previous.is_alphabetic() && next.is_alphabetic() {
+        return next.is_lowercase() || !previous.is_lowercase();
+    }
+    previous.is_ascii_digit() && next.is_ascii_digit()
+}
+
+/// Whether a token is a word or a number.
+pub fn is_word(token: &str) -> bool {
     token.starts_with(char::is_alphanumeric)
 }
 
@@ -85,205 +106,184 @@ impl TextType {
 
     /// The texts that the function compares it with as a whole.
     pub fn compared(&self) -> Vec<&str> {
-        self.fragments.iter().filter(|it| it.role == FragmentPosition::Whole).map(|it| it.text.as_str()).collect()
+        self.fragments.iter().filter(|fragment| fragment.is_whole()).map(|fragment| fragment.text.as_str()).collect()
     }
 
     /// Whether only certain texts make sense, such as the names of modes.
     pub(crate) fn is_choice(&self) -> bool {
-        self.topic.is_some_and(|topic| topic.is_closed)
-            || !self.is_inspected && self.fragments.iter().all(|it| it.role == FragmentPosition::Whole)
+        let is_only_compared = !self.is_inspected && self.fragments.iter().all(Fragment::is_whole);
+        self.has_closed_topic() || is_only_compared
     }
 
-    /// A new text. `pieces` are other arguments that the function looks for in it.
+    /// Whether only the texts of its topic are valid.
+    pub(crate) fn has_closed_topic(&self) -> bool {
+        self.topic.is_some_and(|topic| topic.is_closed)
+    }
+
+    /// Writes a new text. `pieces` are other arguments that the function looks for in it.
     pub(crate) fn write(&self, pieces: &[Fragment], random: &mut Random) -> String {
-        let (wholes, parts): (Vec<_>, Vec<_>) =
-            self.fragments.iter().filter(|it| !it.text.is_empty()).partition(|it| it.role == FragmentPosition::Whole);
-        if !wholes.is_empty()
-            && random.chance(
-                if self.is_inspected { 15 } else { 30 } * wholes.len().min(if self.is_inspected { 4 } else { 3 }),
-            )
-        {
+        let fragments = self.fragments.iter().filter(|fragment| !fragment.text.is_empty());
+        let (wholes, parts): (Vec<_>, Vec<_>) = fragments.partition(|fragment| fragment.is_whole());
+
+        // The more texts the function compares it with, the more often it is one of them.
+        let percent_of_wholes = if self.is_inspected { 15 * wholes.len().min(4) } else { 30 * wholes.len().min(3) };
+        if !wholes.is_empty() && random.chance(percent_of_wholes) {
             return random.pick(&wholes).text.clone();
         }
-        let mut text = self.plain(&wholes, random);
-        if self.topic.is_some_and(|topic| topic.is_closed) {
-            return text;
-        }
+
+        let text = self.plain(&wholes, random);
+        if self.has_closed_topic() { text } else { self.with_some_fragments(text, &parts, pieces, random) }
+    }
+
+    /// Puts some of the `parts` and `pieces` that the function looks for into the text.
+    fn with_some_fragments(
+        &self,
+        mut text: String,
+        parts: &[&Fragment],
+        pieces: &[Fragment],
+        random: &mut Random,
+    ) -> String {
         // Most texts that are split have the separator.
-        if let Some(first) = parts
-            .iter()
-            .find(|it| it.role == FragmentPosition::Separator)
-            .filter(|it| !text.contains(&it.text) && random.chance(40))
+        if let Some(separator) = parts.iter().find(|part| part.role == FragmentPosition::Separator)
+            && !text.contains(&separator.text)
+            && random.chance(40)
         {
-            text = self.with_fragment(&text, first, random);
+            text = self.with_fragment(&text, separator, random);
         }
+
         if !pieces.is_empty() && self.piece.is_none() && random.chance(75) {
             text = self.with_fragment(&text, random.pick(pieces), random);
         }
+
+        // Up to two further parts follow. The second one is less likely.
         for percent in [75, 35] {
-            let Some(part) = parts.get(random.below(parts.len())).filter(|_| random.chance(percent)) else { break };
-            if part.role != FragmentPosition::Separator && part.role != FragmentPosition::Inside
-                || !text.contains(&part.text)
-            {
+            let Some(part) = pick_if_any(parts, random) else { break };
+            if !random.chance(percent) {
+                break;
+            }
+            let may_be_anywhere = matches!(part.role, FragmentPosition::Separator | FragmentPosition::Inside);
+            let is_present = may_be_anywhere && text.contains(&part.text);
+            if !is_present {
                 text = self.with_fragment(&text, part, random);
             }
         }
         text
     }
 
-    /// A text without any fragment.
+    /// Writes a text without adding any fragment. `wholes` are the texts that the function compares it with.
     fn plain(&self, wholes: &[&Fragment], random: &mut Random) -> String {
-        let topic = self.topic.filter(|topic| *topic != Topic::general());
-        let has_numbers = |topic: &Topic| topic.is_closed || topic.texts[0].contains(|it: char| it.is_ascii_digit());
-        let is_mark = |it: &&Fragment| !it.text.is_empty() && !it.text.contains(char::is_alphanumeric);
-        match (topic, self.piece) {
-            _ if self.is_numeric
-                && !topic.is_some_and(has_numbers)
-                && random.chance(if topic.is_some() { 35 } else { 75 }) =>
-            {
-                number(random)
-            }
-            (Some(topic), _) if topic.is_closed => random.pick(&topic.texts).clone(),
-            _ if !self.is_inspected && !wholes.is_empty() && wholes.iter().all(is_mark) => {
-                (*random.pick(&["-", "_", "*", "."])).into()
-            }
-            (None, Some(FragmentPosition::Separator | FragmentPosition::Around)) => {
-                (*random.pick(&[",", "-", ";", "/", "."])).into()
-            }
-            (Some(topic), _) => random.pick(&topic.texts).clone(),
-            (None, None) if self.is_inspected || self.topic.is_some() => random.pick(&Topic::general().texts).clone(),
-            (None, _) => (*random.pick(&WORDS)).into(),
+        let special_topic = self.topic.filter(|topic| *topic != Topic::general());
+
+        let topic_suffices =
+            |topic: &Topic| topic.is_closed || topic.texts[0].contains(|character: char| character.is_ascii_digit());
+        let percent_of_numbers = if special_topic.is_some() { 35 } else { 75 };
+        if self.is_numeric && !special_topic.is_some_and(topic_suffices) && random.chance(percent_of_numbers) {
+            return number(random);
+        }
+
+        let is_punctuation = |whole: &&Fragment| !whole.text.is_empty() && !whole.text.contains(char::is_alphanumeric);
+        let is_mark = !self.is_inspected && !wholes.is_empty() && wholes.iter().all(is_punctuation);
+        let is_separator = matches!(self.piece, Some(FragmentPosition::Separator | FragmentPosition::Around));
+        let is_general_text = self.piece.is_none() && (self.is_inspected || self.topic.is_some());
+        match special_topic {
+            Some(topic) if topic.is_closed => random.pick(&topic.texts).clone(),
+            _ if is_mark => (*random.pick(&["-", "_", "*", "."])).into(),
+            Some(topic) => random.pick(&topic.texts).clone(),
+            None if is_separator => (*random.pick(&[",", "-", ";", "/", "."])).into(),
+            None if is_general_text => random.pick(&Topic::general().texts).clone(),
+            None => (*random.pick(&WORDS)).into(),
         }
     }
 
     /// Puts a fragment where the function expects it.
     pub(crate) fn with_fragment(&self, text: &str, fragment: &Fragment, random: &mut Random) -> String {
-        let (part, mut tokens) = (fragment.text.as_str(), tokens(text));
-        let inner = 1..tokens.len().saturating_sub(1);
-        let gaps: Vec<usize> =
-            inner.filter(|at| matches!(tokens[*at], " " | "_" | "-" | "\n") && tokens[*at] != part).collect();
-        let other = |random: &mut Random| match self.is_numeric && random.chance(85) {
-            true => random.between(0, 59).to_string(),
-            false => (*random.pick(&WORDS)).to_owned(),
-        };
-        let closing = ["()", "[]", "{}", "<>", "\"\"", "''", "``"]
-            .into_iter()
-            .find(|pair| part.len() == 1 && pair.contains(part));
+        let part = fragment.text.as_str();
+        // A bracket or a quote usually comes with its counterpart.
+        let brackets = BRACKETS.into_iter().find(|pair| part.len() == 1 && pair.contains(part));
+        let belongs_at_word = (is_word(part) && part.len() > 1) || brackets.is_some();
+
         match fragment.role {
             FragmentPosition::Whole => part.to_owned(),
             FragmentPosition::At(start) => {
-                let before: String = text.chars().chain(std::iter::repeat('0')).take(start).collect();
-                before.chars().chain(part.chars()).chain(text.chars().skip(start + part.len())).collect()
+                let before = text.chars().chain(std::iter::repeat('0')).take(start);
+                before.chain(part.chars()).chain(text.chars().skip(start + part.len())).collect()
             }
             FragmentPosition::Prefix | FragmentPosition::Suffix | FragmentPosition::Around
-                if let Some(pair) = closing.filter(|_| random.chance(75)) =>
+                if let Some(pair) = brackets
+                    && random.chance(75) =>
             {
-                [&pair[..1], text, &pair[1..]].concat()
+                enclosed(text, pair)
             }
             FragmentPosition::Prefix => [part, text.strip_prefix(part).unwrap_or(text)].concat(),
             // An extension replaces the one that is there.
             FragmentPosition::Suffix if part.len() > 1 && part.starts_with('.') => {
-                [text.rsplit_once('.').map_or(text, |it| it.0), part].concat()
+                [text.rsplit_once('.').map_or(text, |(stem, _)| stem), part].concat()
             }
             FragmentPosition::Suffix => [text.strip_suffix(part).unwrap_or(text), part].concat(),
             FragmentPosition::Around => random.pick(&[[part, text, part], [part, text, ""], ["", text, part]]).concat(),
-            FragmentPosition::Inside if (is_word(part) && part.len() > 1 || closing.is_some()) && random.chance(75) => {
-                let words: Vec<usize> = (0..tokens.len()).filter(|at| is_word(tokens[*at])).collect();
-                let Some(at) = words.get(random.below(words.len())).copied() else { return [text, part].concat() };
-                let word = closing.map_or(part.to_owned(), |pair| [&pair[..1], tokens[at], &pair[1..]].concat());
-                [tokens[..at].concat(), word, tokens[at + 1..].concat()].concat()
+            FragmentPosition::Inside if belongs_at_word && random.chance(75) => {
+                with_word_replaced(text, part, brackets, random)
             }
             FragmentPosition::Inside if part.len() > 3 => [text, " ", part].concat(),
-            _ if !gaps.is_empty() && random.chance(75) => {
-                let (chosen, are_all) = (*random.pick(&gaps), random.chance(40));
-                gaps.into_iter().filter(|at| are_all || *at == chosen).for_each(|at| tokens[at] = part);
-                tokens.concat()
-            }
-            _ if random.chance(35) => [text, part, &other(random), part, &other(random)].concat(),
-            _ => [text, part, &other(random)].concat(),
+            FragmentPosition::Inside | FragmentPosition::Separator => self.with_separator(text, part, random),
         }
     }
 
-    /// Makes one change. `constants` are all texts of the program.
-    pub(crate) fn edit(&self, text: &str, constants: &[String], random: &mut Random) -> String {
-        if !self.fragments.is_empty() && random.chance(40) {
-            let Fragment { text: part, role } = random.pick(&self.fragments).clone();
-            // In another place, it shows that the place matters.
-            let role = if random.chance(15) {
-                *random.pick(&[FragmentPosition::Prefix, FragmentPosition::Suffix, FragmentPosition::Inside])
-            } else {
-                role
-            };
-            return self.with_fragment(text, &Fragment { text: part, role }, random);
-        }
-        if !constants.is_empty() && random.chance(15) {
-            let role = *random.pick(&[
-                FragmentPosition::Prefix,
-                FragmentPosition::Suffix,
-                FragmentPosition::Inside,
-                FragmentPosition::Whole,
-            ]);
-            return self.with_fragment(text, &Fragment { text: random.pick(constants).clone(), role }, random);
-        }
-        let mut tokens: Vec<String> = tokens(text).into_iter().map(str::to_owned).collect();
-        let at = random.below(tokens.len());
-        let Some(token) = tokens.get(at).cloned() else { return self.write(&[], random) };
-        match random.below(20) {
-            0 => tokens.truncate(at),
-            1 => _ = tokens.drain(..at),
-            2 | 3 => _ = tokens.remove(at),
-            4 => return if text.contains(char::is_uppercase) { text.to_lowercase() } else { text.to_uppercase() },
-            5 => tokens[at] = capitalized(&token),
-            6 => tokens[at] = token.chars().take(1 + random.below(token.len())).collect(),
-            7 => return random.pick(&[[" ", text], [text, " "], [text, "\n"], [text, "2"], ["_", text]]).concat(),
-            8 if is_word(&token) => {
-                tokens[at] =
-                    if token.starts_with(char::is_numeric) { (*random.pick(&WORDS)).into() } else { number(random) }
+    /// Puts the separator into gaps between the words of the text, or appends it with one or two further fields.
+    fn with_separator(&self, text: &str, separator: &str, random: &mut Random) -> String {
+        let mut tokens = tokens(text);
+        let is_gap = |token: &str| matches!(token, " " | "_" | "-" | "\n") && token != separator;
+        let inner_positions = 1..tokens.len().saturating_sub(1);
+        let gaps: Vec<usize> = inner_positions.filter(|at| is_gap(tokens[*at])).collect();
+
+        if !gaps.is_empty() && random.chance(75) {
+            let chosen = *random.pick(&gaps);
+            let fills_all = random.chance(40);
+            for gap in gaps {
+                if fills_all || gap == chosen {
+                    tokens[gap] = separator;
+                }
             }
-            9 | 10 if !is_word(&token) => tokens.insert(at, token),
-            // One more field.
-            _ if !is_word(&token) => {
-                let field = similar(tokens.get(at + 1).map_or("", String::as_str), random);
-                tokens.insert(at, token + &field);
-            }
-            11..=15 => tokens[at] = similar(&token, random),
-            _ => {
-                let changed = tokens
-                    .iter_mut()
-                    .filter(|it| it.starts_with(char::is_numeric) == token.starts_with(char::is_numeric));
-                changed.take(4).for_each(|it| *it = similar(it, random));
-            }
+            return tokens.concat();
         }
-        tokens.concat()
+
+        if random.chance(35) {
+            [text, separator, &self.field(random), separator, &self.field(random)].concat()
+        } else {
+            [text, separator, &self.field(random)].concat()
+        }
+    }
+
+    /// Writes a word or a number that can follow a separator.
+    fn field(&self, random: &mut Random) -> String {
+        if self.is_numeric && random.chance(85) {
+            random.between(0, 59).to_string()
+        } else {
+            (*random.pick(&WORDS)).to_owned()
+        }
     }
 }
 
-fn number(random: &mut Random) -> String {
+/// Replaces a random word of the text with `part`. If `part` is one of a pair of `brackets`, they enclose the word instead.
+fn with_word_replaced(text: &str, part: &str, brackets: Option<&str>, random: &mut Random) -> String {
+    let tokens = tokens(text);
+    let word_positions: Vec<usize> = (0..tokens.len()).filter(|at| is_word(tokens[*at])).collect();
+    let Some(&at) = pick_if_any(&word_positions, random) else { return [text, part].concat() };
+
+    let replacement = match brackets {
+        Some(pair) => enclosed(tokens[at], pair),
+        None => part.to_owned(),
+    };
+    [tokens[..at].concat(), replacement, tokens[at + 1..].concat()].concat()
+}
+
+fn enclosed(text: &str, brackets: &str) -> String {
+    let (opening, closing) = brackets.split_at(1);
+    [opening, text, closing].concat()
+}
+
+/// Writes a number with up to five digits.
+pub fn number(random: &mut Random) -> String {
     let max = *random.pick(&[9, 60, 60, 999, 99_999]);
     random.between(0, max).to_string()
-}
-
-fn capitalized(word: &str) -> String {
-    word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect()
-}
-
-/// Another number with as many digits, or another word in the same case.
-fn similar(token: &str, random: &mut Random) -> String {
-    let mut characters: Vec<char> = token.chars().collect();
-    let (at, word) = (random.below(characters.len()), *random.pick(&WORDS));
-    match characters[..] {
-        ['0'..='9', ..] => {
-            let count = *random.pick(&[1, 2, characters.len()]);
-            characters[at..].iter_mut().take(count).for_each(|it| *it = char::from(*random.pick(b"00112345678899")));
-        }
-        ['a'..='z'] => characters[0] = char::from(b'a' + random.below(26) as u8),
-        ['A'..='Z'] => characters[0] = char::from(b'A' + random.below(26) as u8),
-        // Codes such as `GATTACA` and `XIV` have an alphabet of their own.
-        ['A'..='Z', 'A'..='Z', ..] if random.chance(50) => characters[at] = *random.pick(&characters),
-        ['A'..='Z', 'A'..='Z', ..] => return word.to_uppercase(),
-        ['A'..='Z', ..] => return capitalized(word),
-        ['a'..='z', ..] => return word.to_owned(),
-        _ => {}
-    }
-    characters.into_iter().collect()
 }

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 /// Texts that values with certain names usually have.
 #[derive(Debug, PartialEq)]
 pub struct Topic {
+    /// The names, separated by spaces.
     pub(crate) names: &'static str,
     /// The texts.
     pub texts: Vec<String>,
@@ -12,17 +13,19 @@ pub struct Topic {
     pub is_closed: bool,
 }
 
-static TOPICS: LazyLock<Vec<Topic>> = LazyLock::new(|| {
-    let topic = |(names, texts): (&'static str, &str)| {
-        let unescaped = |text: &str| text.replace("\\n", "\n").replace("\\r", "\r").replace("\\t", "\t");
-        let texts = texts.split(" | ").map(unescaped).collect();
-        Topic { names: names.trim_end_matches('!'), texts, is_closed: names.ends_with('!') }
-    };
-    include_str!("typical_texts.txt").lines().filter_map(|line| line.split_once(":\t")).map(topic).collect()
-});
+static TOPICS: LazyLock<Vec<Topic>> =
+    LazyLock::new(|| include_str!("typical_texts.txt").lines().filter_map(Topic::parse).collect());
 
 impl Topic {
-    /// The topic of any text.
+    /// Reads a line with names, a colon, a tab, and texts between ` | `. A `!` after the names marks a closed topic.
+    fn parse(line: &'static str) -> Option<Self> {
+        let (names, texts) = line.split_once(":\t")?;
+        let unescaped = |text: &str| text.replace("\\n", "\n").replace("\\r", "\r").replace("\\t", "\t");
+        let texts = texts.split(" | ").map(unescaped).collect();
+        Some(Self { names: names.trim_end_matches('!'), texts, is_closed: names.ends_with('!') })
+    }
+
+    /// The topic for texts whose name says nothing special. It is the first one in the file.
     pub fn general() -> &'static Self {
         &TOPICS[0]
     }

@@ -5,13 +5,24 @@ mod widen;
 
 use basics::random::Random;
 use foldhash::HashSet;
-use python::{entries, literal_examples, literals::Literal, with_module};
+use python::literals::Literal;
 use records::{Call, Function};
-use ruff_text_size::Ranged;
 
 use self::change::ValueChanger;
-use crate::{Input, Parameter, domain::Domain, facts::ProgramFacts, parameter_types, values::ValueWriter};
+use crate::{
+    Input, Parameter,
+    domain::{Domain, ValueShape},
+    draw::pick_if_any,
+    facts::ProgramFacts,
+    parameter_types,
+    values::ValueWriter,
+    written::written_inputs,
+};
 
+/// The number of inputs that a sandbox tries together.
+const INPUTS_PER_ROUND: usize = 160;
+/// Calls with data frames are far slower than others.
+const INPUTS_PER_ROUND_WITH_PANDAS: usize = 50;
 /// Larger inputs are not changed. Nobody could read the result, and the search would be slow.
 const MAX_INPUT_SIZE: usize = 400;
 /// Maximum number of attempts for each input. A bool has only two values, so many attempts repeat a known input.
@@ -25,34 +36,9 @@ pub struct Variations {
     pub(crate) parameters: Vec<Parameter>,
     pub(crate) facts: ProgramFacts,
     pub(crate) domain: Domain,
+    /// All inputs so far, as [`Input::marshalled`] writes them.
     known: HashSet<Vec<u8>>,
     pub(crate) random: Random,
-}
-
-/// The entries of the list that `examples` builds. An entry is `None` unless it is written out and needs only the names of
-/// the program. The result is empty if the entries are computed.
-pub(crate) fn written_inputs(program: &str, examples: &str) -> Vec<Option<Input>> {
-    if let Some(entries) = literal_examples(examples) {
-        let argument = |(name, value)| if let Literal::Str(name) = name { Some((name, value)) } else { None };
-        let input = |entry| {
-            let Literal::Dict(arguments) = entry else { return None };
-            arguments.into_iter().map(argument).collect::<Option<_>>().map(Input)
-        };
-        return entries.into_iter().map(input).collect();
-    }
-    let own_names = names_only_in(examples, program);
-    let parse = |entry: Vec<(String, String)>| {
-        let input = Input::parse(&entry)?;
-        let has_own_name =
-            |source: &str| source.split(|it: char| !it.is_alphanumeric() && it != '_').any(|it| own_names.contains(it));
-        input
-            .0
-            .iter()
-            .zip(&entry)
-            .all(|((_, value), (_, source))| !value.has_code() || !has_own_name(source))
-            .then_some(input)
-    };
-    entries(examples).unwrap_or_default().into_iter().map(|entry| parse(entry?)).collect()
 }
 
 impl Variations {
@@ -65,17 +51,22 @@ impl Variations {
         (!variations.parents.is_empty()).then_some(variations)
     }
 
-    /// Whether each argument belongs to a known parameter. `*` has the positional ones.
+    /// Whether each argument belongs to a known parameter. The argument named `*` holds the positional ones.
     pub(crate) fn can_vary(&self, input: &Input) -> bool {
         input.0.iter().all(|(name, _)| name == "*" || self.parameters.iter().any(|parameter| parameter.name == *name))
     }
 
+    /// Analyses the function. No input can be made until [`Self::start_from`] has set the first ones.
     pub(crate) fn without_inputs(function: &Function, random: Random) -> Self {
         let program = function.program();
-        let (parameters, facts) =
-            (parameter_types(&program, &function.name).unwrap_or_default(), ProgramFacts::of(&program));
+        let parameters = parameter_types(&program, &function.name).unwrap_or_default();
+        let facts = ProgramFacts::of(&program);
         let domain = Domain::of(&[], &parameters, &facts);
         Self { parents: Vec::new(), parameters, facts, domain, known: HashSet::default(), random }
+    }
+
+    pub(crate) fn inputs_per_round(&self) -> usize {
+        if self.facts.imports_pandas { INPUTS_PER_ROUND_WITH_PANDAS } else { INPUTS_PER_ROUND }
     }
 
     /// Sets the first inputs, and with them the domain.
@@ -88,50 +79,68 @@ impl Variations {
 
     /// Makes up to `count` new inputs. Those with one change come first.
     pub fn take(&mut self, count: usize) -> Vec<Input> {
-        let attempts = if self.parents.is_empty() { 0 } else { count * ATTEMPTS_PER_INPUT };
-        let new_input = |attempt: usize| {
-            let mut input = self.random.pick(&self.parents).clone();
-            (0..=usize::from(attempt > count)).for_each(|_| self.change(&mut input));
-            self.accepts(&input).then_some(input)
-        };
-        (0..attempts).filter_map(new_input).take(count).collect()
+        self.take_changed_copies(count, |variations, mut input, attempt| {
+            variations.change(&mut input);
+            if attempt > count {
+                variations.change(&mut input);
+            }
+            Some(input)
+        })
     }
 
     /// Makes up to `count` new inputs by adding a number of the program to an argument, or subtracting it. They are often
     /// of the same case as their parent, so they show whether an answer has only learned the parent by heart.
     pub(crate) fn take_shifted(&mut self, count: usize) -> Vec<Input> {
-        let shifts = self.facts.numbers.iter().filter(|it| (2.0..1e9).contains(&it.abs())).map(|it| *it as i64);
-        let shifts: Vec<i64> = shifts.flat_map(|shift| [shift, -shift]).collect();
-        let attempts = if self.parents.is_empty() || shifts.is_empty() { 0 } else { count * ATTEMPTS_PER_INPUT };
-        let new_input = |_| {
-            let mut input = self.random.pick(&self.parents).clone();
-            let at = self.random.below(input.0.len());
+        let numbers = self.facts.numbers.iter().filter(|number| (2.0..1e9).contains(&number.abs()));
+        let shifts: Vec<i64> = numbers.map(|number| *number as i64).flat_map(|shift| [shift, -shift]).collect();
+        if shifts.is_empty() {
+            return Vec::new();
+        }
+
+        self.take_changed_copies(count, |variations, mut input, _| {
+            let at = variations.random.below(input.0.len());
             let (_, Literal::Int(number)) = input.0.get_mut(at)? else { return None };
-            *number = number.checked_add(*self.random.pick(&shifts))?;
-            self.accepts(&input).then_some(input)
-        };
-        (0..attempts).filter_map(new_input).take(count).collect()
+            *number = number.checked_add(*variations.random.pick(&shifts))?;
+            Some(input)
+        })
     }
 
     /// Makes up to `count` new inputs with larger numbers and longer lists.
     pub(crate) fn take_widened(&mut self, count: usize) -> Vec<Input> {
-        // A function of digits knows where they end.
-        if !self.facts.numbers.iter().any(|it| (9.0..=11.0).contains(it)) {
+        // A function that is meant for digits usually has a number near 10 in its code.
+        let may_need_digits = self.facts.numbers.iter().any(|number| (9.0..=11.0).contains(number));
+        if !may_need_digits {
             self.domain.allow_larger_numbers();
         }
-        let attempts = if self.parents.is_empty() { 0 } else { count * ATTEMPTS_PER_INPUT };
-        let new_input = |_| {
-            let mut input = self.random.pick(&self.parents).clone();
-            let chosen = self.random.below(input.0.len());
-            for (at, (name, value)) in input.0.iter_mut().enumerate() {
-                if at == chosen || self.random.chance(30) {
-                    let kind = self.parameters.iter().find(|it| it.name == *name).map(|it| &it.kind);
-                    *value = widen::widened(value, kind, self.domain.shape(name), &mut self.random);
-                }
+
+        self.take_changed_copies(count, |variations, mut input, _| {
+            variations.widen(&mut input);
+            Some(input)
+        })
+    }
+
+    /// Makes up to `count` new inputs. `change` gets a copy of a random parent, and the number of the attempt.
+    fn take_changed_copies(
+        &mut self,
+        count: usize,
+        change: impl Fn(&mut Self, Input, usize) -> Option<Input>,
+    ) -> Vec<Input> {
+        let mut inputs = Vec::new();
+        if self.parents.is_empty() {
+            return inputs;
+        }
+
+        for attempt in 0..count * ATTEMPTS_PER_INPUT {
+            let parent = self.random.pick(&self.parents).clone();
+            let Some(input) = change(self, parent, attempt) else { continue };
+            if self.accept(&input) {
+                inputs.push(input);
             }
-            self.accepts(&input).then_some(input)
-        };
-        (0..attempts).filter_map(new_input).take(count).collect()
+            if inputs.len() == count {
+                break;
+            }
+        }
+        inputs
     }
 
     /// Whether a call has the types and the evident properties of the first inputs.
@@ -140,51 +149,99 @@ impl Variations {
     }
 
     /// Remembers an input. Returns false if it is known, too large or outside the domain.
-    pub(crate) fn accepts(&mut self, input: &Input) -> bool {
-        self.known.insert(input.marshalled()) && input.size() <= MAX_INPUT_SIZE && self.domain.admits(input)
+    pub(crate) fn accept(&mut self, input: &Input) -> bool {
+        let is_new = self.known.insert(input.marshalled());
+        is_new && input.size() <= MAX_INPUT_SIZE && self.domain.admits(input)
     }
 
-    fn change(&mut self, input: &mut Input) {
-        let Self { parameters, facts, domain, random, .. } = self;
-        // A default shows only if an input leaves the argument out, and an option only if an input sets it.
-        if let Some(parameter) = parameters.get(random.below(parameters.len())) {
-            let at = input.0.iter().position(|(name, value)| *name == parameter.name && *value != Literal::None);
-            let value = match (at, domain.shape(&parameter.name)) {
-                (Some(at), _) if parameter.is_optional && random.chance(20) => return drop(input.0.remove(at)),
-                (Some(_), Some(shape)) if !parameter.named_kinds.is_empty() && random.chance(15) => {
-                    let kind = random.pick(&parameter.named_kinds);
-                    Some(ValueWriter::new(random).value(kind))
-                        .filter(|new| !shape.values.iter().any(|it| it.has_same_type(new)))
-                }
-                (Some(_), _) => {
-                    (parameter.constants.contains(&Literal::None) && random.chance(10)).then_some(Literal::None)
-                }
-                (None, _) if random.chance(50) => None,
-                (None, Some(shape)) => Some(random.pick(&shape.values).clone()),
-                (None, None) => (!parameter.needs_stand_in()).then(|| ValueWriter::new(random).value(&parameter.kind)),
-            };
-            if let Some(value) = value {
-                return input.set(&parameter.name, value, parameters);
+    /// Makes one random argument larger, and sometimes others too.
+    fn widen(&mut self, input: &mut Input) {
+        let chosen = self.random.below(input.0.len());
+        for (at, (name, value)) in input.0.iter_mut().enumerate() {
+            if at == chosen || self.random.chance(30) {
+                let parameter = self.parameters.iter().find(|parameter| parameter.name == *name);
+                let kind = parameter.map(|parameter| &parameter.kind);
+                *value = widen::widened(value, kind, self.domain.shape(name), &mut self.random);
             }
         }
+    }
+
+    /// Makes one random change to an input.
+    fn change(&mut self, input: &mut Input) {
+        if !self.try_to_remove_or_set_argument(input) {
+            self.change_value(input);
+        }
+    }
+
+    /// Chooses a parameter, and sometimes removes its argument or gives it a wholly new value. Returns whether it has.
+    ///
+    /// A default shows only if an input leaves the argument out, and an option only if an input sets it.
+    fn try_to_remove_or_set_argument(&mut self, input: &mut Input) -> bool {
+        let Self { parameters, domain, random, .. } = self;
+        let Some(parameter) = pick_if_any(parameters, random) else { return false };
+        let shape = domain.shape(&parameter.name);
+
+        let position = input.0.iter().position(|(name, value)| *name == parameter.name && *value != Literal::None);
+        let new_value = match position {
+            Some(at) if parameter.is_optional && random.chance(20) => {
+                input.0.remove(at);
+                return true;
+            }
+            Some(_) => value_of_other_type(parameter, shape, random),
+            None => value_for_unset_argument(parameter, shape, random),
+        };
+
+        let Some(value) = new_value else { return false };
+        input.set(&parameter.name, value, parameters);
+        true
+    }
+
+    /// Changes the value of a random argument.
+    fn change_value(&mut self, input: &mut Input) {
+        let Self { parameters, facts, domain, random, .. } = self;
         let at = random.below(input.0.len());
         let Some((name, value)) = input.0.get(at) else { return };
+
         let mut neighbours = Vec::new();
-        input.0.iter().for_each(|(_, value)| value.walk(&mut |it| neighbours.push(it)));
+        for argument in input.values() {
+            argument.walk(&mut |part| neighbours.push(part));
+        }
         let parameter = parameters.iter().find(|parameter| parameter.name == *name);
-        input.0[at].1 =
-            ValueChanger { parameter, kind: parameter.map(|it| &it.kind), neighbours: &neighbours, facts, random }
-                .value(value, domain.shape(name));
+        let kind = parameter.map(|parameter| &parameter.kind);
+
+        let changed =
+            ValueChanger { parameter, kind, neighbours: &neighbours, facts, random }.value(value, domain.shape(name));
+        let (_, value) = &mut input.0[at];
+        *value = changed;
     }
 }
 
-/// The names that `examples` binds, except by statements that `program` has as well. A sample cannot use them.
-fn names_only_in(examples: &str, program: &str) -> HashSet<String> {
-    let names = with_module(examples, |module| {
-        let own = module.statements.iter().filter(|it| program.lines().all(|line| *line != examples[it.node.range()]));
-        own.flat_map(|statement| statement.bound_names(examples)).map(str::to_owned).collect()
-    });
-    names.unwrap_or_default()
+/// Sometimes returns a value whose type the function expects too: a type that it names and that no first input has, or
+/// `None` if the function compares the parameter with that.
+fn value_of_other_type(parameter: &Parameter, shape: Option<&ValueShape>, random: &mut Random) -> Option<Literal> {
+    if let Some(shape) = shape
+        && !parameter.named_kinds.is_empty()
+        && random.chance(15)
+    {
+        let kind = random.pick(&parameter.named_kinds);
+        let value = ValueWriter::new(random).value(kind);
+        let is_known_type = shape.values.iter().any(|known| known.has_same_type(&value));
+        return if is_known_type { None } else { Some(value) };
+    }
+
+    if parameter.constants.contains(&Literal::None) && random.chance(10) { Some(Literal::None) } else { None }
+}
+
+/// Sometimes returns a value for an argument that an input leaves out or sets to `None`.
+fn value_for_unset_argument(parameter: &Parameter, shape: Option<&ValueShape>, random: &mut Random) -> Option<Literal> {
+    if random.chance(50) {
+        return None;
+    }
+    match shape {
+        Some(shape) => Some(random.pick(&shape.values).clone()),
+        None if parameter.needs_stand_in() => None,
+        None => Some(ValueWriter::new(random).value(&parameter.kind)),
+    }
 }
 
 #[cfg(test)]
@@ -239,7 +296,7 @@ mod tests {
         let values = variations(code, "examples = [dict(a=3)]", 60);
         assert!(values.contains(&Literal::Int(4712)) && !values.contains(&Literal::Int(815)), "{values:?}");
         let values = variations("def f(a):\n    return a.split(';')\n", "examples = [dict(a='cat')]", 30);
-        assert!(values.iter().any(|it| it.source().starts_with("'cat;")), "{values:?}");
+        assert!(values.iter().any(|value| value.source().starts_with("'cat;")), "{values:?}");
     }
 
     #[test]
@@ -249,21 +306,21 @@ mod tests {
             assert!(values.len() > 20 && values.iter().all(holds), "{values:?}");
         };
         use crate::{domain::elements, input::number};
-        all("examples = [dict(a=[1, 4, 9]), dict(a=[2, 3, 5, 8])]", |it| {
-            elements(it).is_some_and(|it| it.iter().map(number).is_sorted())
+        all("examples = [dict(a=[1, 4, 9]), dict(a=[2, 3, 5, 8])]", |value| {
+            elements(value).is_some_and(|items| items.iter().map(number).is_sorted())
         });
-        all("examples = [dict(a=[[1, 0], [3, 2]]), dict(a=[[7, 5, 6]])]", |it| {
-            elements(it).is_some_and(|rows| {
+        all("examples = [dict(a=[[1, 0], [3, 2]]), dict(a=[[7, 5, 6]])]", |value| {
+            elements(value).is_some_and(|rows| {
                 rows.iter().all(|row| elements(row).map(<[_]>::len) == elements(&rows[0]).map(<[_]>::len))
             })
         });
         all(
             "examples = [dict(a='4711'), dict(a='90210')]",
-            |it| matches!(it, Literal::Str(it) if it.chars().all(char::is_numeric)),
+            |value| matches!(value, Literal::Str(text) if text.chars().all(char::is_numeric)),
         );
         all(
             "examples = [dict(a='lazy fox'), dict(a='cat')]",
-            |it| matches!(it, Literal::Str(it) if !it.contains("[x-z]")),
+            |value| matches!(value, Literal::Str(text) if !text.contains("[x-z]")),
         );
     }
 
@@ -271,7 +328,7 @@ mod tests {
     fn lists_of_digits_stay_digits() {
         let has_other_number = |count: usize| {
             let examples = format!("examples = [dict(a={:?})]", [[7, 9, 0]].repeat(count).concat());
-            let is_other = |it: &Literal| matches!(it, Literal::Int(10..));
+            let is_other = |value: &Literal| matches!(value, Literal::Int(10..));
             let values = variations(IDENTITY, &examples, 200);
             values.iter().filter_map(crate::domain::elements).flatten().any(is_other)
         };

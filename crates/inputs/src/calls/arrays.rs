@@ -2,85 +2,107 @@
 
 use python::{AllowedImports, Module, imports_of, literals::Literal};
 
-use super::value::{Arguments, GlobalName, Value};
+use super::value::{GlobalName, StaticArguments, StaticValue};
 
 const PACKAGES: [&str; 2] = ["numpy", "pandas"];
 /// A larger array would give a result that is too long for a prompt.
 const MAX_ENTRIES: i64 = 36;
 
-/// The value of `np.nan` or `np.inf`.
-pub(super) fn constant(owner: &GlobalName, attribute: &str) -> Option<Value> {
+/// A test of whether a value can be an entry of an array.
+type EntryTest = fn(&StaticValue) -> bool;
+
+/// Returns the value of `np.nan` or `np.inf`, and `None` for any other attribute.
+pub(super) fn constant(owner: &GlobalName, attribute: &str) -> Option<StaticValue> {
     let is_constant = matches!(attribute, "nan" | "inf") && &*owner.module == "numpy" && owner.attributes.is_empty();
-    is_constant.then(|| Value::Code(format!("float('{attribute}')")))
+    is_constant.then(|| StaticValue::Code(format!("float('{attribute}')")))
 }
 
 /// Turns `dtype=np.float32` into `dtype='float32'`, and `dtype=float` into `dtype='float'`.
-pub(super) fn spell_dtype(arguments: &mut Arguments) {
+pub(super) fn spell_dtype(arguments: &mut StaticArguments) {
     for (_, dtype) in arguments.keywords.iter_mut().filter(|(name, _)| name == "dtype") {
         match dtype {
-            Value::Global(name) if &*name.module == "numpy" => *dtype = Value::of_text(name.attributes.as_str()),
-            Value::Code(name) => *dtype = Value::of_text(name.as_str()),
+            StaticValue::Global(name) if &*name.module == "numpy" => {
+                *dtype = StaticValue::of_text(name.attributes.as_str())
+            }
+            StaticValue::Code(name) => *dtype = StaticValue::of_text(name.as_str()),
             _ => {}
         }
     }
 }
 
 /// Whether a function of numpy or pandas is certain to accept the arguments.
-pub(super) fn is_valid(function: &str, Arguments { positional, keywords }: &Arguments) -> bool {
-    let known: &[&str] = match function {
+pub(super) fn is_valid(function: &str, arguments: &StaticArguments) -> bool {
+    let known_keywords: &[&str] = match function {
         "pandas.DataFrame" => &["dtype", "index", "columns"],
         "pandas.Series" => &["dtype", "index", "name"],
         _ => &["dtype"],
     };
-    if keywords.iter().any(|(name, _)| !known.contains(&name.as_str())) {
+    if arguments.keywords.iter().any(|(name, _)| !known_keywords.contains(&name.as_str())) {
         return false;
     }
-    let keyword = |wanted: &str| keywords.iter().find(|(name, _)| name == wanted).map(|(_, value)| value);
-    let fits: fn(&Value) -> bool = match keyword("dtype") {
-        None => is_scalar,
-        Some(dtype) => match dtype.text() {
-            Some("float" | "float32" | "float64") => is_number,
-            Some("int" | "int32" | "int64") => {
-                |value| value.integer().is_some_and(|number| i32::try_from(number).is_ok())
-            }
-            Some("uint8") => |value| value.integer().is_some_and(|number| u8::try_from(number).is_ok()),
-            _ => return false,
-        },
-    };
-    let labels_fit =
-        |axis: &str, count: usize| keyword(axis).is_none_or(|labels| length(labels, is_scalar) == Some(count));
-    match (function, &positional[..]) {
+    let Some(fits) = entry_test(keyword(arguments, "dtype")) else { return false };
+
+    match (function, &arguments.positional[..]) {
         ("numpy.array" | "numpy.asarray", [values]) => shape(values, fits).is_some(),
-        ("numpy.zeros" | "numpy.ones", [Value::Tuple(lengths)]) => is_small(lengths),
+        ("numpy.zeros" | "numpy.ones", [StaticValue::Tuple(lengths)]) => is_small(lengths),
         ("numpy.eye", [length]) => is_small(&[length.clone(), length.clone()]),
         ("numpy.zeros" | "numpy.ones" | "numpy.arange", [length]) => is_length(length),
         ("numpy.arange", [start, stop]) => is_length(start) && is_length(stop),
         ("numpy.linspace", [start, stop, length]) => is_number(start) && is_number(stop) && is_length(length),
         ("pandas.Series", [values]) => {
-            length(values, fits).is_some_and(|rows| labels_fit("index", rows)) && keyword("name").is_none_or(is_scalar)
+            length(values, fits).is_some_and(|rows| labels_fit(arguments, "index", rows))
+                && keyword(arguments, "name").is_none_or(is_scalar)
         }
-        ("pandas.DataFrame", [table]) => match shape(table, fits).as_deref() {
-            Some(&[columns, rows]) => labels_fit("columns", columns) && labels_fit("index", rows),
-            _ => keyword("columns").is_none() && named_rows(table, fits).is_some_and(|rows| labels_fit("index", rows)),
-        },
+        ("pandas.DataFrame", [data]) => is_valid_frame(data, arguments, fits),
         _ => false,
     }
 }
 
+fn keyword<'a>(arguments: &'a StaticArguments, wanted: &str) -> Option<&'a StaticValue> {
+    arguments.keywords.iter().find(|(name, _)| name == wanted).map(|(_, value)| value)
+}
+
+/// Returns the test for the entries of an array with this `dtype`, or `None` if the `dtype` is not known here.
+fn entry_test(dtype: Option<&StaticValue>) -> Option<EntryTest> {
+    let Some(dtype) = dtype else { return Some(is_scalar) };
+    match dtype.text()? {
+        "float" | "float32" | "float64" => Some(is_number),
+        "int" | "int32" | "int64" => Some(|entry| entry.integer().is_some_and(|number| i32::try_from(number).is_ok())),
+        "uint8" => Some(|entry| entry.integer().is_some_and(|number| u8::try_from(number).is_ok())),
+        _ => None,
+    }
+}
+
+/// Whether the keyword argument `axis` is missing, or is a list of `count` labels.
+fn labels_fit(arguments: &StaticArguments, axis: &str, count: usize) -> bool {
+    keyword(arguments, axis).is_none_or(|labels| length(labels, is_scalar) == Some(count))
+}
+
+/// The data of a frame is either a matrix, or it names its columns itself.
+fn is_valid_frame(data: &StaticValue, arguments: &StaticArguments, fits: EntryTest) -> bool {
+    if let Some(&[columns, rows]) = shape(data, fits).as_deref() {
+        return labels_fit(arguments, "columns", columns) && labels_fit(arguments, "index", rows);
+    }
+    keyword(arguments, "columns").is_none()
+        && named_rows(data, fits).is_some_and(|rows| labels_fit(arguments, "index", rows))
+}
+
 /// The number of rows in a dict of columns, or in a list of records with the same fields.
-fn named_rows(table: &Value, fits: fn(&Value) -> bool) -> Option<usize> {
-    match table {
-        Value::Dict(columns) => {
-            let rows = length(&columns.first()?.1, fits)?;
-            let is_column =
-                |(name, values): &(Value, Value)| name.text().is_some() && length(values, fits) == Some(rows);
+fn named_rows(data: &StaticValue, fits: EntryTest) -> Option<usize> {
+    match data {
+        StaticValue::Dict(columns) => {
+            let (_, first_column) = columns.first()?;
+            let rows = length(first_column, fits)?;
+            let is_column = |(name, values): &(StaticValue, StaticValue)| {
+                name.text().is_some() && length(values, fits) == Some(rows)
+            };
             columns.iter().all(is_column).then_some(rows)
         }
-        Value::List(records) => {
-            let names = records.first()?.items();
-            let is_record = |record: &Value| {
-                let Value::Dict(fields) = record else { return false };
-                record.items() == names && fields.iter().all(|(name, value)| name.text().is_some() && fits(value))
+        StaticValue::List(records) => {
+            let field_names = records.first()?.items();
+            let is_record = |record: &StaticValue| {
+                let StaticValue::Dict(fields) = record else { return false };
+                record.items() == field_names && fields.iter().all(|(name, value)| name.text().is_some() && fits(value))
             };
             records.iter().all(is_record).then_some(records.len())
         }
@@ -89,15 +111,19 @@ fn named_rows(table: &Value, fits: fn(&Value) -> bool) -> Option<usize> {
 }
 
 /// The length of a flat list whose entries fit.
-fn length(value: &Value, fits: fn(&Value) -> bool) -> Option<usize> {
+fn length(value: &StaticValue, fits: EntryTest) -> Option<usize> {
     let [length] = shape(value, fits)?[..] else { return None };
     Some(length)
 }
 
 /// The lengths of nested lists, from the inside out. `None` if the rows differ, or an entry does not fit.
-fn shape(value: &Value, fits: fn(&Value) -> bool) -> Option<Vec<usize>> {
-    let (Value::List(rows) | Value::Tuple(rows)) = value else { return fits(value).then(Vec::new) };
+fn shape(value: &StaticValue, fits: EntryTest) -> Option<Vec<usize>> {
+    let (StaticValue::List(rows) | StaticValue::Tuple(rows)) = value else {
+        // A single entry has no dimensions.
+        return fits(value).then(Vec::new);
+    };
     let Some((first, others)) = rows.split_first() else { return Some(vec![0]) };
+
     let mut lengths = shape(first, fits)?;
     if others.iter().any(|row| shape(row, fits).as_ref() != Some(&lengths)) {
         return None;
@@ -106,45 +132,52 @@ fn shape(value: &Value, fits: fn(&Value) -> bool) -> Option<Vec<usize>> {
     Some(lengths)
 }
 
-fn is_length(value: &Value) -> bool {
+fn is_length(value: &StaticValue) -> bool {
     value.integer().is_some_and(|length| (0..=MAX_ENTRIES).contains(&length))
 }
 
-fn is_small(lengths: &[Value]) -> bool {
-    let entries = || lengths.iter().filter_map(Value::integer).product::<i64>();
+/// Whether an array with these lengths has at most three dimensions and [`MAX_ENTRIES`] entries.
+fn is_small(lengths: &[StaticValue]) -> bool {
+    let entries = || lengths.iter().filter_map(StaticValue::integer).product::<i64>();
     lengths.len() <= 3 && lengths.iter().all(is_length) && entries() <= MAX_ENTRIES
 }
 
-fn is_number(value: &Value) -> bool {
+fn is_number(value: &StaticValue) -> bool {
     match value {
-        Value::Code(source) => source.trim_start_matches('-').starts_with("float("),
-        _ => matches!(value, Value::Literal(Literal::Int(_) | Literal::Float(_))),
+        StaticValue::Code(source) => source.trim_start_matches('-').starts_with("float("),
+        _ => matches!(value, StaticValue::Literal(Literal::Int(_) | Literal::Float(_))),
     }
 }
 
-fn is_scalar(value: &Value) -> bool {
-    is_number(value) || matches!(value, Value::Literal(Literal::Str(_) | Literal::Bool(_) | Literal::None))
+fn is_scalar(value: &StaticValue) -> bool {
+    is_number(value) || matches!(value, StaticValue::Literal(Literal::Str(_) | Literal::Bool(_) | Literal::None))
 }
 
-/// The names under which a program imports the [`PACKAGES`].
+/// For each of the [`PACKAGES`], the expression by which an input can name it, such as `np`.
 #[derive(Default)]
-pub(super) struct Aliases([Option<String>; 2]);
+pub(super) struct Aliases {
+    by_package: [Option<String>; 2],
+}
 
 impl Aliases {
-    /// `module` is the context of the function with this `code`.
-    pub fn of(module: &Module, code: &str) -> Self {
+    /// `context` is the code around the function, and `code` is the function itself.
+    pub fn of(context: &Module, code: &str) -> Self {
         let allowed = AllowedImports::all();
         let imports: Vec<_> =
-            module.statements.iter().flat_map(|statement| imports_of(statement.node, &allowed)).collect();
-        Self(PACKAGES.map(|package| match imports.iter().find(|(_, import)| import.full_name() == package) {
+            context.statements.iter().flat_map(|statement| imports_of(statement.node, &allowed)).collect();
+
+        let alias_of = |package: &str| match imports.iter().find(|(_, import)| import.full_name() == package) {
             Some((alias, _)) => Some((*alias).to_owned()),
-            None => python::imports_package(code, &[package]).then(|| format!("__import__('{package}')")),
-        }))
+            // Only the body of the function imports the package, so an input has to import it itself.
+            None if python::imports_package(code, &[package]) => Some(format!("__import__('{package}')")),
+            None => None,
+        };
+        Self { by_package: PACKAGES.map(alias_of) }
     }
 
     /// Writes an argument with these names. `None` if the program lacks a package, because the sandbox may lack it too.
     pub fn applied_to(&self, mut source: String) -> Option<String> {
-        for (package, alias) in PACKAGES.iter().zip(&self.0) {
+        for (package, alias) in PACKAGES.iter().zip(&self.by_package) {
             let import = format!("__import__('{package}')");
             if source.contains(&import) {
                 source = source.replace(&import, alias.as_ref()?);

@@ -1,4 +1,5 @@
-//! Chooses the calls of one function, and hints if it has few.
+//! Chooses the calls that go into the record of one function. If it has few complete calls, it also gets hints: calls
+//! that lack arguments, and values that people pass to related parameters.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -8,8 +9,8 @@ use records::{Function, KnownCall, Origin};
 use super::{
     arrays::Aliases,
     evaluate::BUILTINS,
-    scan::Signature,
-    value::{MAX_CALL_CHARS, Value, spread},
+    file::CalleeSignature,
+    value::{MAX_CALL_CHARS, StaticValue, spread},
 };
 
 pub(super) const MAX_CALLS: usize = 24;
@@ -19,20 +20,24 @@ const MAX_HINTS: usize = 12;
 /// Limit for the related parameters, and for the values from which hints are chosen.
 const MAX_RELATED: usize = 64;
 
+/// The name of a function, and the name of one of its parameters.
+type FunctionAndParameter<'a> = (&'a str, &'a str);
+
+/// A call whose arguments are assigned to the parameters of its callee.
 #[derive(Debug)]
 pub(super) struct BoundCall {
     pub origin: Origin,
-    /// Only if it is in the callee's file.
+    /// The calling function, if it is in the same file as the callee.
     pub caller: Option<Arc<str>>,
-    /// One for each parameter. Globals are those of the callee's file.
-    pub arguments: Vec<Option<Value>>,
+    /// The argument for each parameter, if the call has one. Globals have their names in the callee's file.
+    pub arguments: Vec<Option<StaticValue>>,
     /// The result that a test expects.
-    pub expected: Value,
+    pub expected: StaticValue,
 }
 
 #[derive(Debug)]
 pub(super) struct CalledFunction {
-    pub signature: Signature,
+    pub signature: CalleeSignature,
     pub calls: Vec<BoundCall>,
 }
 
@@ -40,8 +45,9 @@ pub(super) struct CalledFunction {
 #[derive(Debug, Default)]
 pub(super) struct ModuleCalls {
     functions: BTreeMap<String, CalledFunction>,
+    /// The name of the function that is defined at each line.
     by_line: HashMap<u32, String>,
-    /// Only functions that are called, and no constructors.
+    /// For each name of a parameter, the functions that have it. Constructors and uncalled functions are left out.
     by_parameter: HashMap<String, Vec<String>>,
 }
 
@@ -50,114 +56,186 @@ impl ModuleCalls {
         let mut module = Self { functions, ..Self::default() };
         for (name, CalledFunction { signature, calls }) in &module.functions {
             module.by_line.insert(signature.line, name.clone());
-            for (parameter, _) in
-                signature.parameters.iter().filter(|_| !calls.is_empty() && !name.ends_with(".__init__"))
-            {
-                module.by_parameter.entry(parameter.clone()).or_default().push(name.clone());
+            if calls.is_empty() || name.ends_with(".__init__") {
+                continue;
+            }
+            for parameter in &signature.parameters {
+                module.by_parameter.entry(parameter.name.clone()).or_default().push(name.clone());
             }
         }
         module
     }
 
+    /// Returns the calls and hints for the function that is defined at this line.
     pub fn select(&self, function: &Function, line: u32) -> Option<Vec<KnownCall>> {
         let name = self.by_line.get(&line)?;
         let CalledFunction { signature, calls } = &self.functions[name];
         let globals = globals_of(function);
-        let (mut complete, mut partial) = (Vec::new(), Vec::new());
-        for call in calls {
-            let expected = call.expected.literal().filter(|value| !value.has_code()).map(|value| value.source());
-            let expected = expected.filter(|source| source.len() < MAX_CALL_CHARS);
-            let mut known = KnownCall { origin: call.origin, arguments: Vec::new(), expected };
-            for ((parameter, is_required), value) in signature.parameters.iter().zip(&call.arguments) {
-                match value.as_ref().map(|value| source(value, &globals)) {
-                    Some(Some(source)) => known.arguments.push((parameter.clone(), source)),
-                    None if !is_required => {}
-                    _ => known.origin = Origin::Rules,
-                }
-            }
-            if known.origin == Origin::Rules {
-                partial.push(KnownCall::hint(known.arguments))
-            } else {
-                complete.push(known)
-            }
+        let (mut partial, mut complete): (Vec<_>, Vec<_>) = calls
+            .iter()
+            .map(|call| known_call(call, signature, &globals))
+            .partition(|call| call.origin == Origin::Rules);
+
+        let mut seen = SeenArguments::default();
+        seen.retain_short_and_new(&mut complete);
+        let mut chosen = choose_complete_calls(complete);
+        if chosen.len() >= ENOUGH_CALLS {
+            return Some(chosen);
         }
-        let mut seen = HashSet::default();
-        let mut is_usable = |KnownCall { arguments, .. }: &KnownCall| {
-            let chars: usize = arguments.iter().map(|(name, source)| name.len() + source.chars().count() + 3).sum();
-            (1..MAX_CALL_CHARS).contains(&chars) && seen.insert(arguments.clone())
-        };
-        complete.retain(&mut is_usable);
-        let documented = complete.iter().take(MAX_CALLS / 2).filter(|call| call.origin == Origin::Doctest).count();
-        let others = complete.split_off(documented);
-        complete.extend(spread(&others, MAX_CALLS - documented));
-        if complete.len() < ENOUGH_CALLS {
-            let columns: Vec<_> = function.parameters.iter().map(|it| (it, self.related(name, it, &globals))).collect();
-            let related = (0..MAX_HINTS).map(|row| {
-                let arguments = columns.iter().filter_map(|(name, it)| Some(((*name).clone(), it.get(row)?.clone())));
-                KnownCall::hint(arguments.collect())
-            });
-            partial.retain(&mut is_usable);
-            let related: Vec<_> = related.filter(is_usable).collect();
-            let partial = spread(&partial, MAX_HINTS - related.len().min(MAX_HINTS / 2));
-            complete.extend(partial.into_iter().chain(related).take(MAX_HINTS));
-        }
-        Some(complete)
+
+        let mut related = self.hints_from_related(name, &function.parameters, &globals);
+        seen.retain_short_and_new(&mut partial);
+        seen.retain_short_and_new(&mut related);
+
+        // Partial calls come first, but they leave up to half of the room to the related values.
+        let partial = spread(&partial, MAX_HINTS - related.len().min(MAX_HINTS / 2));
+        chosen.extend(partial.into_iter().chain(related).take(MAX_HINTS));
+        Some(chosen)
     }
 
+    /// Returns [`MAX_HINTS`] hints, some of which may be empty. The first has the first related value of each parameter,
+    /// the second has the second ones, and so on.
+    fn hints_from_related(&self, function: &str, parameters: &[String], globals: &ProgramGlobals) -> Vec<KnownCall> {
+        let mut arguments_of_hints = vec![Vec::new(); MAX_HINTS];
+        for parameter in parameters {
+            for (arguments, source) in arguments_of_hints.iter_mut().zip(self.related(function, parameter, globals)) {
+                arguments.push((parameter.clone(), source));
+            }
+        }
+        arguments_of_hints.into_iter().map(KnownCall::hint).collect()
+    }
+
+    /// Returns the strings that are arguments of calls, each after the name of its parameter.
     pub fn passed_texts(&self) -> impl Iterator<Item = (&str, &str)> {
         self.functions.values().flat_map(|CalledFunction { signature, calls }| {
             let arguments = calls.iter().flat_map(|call| signature.parameters.iter().zip(&call.arguments));
-            arguments.filter_map(|((name, _), value)| Some((name.as_str(), value.as_ref()?.text()?)))
+            arguments.filter_map(|(parameter, value)| Some((parameter.name.as_str(), value.as_ref()?.text()?)))
         })
     }
 
     /// The values that a parameter gets, each with its call.
-    fn passed(&self, function: &str, parameter: &str) -> Vec<(&BoundCall, &Value)> {
+    fn passed(&self, function: &str, parameter: &str) -> Vec<(&BoundCall, &StaticValue)> {
         let Some(CalledFunction { signature, calls }) = self.functions.get(function) else { return Vec::new() };
-        let at = signature.parameters.iter().position(|(name, _)| name == parameter);
-        calls.iter().filter_map(|call| Some((call, call.arguments[at?].as_ref()?))).take(4 * MAX_RELATED).collect()
+        let Some(position) = signature.parameters.iter().position(|declared| declared.name == parameter) else {
+            return Vec::new();
+        };
+        calls.iter().filter_map(|call| Some((call, call.arguments[position].as_ref()?))).take(4 * MAX_RELATED).collect()
     }
 
-    /// What people pass to functions that hand it on to this parameter, or else to parameters of the same name.
-    fn related(&self, function: &str, parameter: &str, globals: &Globals) -> Vec<String> {
-        let sources = |parameters: &[(&str, &str)]| {
-            let mut seen = HashSet::default();
-            let values = parameters.iter().flat_map(|(function, parameter)| self.passed(function, parameter));
-            let sources = values.filter_map(|(_, value)| source(value, globals)).filter(|it| seen.insert(it.clone()));
-            spread(&sources.take(MAX_RELATED).collect::<Vec<_>>(), MAX_HINTS)
-        };
-        let mut senders = vec![(function, parameter)];
-        for at in 0..MAX_RELATED {
-            let Some(&(function, parameter)) = senders.get(at) else { break };
-            for (call, value) in self.passed(function, parameter) {
-                if let (Some(caller), Value::Parameter(name)) = (&call.caller, value)
-                    && !senders.contains(&(&**caller, name.as_str()))
-                {
-                    senders.push((caller, name));
-                }
-            }
-        }
-        let handed_on = sources(&senders[1..]);
+    /// Returns the sources of what people pass to functions that hand it on to this parameter. If there is nothing,
+    /// returns what they pass to parameters of the same name in other functions.
+    fn related(&self, function: &str, parameter: &str, globals: &ProgramGlobals) -> Vec<String> {
+        let handed_on = self.sources_passed_to(&self.senders_of(function, parameter), globals);
         if !handed_on.is_empty() {
             return handed_on;
         }
-        let others = self.by_parameter.get(parameter).into_iter().flatten().filter(|other| *other != function);
-        sources(&others.take(MAX_RELATED).map(|other| (other.as_str(), parameter)).collect::<Vec<_>>())
+
+        let other_functions = self.by_parameter.get(parameter).into_iter().flatten().filter(|other| *other != function);
+        let namesakes: Vec<_> = other_functions.take(MAX_RELATED).map(|other| (other.as_str(), parameter)).collect();
+        self.sources_passed_to(&namesakes, globals)
+    }
+
+    /// Returns the parameters whose values reach this one unchanged, through one or more calls. The nearest come first.
+    fn senders_of<'a>(&'a self, function: &'a str, parameter: &'a str) -> Vec<FunctionAndParameter<'a>> {
+        // This is a breadth-first search. It starts with the parameter itself, which is no part of the result.
+        let mut reached = vec![(function, parameter)];
+        for next in 0..MAX_RELATED {
+            let Some(&(function, parameter)) = reached.get(next) else { break };
+            for (call, value) in self.passed(function, parameter) {
+                if let Some(caller) = &call.caller
+                    && let StaticValue::Parameter(name) = value
+                    && !reached.contains(&(&**caller, name.as_str()))
+                {
+                    reached.push((caller, name));
+                }
+            }
+        }
+        reached.remove(0);
+        reached
+    }
+
+    /// Returns up to [`MAX_HINTS`] different values that these parameters get, as source.
+    fn sources_passed_to(&self, parameters: &[FunctionAndParameter], globals: &ProgramGlobals) -> Vec<String> {
+        let mut sources = Vec::new();
+        for (_, value) in parameters.iter().flat_map(|(function, parameter)| self.passed(function, parameter)) {
+            if let Some(source) = source_of(value, globals)
+                && !sources.contains(&source)
+            {
+                sources.push(source);
+            }
+            if sources.len() == MAX_RELATED {
+                break;
+            }
+        }
+        spread(&sources, MAX_HINTS)
+    }
+}
+
+/// Writes a call as source. It becomes a hint if an argument is unknown, or if a required one is missing.
+fn known_call(call: &BoundCall, signature: &CalleeSignature, globals: &ProgramGlobals) -> KnownCall {
+    let mut arguments = Vec::new();
+    let mut is_complete = true;
+    for (parameter, argument) in signature.parameters.iter().zip(&call.arguments) {
+        let Some(value) = argument else {
+            is_complete &= !parameter.is_required;
+            continue;
+        };
+        match source_of(value, globals) {
+            Some(source) => arguments.push((parameter.name.clone(), source)),
+            None => is_complete = false,
+        }
+    }
+    if !is_complete {
+        return KnownCall::hint(arguments);
+    }
+
+    let expected = call.expected.literal().filter(|value| !value.has_code()).map(|value| value.source());
+    KnownCall { origin: call.origin, arguments, expected: expected.filter(|source| source.len() < MAX_CALL_CHARS) }
+}
+
+/// Keeps at most [`MAX_CALLS`] calls. The doctests stand first, and get up to half of the room. The rest of the room
+/// goes to an even selection of the later calls.
+fn choose_complete_calls(mut calls: Vec<KnownCall>) -> Vec<KnownCall> {
+    let doctests = calls.iter().take(MAX_CALLS / 2).filter(|call| call.origin == Origin::Doctest).count();
+    let later_calls = calls.split_off(doctests);
+    calls.extend(spread(&later_calls, MAX_CALLS - doctests));
+    calls
+}
+
+/// The arguments of the calls and hints that have been considered for one function.
+#[derive(Default)]
+struct SeenArguments {
+    seen: HashSet<Vec<(String, String)>>,
+}
+
+impl SeenArguments {
+    /// Removes the calls that are empty, too long, or equal to an earlier one. It remembers the others.
+    fn retain_short_and_new(&mut self, calls: &mut Vec<KnownCall>) {
+        calls.retain(|KnownCall { arguments, .. }| {
+            // Each argument takes three more characters, for `=` and `, `.
+            let chars: usize = arguments.iter().map(|(name, source)| name.len() + source.chars().count() + 3).sum();
+            if !(1..MAX_CALL_CHARS).contains(&chars) {
+                return false;
+            }
+            self.seen.insert(arguments.clone())
+        });
     }
 }
 
 /// The names that a function's program is certain to define.
 #[derive(Default)]
-struct Globals {
+struct ProgramGlobals {
     names: HashSet<String>,
     aliases: Aliases,
 }
 
-fn globals_of(function: &Function) -> Globals {
+fn globals_of(function: &Function) -> ProgramGlobals {
     let globals = python::with_module(&function.context, |module| {
-        let plain = module.statements.iter().filter(|it| !it.node.is_if_stmt() && !it.node.is_try_stmt());
-        let names = plain.flat_map(|it| it.bound_names(module.source)).map(str::to_owned).collect();
-        Globals { names, aliases: Aliases::of(module, &function.code) }
+        let unconditional =
+            module.statements.iter().filter(|statement| !statement.node.is_if_stmt() && !statement.node.is_try_stmt());
+        let names =
+            unconditional.flat_map(|statement| statement.bound_names(module.source)).map(str::to_owned).collect();
+        ProgramGlobals { names, aliases: Aliases::of(module, &function.code) }
     });
     let mut globals = globals.unwrap_or_default();
     globals.names.insert(function.name.clone());
@@ -165,15 +243,18 @@ fn globals_of(function: &Function) -> Globals {
 }
 
 /// The source of a value, if it means the same in a program with these globals.
-fn source(value: &Value, globals: &Globals) -> Option<String> {
-    if let Value::Global(name) = value {
+fn source_of(value: &StaticValue, globals: &ProgramGlobals) -> Option<String> {
+    if let StaticValue::Global(name) = value {
         return globals.names.get(name.attributes.as_str()).cloned();
     }
+
     let literal = value.literal()?;
     let source = literal.source();
     if !literal.has_code() {
         return Some(source);
     }
+
+    // Code may use builtins. It would mean something else in a program that defines the same name.
     let is_shadowed = BUILTINS.iter().any(|name| globals.names.contains(*name) && source.contains(name));
-    globals.aliases.applied_to(source).filter(|_| !is_shadowed)
+    if is_shadowed { None } else { globals.aliases.applied_to(source) }
 }

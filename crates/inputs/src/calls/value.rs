@@ -8,18 +8,21 @@ use ruff_python_ast::name::Name;
 
 /// The source of a call is shorter than this.
 pub(super) const MAX_CALL_CHARS: usize = 300;
+/// A value with more parts counts as unknown. The limit is high, because a list may hold all cases of a test.
+pub(super) const MAX_PARTS: usize = 4_000;
+/// A value that is nested more deeply counts as unknown.
 const MAX_DEPTH: usize = 8;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Value {
+pub(super) enum StaticValue {
     Unknown,
     /// A literal other than a list, tuple or dict.
     Literal(Literal),
     /// Source that needs only builtins and cannot raise.
     Code(String),
-    List(Arc<[Value]>),
-    Tuple(Arc<[Value]>),
-    Dict(Arc<[(Value, Value)]>),
+    List(Arc<[StaticValue]>),
+    Tuple(Arc<[StaticValue]>),
+    Dict(Arc<[(StaticValue, StaticValue)]>),
     /// A module, or something in it.
     Global(GlobalName),
     /// The result of calling a global, which may be a class.
@@ -29,17 +32,18 @@ pub(super) enum Value {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Arguments {
-    pub positional: Vec<Value>,
-    pub keywords: Vec<(Name, Value)>,
+pub(super) struct StaticArguments {
+    pub positional: Vec<StaticValue>,
+    pub keywords: Vec<(Name, StaticValue)>,
 }
 
-/// Names are copied very often, so a copy of a short one allocates nothing.
+/// A module, or a dotted name in it. Names are copied very often. With these types of fields, the copy of a short name
+/// allocates nothing.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct GlobalName {
     /// A path without `.py`. It starts with `/`, unless it is from an absolute import and has to be searched for.
     pub module: Arc<str>,
-    /// With dots between them. Empty for the module itself.
+    /// The attributes that lead from the module to the value, with dots between them. It is empty for the module itself.
     pub attributes: Name,
 }
 
@@ -62,22 +66,26 @@ pub(super) fn joined(first: &str, second: &str) -> Name {
     Name::concat(&[first, if first.is_empty() || second.is_empty() { "" } else { "." }, second])
 }
 
-impl Value {
+impl StaticValue {
     /// Forgets a value that is deeply nested or has more than `max_parts` parts.
     pub fn limited(self, mut max_parts: usize) -> Self {
         if self.fits(&mut max_parts, 0) { self } else { Self::Unknown }
     }
 
-    fn fits(&self, left: &mut usize, depth: usize) -> bool {
-        if *left == 0 || depth > MAX_DEPTH {
+    /// Whether the value is within the limits. Each of its parts is subtracted from `parts_left`.
+    fn fits(&self, parts_left: &mut usize, depth: usize) -> bool {
+        if *parts_left == 0 || depth > MAX_DEPTH {
             return false;
         }
-        *left -= 1;
+        *parts_left -= 1;
+
         match self {
-            Self::List(items) | Self::Tuple(items) => items.iter().all(|item| item.fits(left, depth + 1)),
-            Self::Dict(items) => items.iter().all(|(key, it)| key.fits(left, depth + 1) && it.fits(left, depth + 1)),
+            Self::List(items) | Self::Tuple(items) => items.iter().all(|item| item.fits(parts_left, depth + 1)),
+            Self::Dict(entries) => {
+                entries.iter().all(|(key, value)| key.fits(parts_left, depth + 1) && value.fits(parts_left, depth + 1))
+            }
             Self::Global(name) | Self::Instance(name) => {
-                name.attributes.bytes().filter(|it| *it == b'.').count() < MAX_DEPTH
+                name.attributes.bytes().filter(|byte| *byte == b'.').count() < MAX_DEPTH
             }
             Self::Code(source) => source.len() < MAX_CALL_CHARS,
             _ => true,
@@ -96,7 +104,7 @@ impl Value {
         }
     }
 
-    /// What a loop over the value gets.
+    /// Returns the items that a loop over the value gets.
     pub fn items(&self) -> Option<Vec<Self>> {
         Some(match self {
             Self::List(items) | Self::Tuple(items) => items.to_vec(),
@@ -144,7 +152,7 @@ impl Value {
     }
 }
 
-/// At most `count` items, evenly spread and in their order.
+/// Returns at most `count` items, evenly spread and in their order.
 pub(super) fn spread<T: Clone>(items: &[T], count: usize) -> Vec<T> {
     let count = count.min(items.len());
     (0..count).map(|at| items[at * items.len() / count].clone()).collect()

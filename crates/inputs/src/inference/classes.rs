@@ -8,58 +8,79 @@ use ruff_python_ast::{Expr, Stmt, StmtClassDef};
 
 use super::{
     evaluate::Evaluator,
-    graph::{Part, Trait, Value},
-    kind::Kind,
+    graph::{ValueId, ValuePart},
+    kind::ValueKind,
 };
 
 impl<'a> Evaluator<'a> {
-    /// Remembers a top-level statement if it may define a type.
-    pub fn add_own_type(&mut self, statement: &'a Stmt) {
-        let alias = assignment(statement).filter(|(_, value)| value.is_subscript_expr() || value.is_bin_op_expr());
-        let name = statement.as_class_def_stmt().map(|class| class.name.as_str()).or(alias.map(|(name, _)| name));
-        self.own_types.extend(name.map(|name| (name, statement)));
+    /// Remembers a top-level statement if it defines a class, or may be an alias such as `Row = list[int]`.
+    pub fn remember_defined_type(&mut self, statement: &'a Stmt) {
+        if let Stmt::ClassDef(class) = statement {
+            self.defined_types.insert(class.name.as_str(), statement);
+        } else if let Some((name, Expr::Subscript(_) | Expr::BinOp(_))) = assignment(statement) {
+            self.defined_types.insert(name, statement);
+        }
     }
 
     /// Adds the evidence that a value has the program's type `name`. Returns false if rules cannot build that type.
-    pub fn declare_own_type(&mut self, value: Value, name: &str, weight: u32) -> bool {
-        // It is out of the table meanwhile, because a type may contain itself.
-        let Some((name, statement)) = self.own_types.remove_entry(name) else { return false };
-        let is_known = match statement {
-            Stmt::ClassDef(class) => self.declare_instance(value, class, weight),
-            _ => assignment(statement).inspect(|(_, aliased)| self.add_declared_type(value, aliased, weight)).is_some(),
+    pub fn add_defined_type(&mut self, value: ValueId, name: &str, weight: u32) -> bool {
+        // The definition is taken out of the map while it is read, because a type may contain itself.
+        let Some((name, statement)) = self.defined_types.remove_entry(name) else { return false };
+
+        let can_be_built = if let Stmt::ClassDef(class) = statement {
+            self.add_instance(value, class, weight)
+        } else if let Some((_, aliased)) = assignment(statement) {
+            self.add_declared_type(value, aliased, weight);
+            true
+        } else {
+            false
         };
-        self.own_types.insert(name, statement);
-        is_known
+
+        self.defined_types.insert(name, statement);
+        can_be_built
     }
 
-    fn declare_instance(&mut self, value: Value, class: &StmtClassDef, weight: u32) -> bool {
-        let has_base = |end: &str| class.bases().iter().any(|base| last_name(base).ends_with(end));
-        let is_dataclass = |it: &Expr| last_name(it.as_call_expr().map_or(it, |call| &call.func)) == "dataclass";
+    /// Adds the evidence that a value is an instance of the class. Only enums, named tuples and dataclasses can be built.
+    fn add_instance(&mut self, value: ValueId, class: &StmtClassDef, weight: u32) -> bool {
+        let has_base = |ending: &str| class.bases().iter().any(|base| last_name(base).ends_with(ending));
         if has_base("Enum") {
-            let members = class.body.iter().filter_map(assignment).filter(|(name, _)| !name.starts_with('_'));
-            let facts = self.graph.facts(value);
-            facts.constants =
-                members.filter_map(|(name, _)| Literal::parse_with_code(&format!("{}.{name}", class.name))).collect();
-            facts.traits.insert(Trait::Choice);
-        } else if has_base("NamedTuple")
-            || class.bases().is_empty() && class.decorator_list.iter().any(|it| is_dataclass(&it.expression))
-        {
-            let mut fields = Vec::new();
-            for field in class.body.iter().filter_map(Stmt::as_ann_assign_stmt) {
-                // A default such as `field(init=False)` stays.
-                if let Some(name) =
-                    variable(&field.target).filter(|_| field.value.as_deref().is_none_or(Expr::is_literal_expr))
-                {
-                    let part = self.graph.part(value, Part::Attribute(name.to_owned()));
-                    self.add_declared_type(part, &field.annotation, weight);
-                    fields.push((name.to_owned(), part));
-                }
-            }
-            self.graph.facts(value).class = Some((class.name.to_string(), fields));
+            self.graph.set_choices(value, enum_members(class));
+        } else if has_base("NamedTuple") || is_plain_dataclass(class) {
+            self.add_fields(value, class, weight);
         } else {
             return false;
         }
-        self.graph.vote(value, &[Kind::Object], weight);
+
+        self.graph.vote(value, &[ValueKind::Object], weight);
         true
     }
+
+    fn add_fields(&mut self, value: ValueId, class: &StmtClassDef, weight: u32) {
+        let mut fields = Vec::new();
+        for field in class.body.iter().filter_map(Stmt::as_ann_assign_stmt) {
+            let Some(name) = variable(&field.target) else { continue };
+            // A field with a default such as `field(init=False)` keeps that default.
+            if field.value.as_deref().is_some_and(|default| !default.is_literal_expr()) {
+                continue;
+            }
+
+            let field_value = self.graph.part(value, ValuePart::Attribute(name.to_owned()));
+            self.add_declared_type(field_value, &field.annotation, weight);
+            fields.push((name.to_owned(), field_value));
+        }
+        self.graph.facts(value).class = Some((class.name.to_string(), fields));
+    }
+}
+
+/// Returns the members of an enum as code, such as `Color.RED`.
+fn enum_members(class: &StmtClassDef) -> Vec<Literal> {
+    let members = class.body.iter().filter_map(assignment).filter(|(name, _)| !name.starts_with('_'));
+    members.filter_map(|(name, _)| Literal::parse_with_code(&format!("{}.{name}", class.name))).collect()
+}
+
+/// Whether the class is a dataclass that inherits no fields.
+fn is_plain_dataclass(class: &StmtClassDef) -> bool {
+    let is_dataclass =
+        |decorator: &Expr| last_name(decorator.as_call_expr().map_or(decorator, |call| &call.func)) == "dataclass";
+    class.bases().is_empty() && class.decorator_list.iter().any(|decorator| is_dataclass(&decorator.expression))
 }

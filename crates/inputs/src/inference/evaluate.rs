@@ -3,30 +3,31 @@
 use std::collections::{BTreeMap, HashMap};
 
 use ruff_python_ast::{
-    self as ast, CmpOp, Expr, Operator, Stmt,
+    self as ast, Expr, Stmt,
     visitor::{self, Visitor},
 };
 
 use super::{
-    graph::{Graph, Part, Trait, Value},
-    kind::Kind,
+    graph::{Graph, Trait, ValueId, ValuePart},
+    kind::ValueKind,
 };
-use crate::texts::{FragmentPosition, text_in};
+use crate::topics::Topic;
 use python::{AllowedImports, imports_of, literals::Literal};
 
-pub(super) const NUMBER: &[Kind] = &[Kind::Int, Kind::Float];
-pub(super) const SEQUENCE: &[Kind] = &[Kind::List, Kind::Str];
+pub(super) const NUMBER: &[ValueKind] = &[ValueKind::Int, ValueKind::Float];
+pub(super) const SEQUENCE: &[ValueKind] = &[ValueKind::List, ValueKind::Str];
 
+/// Walks through a program once, in the order of its source, and records the evidence in its [`Graph`].
 pub(super) struct Evaluator<'a> {
     pub graph: Graph,
     /// The value that each name has at the moment.
-    pub names: BTreeMap<&'a str, Value>,
+    pub names: BTreeMap<&'a str, ValueId>,
     /// The full name of each imported name.
     pub imports: HashMap<&'a str, String>,
     /// The program's classes and type aliases.
-    pub own_types: HashMap<&'a str, &'a Stmt>,
+    pub defined_types: HashMap<&'a str, &'a Stmt>,
     /// The function that contains the visited statement.
-    function: Value,
+    function: ValueId,
 }
 
 impl<'a> Visitor<'a> for Evaluator<'a> {
@@ -45,51 +46,28 @@ impl<'a> Visitor<'a> for Evaluator<'a> {
                 self.assign(target, value);
             }
             Stmt::AugAssign(assign) => _ = self.result_of_operator(&assign.target, assign.op, &assign.value),
-            Stmt::For(each) => {
-                let iterated = self.value_of(&each.iter);
-                let element = self.element_of(iterated);
-                self.assign(&each.target, element);
-                self.visit_body(&each.body);
-                self.visit_body(&each.orelse);
+            Stmt::For(for_loop) => {
+                self.assign_loop_variable(&for_loop.target, &for_loop.iter);
+                self.visit_body(&for_loop.body);
+                self.visit_body(&for_loop.orelse);
             }
             Stmt::Return(ast::StmtReturn { value: Some(value), .. }) if !value.is_literal_expr() => {
-                let (value, returned) = (self.value_of(value), self.graph.part(self.function, Part::Returned));
+                let value = self.value_of(value);
+                let returned = self.graph.part(self.function, ValuePart::Returned);
                 self.graph.unify(returned, value);
             }
-            Stmt::FunctionDef(def) => {
-                let function = self.graph.new_value_of(Kind::Function);
-                self.names.insert(&def.name, function);
-                let outer_names = self.names.clone();
-                let outer_function = std::mem::replace(&mut self.function, function);
-                self.define_parameters(function, &def.parameters);
-                self.visit_body(&def.body);
-                (self.names, self.function) = (outer_names, outer_function);
-            }
+            Stmt::FunctionDef(definition) => self.visit_function(definition),
             Stmt::Import(_) | Stmt::ImportFrom(_) => {
                 let imports = imports_of(statement, &AllowedImports::all());
                 self.imports.extend(imports.into_iter().map(|(name, import)| (name, import.full_name())));
             }
-            Stmt::If(choice) => {
-                let condition = self.value_of(&choice.test);
-                self.graph.facts(condition).traits.insert(Trait::Condition);
-                let before = self.names.clone();
-                self.visit_body(&choice.body);
-                choice.elif_else_clauses.iter().for_each(|clause| self.visit_elif_else_clause(clause));
-                // After `if size is None: size = 3`, the uses of `size` also tell something about the argument.
-                for (name, value) in before {
-                    if self.graph.may_be(value, Kind::None) {
-                        self.graph.unify(value, self.names[name]);
-                    }
-                }
-            }
+            Stmt::If(choice) => self.visit_if(choice),
             _ => visitor::walk_stmt(self, statement),
         }
     }
 
     fn visit_comprehension(&mut self, comprehension: &'a ast::Comprehension) {
-        let iterated = self.value_of(&comprehension.iter);
-        let element = self.element_of(iterated);
-        self.assign(&comprehension.target, element);
+        self.assign_loop_variable(&comprehension.target, &comprehension.iter);
         comprehension.ifs.iter().for_each(|condition| self.visit_expr(condition));
     }
 }
@@ -98,28 +76,73 @@ impl<'a> Evaluator<'a> {
     pub fn new() -> Self {
         let mut graph = Graph::default();
         let function = graph.new_value();
-        Self { graph, names: BTreeMap::new(), imports: HashMap::new(), own_types: HashMap::new(), function }
+        Self { graph, names: BTreeMap::new(), imports: HashMap::new(), defined_types: HashMap::new(), function }
     }
 
     /// The value of a number, text or constant such as `None`. `None` for other expressions.
     pub fn literal(&self, expr: &Expr) -> Option<Literal> {
-        let is_negative = matches!(expr, Expr::UnaryOp(unary) if unary.operand.is_number_literal_expr());
-        (expr.is_literal_expr() || is_negative).then(|| Literal::of(expr))?
+        let is_signed_number = matches!(expr, Expr::UnaryOp(unary) if unary.operand.is_number_literal_expr());
+        if expr.is_literal_expr() || is_signed_number { Literal::of(expr) } else { None }
     }
 
-    fn define_parameters(&mut self, function: Value, parameters: &'a ast::Parameters) {
+    /// Whether the expression starts with a name that is no variable. It then names a module, class or builtin function.
+    pub fn is_unbound(&self, expr: &Expr) -> bool {
+        match expr {
+            Expr::Attribute(attribute) => self.is_unbound(&attribute.value),
+            Expr::Name(name) => !self.names.contains_key(name.id.as_str()),
+            _ => false,
+        }
+    }
+
+    fn visit_function(&mut self, definition: &'a ast::StmtFunctionDef) {
+        let function = self.graph.new_value_of(ValueKind::Function);
+        self.names.insert(&definition.name, function);
+        let outer_names = self.names.clone();
+        let outer_function = std::mem::replace(&mut self.function, function);
+
+        self.define_parameters(function, &definition.parameters);
+        self.visit_body(&definition.body);
+
+        self.names = outer_names;
+        self.function = outer_function;
+    }
+
+    fn visit_if(&mut self, choice: &'a ast::StmtIf) {
+        let condition = self.value_of(&choice.test);
+        self.graph.add_trait(condition, Trait::Condition);
+
+        let names_before = self.names.clone();
+        self.visit_body(&choice.body);
+        choice.elif_else_clauses.iter().for_each(|clause| self.visit_elif_else_clause(clause));
+
+        // After `if size is None: size = 3`, the uses of `size` also tell something about the argument.
+        for (name, value_before) in names_before {
+            if self.graph.may_be(value_before, ValueKind::None) {
+                self.graph.unify(value_before, self.names[name]);
+            }
+        }
+    }
+
+    fn assign_loop_variable(&mut self, target: &'a Expr, iterable: &'a Expr) {
+        let iterated = self.value_of(iterable);
+        let element = self.element_of(iterated);
+        self.assign(target, element);
+    }
+
+    /// Binds the names of the parameters. Each is a part of the function, both by its name and by its position.
+    fn define_parameters(&mut self, function: ValueId, parameters: &'a ast::Parameters) {
         if let Some(rest) = &parameters.vararg {
-            let value = self.graph.part(function, Part::Entry(rest.name.to_string()));
+            let value = self.graph.part(function, ValuePart::Entry(rest.name.to_string()));
             self.names.insert(&rest.name, value);
         }
         for (position, parameter) in (0..).zip(parameters.iter_non_variadic_params()) {
-            let value = self.graph.part(function, Part::Entry(parameter.name().to_string()));
-            self.graph.facts(function).parts.insert(Part::Item(position), value);
+            let value = self.graph.part(function, ValuePart::Entry(parameter.name().to_string()));
+            self.graph.facts(function).parts.insert(ValuePart::Item(position), value);
             self.names.insert(parameter.name(), value);
             if let Some(default) = parameter.default() {
                 let default = self.value_of(default);
-                if self.graph.may_be(default, Kind::Bool) {
-                    self.graph.vote(value, &[Kind::Bool], 20);
+                if self.graph.may_be(default, ValueKind::Bool) {
+                    self.graph.vote(value, &[ValueKind::Bool], 20);
                 }
                 self.graph.unify(value, default);
             }
@@ -127,27 +150,28 @@ impl<'a> Evaluator<'a> {
     }
 
     /// Calls a function. Returns its result.
-    pub fn call(&mut self, function: Value, arguments: &[Value], keywords: &[(&str, Value)]) -> Value {
-        self.graph.vote(function, &[Kind::Function], 3);
-        let by_position = (0..).zip(arguments).map(|(position, value)| (Part::Item(position), *value));
-        let by_name = keywords.iter().map(|(name, value)| (Part::Entry((*name).to_string()), *value));
+    pub fn call(&mut self, function: ValueId, arguments: &[ValueId], keywords: &[(&str, ValueId)]) -> ValueId {
+        self.graph.vote(function, &[ValueKind::Function], 3);
+        let by_position = (0..).zip(arguments).map(|(position, value)| (ValuePart::Item(position), *value));
+        let by_name = keywords.iter().map(|(name, value)| (ValuePart::Entry((*name).to_string()), *value));
         for (part, argument) in by_position.chain(by_name) {
             let parameter = self.graph.part(function, part);
             self.graph.unify(parameter, argument);
+            // The argument of a recursive call may decide how deep the recursion goes.
             if self.graph.is_same(function, self.function) {
-                self.graph.facts(parameter).traits.insert(Trait::Small);
+                self.graph.add_trait(parameter, Trait::Small);
             }
         }
-        self.graph.part(function, Part::Returned)
+        self.graph.part(function, ValuePart::Returned)
     }
 
-    fn assign(&mut self, target: &'a Expr, value: Value) {
+    fn assign(&mut self, target: &'a Expr, value: ValueId) {
         match target {
             Expr::Name(name) => _ = self.names.insert(&name.id, value),
             Expr::Tuple(ast::ExprTuple { elts, .. }) | Expr::List(ast::ExprList { elts, .. }) => {
-                self.graph.vote(value, &[Kind::List], 1);
+                self.graph.vote(value, &[ValueKind::List], 1);
                 for (position, target) in (0..).zip(elts) {
-                    let item = self.graph.part(value, Part::Item(position));
+                    let item = self.graph.part(value, ValuePart::Item(position));
                     self.assign(target, item);
                 }
             }
@@ -155,8 +179,8 @@ impl<'a> Evaluator<'a> {
                 let collection = self.value_of(&subscript.value);
                 let item = self.item(collection, &subscript.slice);
                 self.graph.unify(item, value);
-                if !self.graph.may_be(collection, Kind::Dict) {
-                    self.graph.vote(collection, &[Kind::List], 1);
+                if !self.graph.may_be(collection, ValueKind::Dict) {
+                    self.graph.vote(collection, &[ValueKind::List], 1);
                 }
             }
             other => {
@@ -166,44 +190,58 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// The loop variable of `for … in iterated`.
-    pub fn element_of(&mut self, iterated: Value) -> Value {
+    /// Notes that the function goes through `iterated`, and returns the element that a loop gets.
+    pub fn element_of(&mut self, iterated: ValueId) -> ValueId {
         self.graph.vote(iterated, SEQUENCE, 2);
-        self.graph.facts(iterated).traits.insert(Trait::Inspected);
-        self.graph.part(iterated, Part::Element)
+        self.graph.add_trait(iterated, Trait::Inspected);
+        self.graph.part(iterated, ValuePart::Element)
     }
 
-    pub fn require_small_int(&mut self, value: Value) {
-        self.graph.vote(value, &[Kind::Int], 2);
-        self.graph.facts(value).traits.insert(Trait::Small);
+    pub fn require_small_int(&mut self, value: ValueId) {
+        self.graph.vote(value, &[ValueKind::Int], 2);
+        self.graph.add_trait(value, Trait::Small);
     }
 
-    pub fn value_of(&mut self, expr: &'a Expr) -> Value {
+    pub fn require_character(&mut self, value: ValueId) {
+        self.graph.vote(value, &[ValueKind::Str], 3);
+        self.graph.facts(value).topic = Topic::named("char");
+    }
+
+    /// Adds strong evidence that a value is an array. Returns the value.
+    pub fn vote_array(&mut self, value: ValueId) -> ValueId {
+        self.graph.vote(value, &[ValueKind::Array], 30)
+    }
+
+    /// Adds strong evidence that a value is an array with two dimensions.
+    pub fn vote_matrix(&mut self, value: ValueId) {
+        self.graph.add_trait(value, Trait::Matrix);
+        self.vote_array(value);
+    }
+
+    pub fn new_list_of_tuples(&mut self, items: &[ValueId]) -> ValueId {
+        let tuple = self.graph.new_value_of(ValueKind::Tuple);
+        self.graph.facts(tuple).parts.extend((0..).map(ValuePart::Item).zip(items.iter().copied()));
+        self.graph.new_list_of(tuple)
+    }
+
+    /// Collects the evidence in an expression, and returns the value that stands for its result.
+    pub fn value_of(&mut self, expr: &'a Expr) -> ValueId {
         if let Some(literal) = self.literal(expr) {
-            let value = self.graph.new_value_of(Kind::of(&literal));
+            let value = self.graph.new_value_of(ValueKind::of(&literal));
             self.graph.facts(value).constants.push(literal);
             return value;
         }
+
         match expr {
             Expr::Name(name) if self.names.contains_key(name.id.as_str()) => self.names[name.id.as_str()],
             Expr::Call(call) => self.result_of_call(call),
             Expr::BinOp(binary) => self.result_of_operator(&binary.left, binary.op, &binary.right),
-            // `name or ""`
-            Expr::BoolOp(operation) => {
-                let values: Vec<Value> = operation.values.iter().map(|value| self.value_of(value)).collect();
-                values.iter().for_each(|value| _ = self.graph.facts(*value).traits.insert(Trait::Condition));
-                if self.graph.may_be(values[0], Kind::None) { values[values.len() - 1] } else { values[0] }
-            }
-            Expr::If(choice) => {
-                let [condition, first, second] =
-                    [&choice.test, &choice.body, &choice.orelse].map(|it| self.value_of(it));
-                self.graph.facts(condition).traits.insert(Trait::Condition);
-                if choice.body.is_literal_expr() { second } else { first }
-            }
+            Expr::BoolOp(operation) => self.value_of_and_or(operation),
+            Expr::If(choice) => self.value_of_choice(choice),
             Expr::UnaryOp(ast::ExprUnaryOp { op: ast::UnaryOp::Not, operand, .. }) => {
                 let condition = self.value_of(operand);
-                self.graph.facts(condition).traits.insert(Trait::Condition);
-                self.graph.new_value_of(Kind::Bool)
+                self.graph.add_trait(condition, Trait::Condition);
+                self.graph.new_value_of(ValueKind::Bool)
             }
             Expr::Named(named) => {
                 let value = self.value_of(&named.value);
@@ -215,53 +253,17 @@ impl<'a> Evaluator<'a> {
                 let collection = self.value_of(&subscript.value);
                 self.item(collection, &subscript.slice)
             }
-            Expr::Attribute(attribute) => {
-                let object = self.value_of(&attribute.value);
-                if !self.add_member(object, &attribute.attr) {
-                    self.graph.vote(object, &[Kind::Object], 2);
-                }
-                if &attribute.attr == "str" && self.graph.pandas.is_some() {
-                    return self.graph.vote(object, &[Kind::Str], 1);
-                }
-                self.graph.part(object, Part::Attribute(attribute.attr.to_string()))
-            }
-            Expr::List(ast::ExprList { elts, .. }) => self.value_of_collection(Kind::List, elts),
-            Expr::Set(ast::ExprSet { elts, .. }) => self.value_of_collection(Kind::Set, elts),
-            Expr::Tuple(tuple) => {
-                let value = self.graph.new_value_of(Kind::Tuple);
-                for (position, element) in (0..).zip(&tuple.elts) {
-                    let element = self.value_of(element);
-                    self.graph.facts(value).parts.insert(Part::Item(position), element);
-                }
-                value
-            }
-            Expr::Dict(dict) => {
-                let literal = self.value_of_collection(Kind::Dict, dict.iter_keys().flatten());
-                let common = self.graph.part(literal, Part::DictValue);
-                for value in dict.iter_values() {
-                    let value = self.value_of(value);
-                    self.graph.unify(common, value);
-                }
-                literal
-            }
+            Expr::Attribute(attribute) => self.value_of_attribute(attribute),
+            Expr::List(list) => self.value_of_collection(ValueKind::List, &list.elts),
+            Expr::Set(set) => self.value_of_collection(ValueKind::Set, &set.elts),
+            Expr::Tuple(tuple) => self.value_of_tuple(tuple),
+            Expr::Dict(dict) => self.value_of_dict(dict),
             Expr::ListComp(ast::ExprListComp { generators, elt, .. })
             | Expr::SetComp(ast::ExprSetComp { generators, elt, .. })
             | Expr::Generator(ast::ExprGenerator { generators, elt, .. }) => {
-                let outer_names = self.names.clone();
-                generators.iter().for_each(|generator| self.visit_comprehension(generator));
-                let element = self.value_of(elt);
-                self.names = outer_names;
-                self.graph.new_list_of(element)
+                self.value_of_comprehension(generators, elt)
             }
-            Expr::Lambda(lambda) => {
-                let function = self.graph.new_value_of(Kind::Function);
-                let outer_names = self.names.clone();
-                lambda.parameters.iter().for_each(|parameters| self.define_parameters(function, parameters));
-                let returned = self.value_of(&lambda.body);
-                self.names = outer_names;
-                self.graph.facts(function).parts.insert(Part::Returned, returned);
-                function
-            }
+            Expr::Lambda(lambda) => self.value_of_lambda(lambda),
             _ => {
                 visitor::walk_expr(self, expr);
                 self.graph.new_value()
@@ -269,9 +271,80 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    fn value_of_collection(&mut self, kind: Kind, elements: impl IntoIterator<Item = &'a Expr>) -> Value {
+    /// The result is the first operand. If that may be `None`, as in `name or ""`, it is the last one.
+    fn value_of_and_or(&mut self, operation: &'a ast::ExprBoolOp) -> ValueId {
+        let operands: Vec<ValueId> = operation.values.iter().map(|operand| self.value_of(operand)).collect();
+        operands.iter().for_each(|operand| self.graph.add_trait(*operand, Trait::Condition));
+        if self.graph.may_be(operands[0], ValueKind::None) { operands[operands.len() - 1] } else { operands[0] }
+    }
+
+    /// The result of `a if test else b` is `a`, unless that is a literal.
+    fn value_of_choice(&mut self, choice: &'a ast::ExprIf) -> ValueId {
+        let condition = self.value_of(&choice.test);
+        let if_true = self.value_of(&choice.body);
+        let if_false = self.value_of(&choice.orelse);
+        self.graph.add_trait(condition, Trait::Condition);
+        if choice.body.is_literal_expr() { if_false } else { if_true }
+    }
+
+    fn value_of_attribute(&mut self, attribute: &'a ast::ExprAttribute) -> ValueId {
+        let object = self.value_of(&attribute.value);
+        let is_of_numpy_or_pandas = self.add_member(object, &attribute.attr);
+        if !is_of_numpy_or_pandas {
+            self.graph.vote(object, &[ValueKind::Object], 2);
+        }
+
+        // In pandas, `column.str` offers the methods of texts for the cells of the column.
+        if &attribute.attr == "str" && self.graph.pandas.is_some() {
+            return self.graph.vote(object, &[ValueKind::Str], 1);
+        }
+        self.graph.part(object, ValuePart::Attribute(attribute.attr.to_string()))
+    }
+
+    fn value_of_tuple(&mut self, tuple: &'a ast::ExprTuple) -> ValueId {
+        let value = self.graph.new_value_of(ValueKind::Tuple);
+        for (position, element) in (0..).zip(&tuple.elts) {
+            let item = self.value_of(element);
+            self.graph.facts(value).parts.insert(ValuePart::Item(position), item);
+        }
+        value
+    }
+
+    fn value_of_dict(&mut self, dict: &'a ast::ExprDict) -> ValueId {
+        let whole = self.value_of_collection(ValueKind::Dict, dict.iter_keys().flatten());
+        let common = self.graph.part(whole, ValuePart::DictValue);
+        for expression in dict.iter_values() {
+            let value = self.value_of(expression);
+            self.graph.unify(common, value);
+        }
+        whole
+    }
+
+    fn value_of_comprehension(&mut self, generators: &'a [ast::Comprehension], element: &'a Expr) -> ValueId {
+        let outer_names = self.names.clone();
+        generators.iter().for_each(|generator| self.visit_comprehension(generator));
+        let element = self.value_of(element);
+        self.names = outer_names;
+        self.graph.new_list_of(element)
+    }
+
+    fn value_of_lambda(&mut self, lambda: &'a ast::ExprLambda) -> ValueId {
+        let function = self.graph.new_value_of(ValueKind::Function);
+        let outer_names = self.names.clone();
+        if let Some(parameters) = &lambda.parameters {
+            self.define_parameters(function, parameters);
+        }
+        let returned = self.value_of(&lambda.body);
+        self.names = outer_names;
+
+        self.graph.facts(function).parts.insert(ValuePart::Returned, returned);
+        function
+    }
+
+    /// Returns a collection of this kind, whose elements all have one type.
+    fn value_of_collection(&mut self, kind: ValueKind, elements: impl IntoIterator<Item = &'a Expr>) -> ValueId {
         let collection = self.graph.new_value_of(kind);
-        let common = self.graph.part(collection, Part::Element);
+        let common = self.graph.part(collection, ValuePart::Element);
         for element in elements {
             let element = self.value_of(element);
             self.graph.unify(common, element);
@@ -279,149 +352,63 @@ impl<'a> Evaluator<'a> {
         collection
     }
 
-    fn result_of_operator(&mut self, left: &'a Expr, operator: Operator, right: &'a Expr) -> Value {
-        let (a, b) = (self.value_of(left), self.value_of(right));
-        let graph = &mut self.graph;
-        match operator {
-            Operator::Add | Operator::BitAnd | Operator::BitOr | Operator::BitXor => {
-                // A text that is only appended says nothing about the content of the other operand.
-                for (operand, value) in [(left, a), (right, b)] {
-                    if operand.is_string_literal_expr() || operand.is_bytes_literal_expr() {
-                        graph.facts(value).constants.clear();
-                    }
-                }
-                graph.unify(a, b);
-                return a;
-            }
-            Operator::Mod if graph.may_be(a, Kind::Str) => return graph.new_value_of(Kind::Str),
-            Operator::Mult => {
-                // A text or list is repeated.
-                for (repeated, count) in [(a, b), (b, a)] {
-                    if !graph.may_be(repeated, Kind::Int) && SEQUENCE.iter().any(|kind| graph.may_be(repeated, *kind)) {
-                        self.require_small_int(count);
-                        return repeated;
-                    }
-                }
-            }
-            Operator::MatMult => _ = [self.vote_array(a, true), self.vote_array(b, false)],
-            Operator::Mod => _ = graph.vote(a, &[Kind::Int], 1),
-            Operator::RShift => _ = graph.vote(a, &[Kind::Int], 1),
-            Operator::Pow | Operator::LShift => self.require_small_int(b),
-            _ => {}
-        }
-        // `1.0 - share`
-        for (constant, other) in [(left, b), (right, a)] {
-            if matches!(self.literal(constant), Some(Literal::Float(..=1.0))) {
-                self.graph.vote(other, &[Kind::Float], 1);
-            }
-        }
-        self.graph.vote(a, NUMBER, 2);
-        self.graph.vote(b, NUMBER, 2);
-        self.graph.new_value_of(Kind::Int)
-    }
-
-    fn result_of_comparison(&mut self, compare: &'a ast::ExprCompare) -> Value {
-        let (mut left, mut rights) = (&*compare.left, &compare.comparators[..]);
-        // `0 < x` says the same as `x > 0`.
-        if let ([operator], [right]) = (&compare.ops[..], rights)
-            && !matches!(operator, CmpOp::In | CmpOp::NotIn)
-            && self.literal(left).is_some()
-        {
-            (left, rights) = (right, std::slice::from_ref(left));
-        }
-        let mut a = self.value_of(left);
-        for (operator, right) in compare.ops.iter().zip(rights) {
-            let b = self.value_of(right);
-            let is_in = matches!(operator, CmpOp::In | CmpOp::NotIn);
-            let texts: Vec<String> = self.graph.constants_of(b).iter().filter_map(text_in).collect();
-            let slice = left.as_subscript_expr().and_then(|it| it.slice.as_slice_expr());
-            let is_punctuation = |it: &String| !it.contains(char::is_alphanumeric);
-            let left_text = self.literal(left).as_ref().and_then(text_in);
-            if let Some(slice) = slice.filter(|_| !texts.is_empty()) {
-                let role = match slice.lower.as_deref().and_then(|it| self.literal(it)) {
-                    Some(Literal::Int(start @ 1..=40)) => FragmentPosition::At(start as usize),
-                    _ if slice.upper.is_none() => FragmentPosition::Suffix,
-                    _ => FragmentPosition::Prefix,
-                };
-                self.graph.add_piece(a, role, b);
-            } else if is_in && left_text.is_none() && texts.len() == 1 && self.graph.may_be(b, Kind::Str) {
-                // `c in "aeiou"`
-                self.graph.vote(a, &[Kind::Str], 3);
-                self.graph.facts(a).constants.extend(texts[0].chars().take(24).map(|it| Literal::Str(it.into())));
-            } else if is_in
-                && (self.graph.may_be(b, Kind::Str) || left_text.as_ref().is_some_and(is_punctuation))
-                && !self.graph.may_be(b, Kind::List)
-                && !self.graph.may_be(b, Kind::Dict)
-            {
-                self.graph.add_piece(b, FragmentPosition::Inside, a);
-            } else if is_in {
-                self.graph.vote(b, SEQUENCE, 1);
-                let element = self.graph.part(b, Part::Element);
-                self.graph.unify(element, a);
-                for item in self.items_of(b) {
-                    self.graph.unify(item, a);
-                }
-            } else {
-                self.graph.unify(a, b);
-            }
-            a = b;
-        }
-        self.graph.new_value_of(Kind::Bool)
-    }
-
     /// The elements at constant indices.
-    pub fn items_of(&mut self, collection: Value) -> Vec<Value> {
+    pub fn items_of(&mut self, collection: ValueId) -> Vec<ValueId> {
         let parts = &self.graph.facts(collection).parts;
-        parts.iter().filter(|(part, _)| matches!(part, Part::Item(_))).map(|(_, value)| *value).collect()
+        parts.iter().filter(|(part, _)| matches!(part, ValuePart::Item(_))).map(|(_, value)| *value).collect()
     }
 
-    /// `collection[key]`
-    fn item(&mut self, collection: Value, key: &'a Expr) -> Value {
+    /// Returns the value of `collection[key]`. The key may be a slice.
+    fn item(&mut self, collection: ValueId, key: &'a Expr) -> ValueId {
         if let Expr::Slice(slice) = key {
             for bound in [&slice.lower, &slice.upper, &slice.step].into_iter().flatten() {
                 let bound = self.value_of(bound);
                 self.require_small_int(bound);
             }
-            self.graph.facts(collection).traits.insert(Trait::Inspected);
+            self.graph.add_trait(collection, Trait::Inspected);
             // A slice has the type of the whole value.
             return self.graph.vote(collection, SEQUENCE, 3);
         }
+
+        // Only an array takes an index such as `[row, column]`.
         if key.is_tuple_expr() {
-            self.vote_array(collection, true);
+            self.vote_matrix(collection);
         }
         let value = self.value_of(key);
-        if self.graph.pandas.is_some()
-            && self.graph.may_be(collection, Kind::Frame)
-            && (key.is_list_expr() || key.is_compare_expr())
-        {
-            // Some columns or some rows.
+
+        // `df[['a', 'b']]` selects columns, and `df[df.a > 0]` selects rows. The result is a data frame again.
+        let may_be_frame = self.graph.pandas.is_some() && self.graph.may_be(collection, ValueKind::Frame);
+        if may_be_frame && (key.is_list_expr() || key.is_compare_expr()) {
             self.add_columns(collection, value);
             return collection;
         }
         self.item_at(collection, value, self.literal(key))
     }
 
-    /// `collection[key]`, where `literal` is the key if it is constant.
-    pub fn item_at(&mut self, collection: Value, key: Value, literal: Option<Literal>) -> Value {
+    /// Returns the value of `collection[key]` for a key that is no slice. `literal` is the key if it is constant.
+    pub fn item_at(&mut self, collection: ValueId, key: ValueId, literal: Option<Literal>) -> ValueId {
         let graph = &mut self.graph;
         match literal {
             Some(Literal::Str(name)) => {
-                graph.vote(collection, &[Kind::Dict], 3);
-                return graph.part(collection, Part::Entry(name));
+                graph.vote(collection, &[ValueKind::Dict], 3);
+                return graph.part(collection, ValuePart::Entry(name));
             }
             Some(Literal::Int(position)) => {
                 graph.vote(collection, SEQUENCE, 2);
-                return graph.part(collection, Part::Item(position));
+                return graph.part(collection, ValuePart::Item(position));
             }
             _ => {}
         }
-        let element = graph.part(collection, Part::Element);
+
+        let element = graph.part(collection, ValuePart::Element);
         // If the key is also an element, as in `if key in collection`, then the collection is a dict.
-        if graph.may_be(collection, Kind::Dict) || graph.may_be(key, Kind::Str) || graph.is_same(element, key) {
-            graph.vote(collection, &[Kind::Dict], 4);
+        if graph.may_be(collection, ValueKind::Dict) || graph.may_be(key, ValueKind::Str) || graph.is_same(element, key)
+        {
+            graph.vote(collection, &[ValueKind::Dict], 4);
             graph.unify(element, key);
-            return graph.part(collection, Part::DictValue);
+            return graph.part(collection, ValuePart::DictValue);
         }
+
         graph.vote(collection, SEQUENCE, 2);
         self.require_small_int(key);
         element

@@ -1,10 +1,11 @@
-//! The values in a program and what is known about them. Values of the same type are merged.
+//! The values in a program and what is known about them. Values that must have the same type are merged, as in a
+//! union-find structure.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    kind::Kind,
-    names::{TextName, last_word, text_name, usual_kind, usual_range},
+    kind::ValueKind,
+    names::{TextName, UsualKind, last_word, text_name, usual_kind, usual_range},
     objects::kind_named,
 };
 use crate::texts::{Fragment, FragmentPosition, text_in};
@@ -15,6 +16,12 @@ use python::literals::Literal;
 const MAX_CONSTANTS: usize = 24;
 const MAX_FRAGMENTS: usize = 80;
 
+/// The pieces of a text have elements, which have characters.
+const MAX_TEXT_LEVELS: usize = 3;
+
+/// The weight of an annotation. It outweighs how the function uses the parameter.
+pub(super) const ANNOTATION_WEIGHT: u32 = 1000;
+
 /// The weight of the name `df`. It outweighs one member that arrays have as well.
 pub(super) const FRAME_NAME_WEIGHT: u32 = 35;
 
@@ -23,7 +30,7 @@ const MAX_DEPTH: usize = 5;
 
 /// A part of a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Part {
+pub(super) enum ValuePart {
     /// An element of a collection, or a key of a dict.
     Element,
     /// A value of a dict.
@@ -67,19 +74,20 @@ pub(super) enum Trait {
     /// The function pairs its elements with those of another value.
     Zipped,
     /// An annotation or an `isinstance` names this kind.
-    Named(Kind),
+    Named(ValueKind),
 }
 
+/// The index of a value in the [`Graph`].
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Value(usize);
+pub(super) struct ValueId(usize);
 
 /// What is known about a value.
 #[derive(Debug, Default)]
-pub(super) struct Facts {
+pub(super) struct ValueFacts {
     /// The kinds that the value may have, with the weight of the evidence: 1 is weak, 3 is strong.
-    pub votes: BTreeMap<Kind, u32>,
+    pub votes: BTreeMap<ValueKind, u32>,
     /// What its name tells about its kind: see [`usual_kind`].
-    pub usual_kind: Option<(Kind, &'static [Kind])>,
+    pub usual_kind: Option<UsualKind>,
     pub traits: BTreeSet<Trait>,
     /// Literals that the value is compared or combined with.
     pub constants: Vec<Literal>,
@@ -88,99 +96,158 @@ pub(super) struct Facts {
     /// Texts that the function looks for inside the value.
     pub fragments: Vec<Fragment>,
     /// Its class, if the program defines it, and the fields that build an instance.
-    pub class: Option<(String, Vec<(String, Value)>)>,
+    pub class: Option<(String, Vec<(String, ValueId)>)>,
     /// Integers that are typical of the value's name.
     pub range: Option<(i64, i64)>,
-    pub parts: BTreeMap<Part, Value>,
+    pub parts: BTreeMap<ValuePart, ValueId>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Graph {
     /// The program's name for numpy, if it imports it. Only then can an input be an array.
     pub numpy: Option<String>,
-    /// The same for pandas and data frames.
+    /// The program's name for pandas, if it imports it. Only then can an input be a data frame.
     pub pandas: Option<String>,
-    facts: Vec<Facts>,
+    facts: Vec<ValueFacts>,
     /// For each value, the value that it was merged into, or itself.
     merged_into: Vec<usize>,
 }
 
 impl Graph {
-    pub fn new_value(&mut self) -> Value {
-        self.facts.push(Facts::default());
+    pub fn new_value(&mut self) -> ValueId {
+        self.facts.push(ValueFacts::default());
         self.merged_into.push(self.merged_into.len());
-        Value(self.merged_into.len() - 1)
+        ValueId(self.merged_into.len() - 1)
     }
 
-    pub fn new_value_of(&mut self, kind: Kind) -> Value {
+    pub fn new_value_of(&mut self, kind: ValueKind) -> ValueId {
         let value = self.new_value();
         self.vote(value, &[kind], 3)
     }
 
-    pub fn new_list_of(&mut self, element: Value) -> Value {
-        let list = self.new_value_of(Kind::List);
-        self.facts(list).parts.insert(Part::Element, element);
+    pub fn new_list_of(&mut self, element: ValueId) -> ValueId {
+        let list = self.new_value_of(ValueKind::List);
+        self.facts(list).parts.insert(ValuePart::Element, element);
         list
     }
 
-    fn root(&self, value: Value) -> usize {
-        let mut at = value.0;
-        while self.merged_into[at] != at {
-            at = self.merged_into[at];
+    /// Returns the index at which the facts of a value are kept, after all merges.
+    fn root(&self, ValueId(mut index): ValueId) -> usize {
+        while self.merged_into[index] != index {
+            index = self.merged_into[index];
         }
-        at
+        index
     }
 
-    pub fn facts(&mut self, value: Value) -> &mut Facts {
+    pub fn facts(&mut self, value: ValueId) -> &mut ValueFacts {
         let root = self.root(value);
         &mut self.facts[root]
     }
 
-    pub fn is_same(&self, a: Value, b: Value) -> bool {
-        self.root(a) == self.root(b)
+    pub fn add_trait(&mut self, value: ValueId, added: Trait) {
+        self.facts(value).traits.insert(added);
+    }
+
+    pub fn has_trait(&self, value: ValueId, wanted: Trait) -> bool {
+        self.facts[self.root(value)].traits.contains(&wanted)
+    }
+
+    /// Notes that only these literals are valid for the value.
+    pub fn set_choices(&mut self, value: ValueId, choices: Vec<Literal>) {
+        self.facts(value).constants = choices;
+        self.add_trait(value, Trait::Choice);
+    }
+
+    /// Whether two values have been merged.
+    pub fn is_same(&self, first: ValueId, second: ValueId) -> bool {
+        self.root(first) == self.root(second)
     }
 
     /// Adds evidence that the value has one of these kinds. Returns the value.
-    pub fn vote(&mut self, value: Value, kinds: &[Kind], weight: u32) -> Value {
+    pub fn vote(&mut self, value: ValueId, kinds: &[ValueKind], weight: u32) -> ValueId {
         for kind in kinds {
             *self.facts(value).votes.entry(*kind).or_default() += weight;
         }
         value
     }
 
-    pub fn may_be(&self, value: Value, kind: Kind) -> bool {
+    /// Whether the value has any vote for this kind.
+    pub fn may_be(&self, value: ValueId, kind: ValueKind) -> bool {
         self.facts[self.root(value)].votes.contains_key(&kind)
     }
 
-    /// The part of a value, which is added if it is new.
-    pub fn part(&mut self, value: Value, part: Part) -> Value {
+    /// Returns a part of a value. The part is added if it is new.
+    pub fn part(&mut self, value: ValueId, part: ValuePart) -> ValueId {
         if let Some(known) = self.facts(value).parts.get(&part) {
             return *known;
         }
-        let new = self.new_value();
-        if let Part::Entry(name) | Part::Attribute(name) = &part {
-            self.facts(new).usual_kind = usual_kind(name);
-            match last_word(name).as_str() {
-                "df" | "dataframe" => self.vote(new, &[Kind::Frame], FRAME_NAME_WEIGHT),
-                word => self.vote(new, kind_named(word).as_slice(), 1),
-            };
-            self.facts(new).range = usual_range(name);
-            if let Some(TextName { topic, is_plural, is_text }) = text_name(name) {
-                let text = if is_plural { self.part(new, Part::Element) } else { new };
-                if is_text {
-                    self.vote(text, &[Kind::Str], 1);
-                }
-                self.facts(text).topic = Some(topic);
+
+        let added = self.new_value();
+        if let ValuePart::Entry(name) | ValuePart::Attribute(name) = &part {
+            self.add_evidence_of_name(added, name);
+        }
+        self.facts(value).parts.insert(part, added);
+        added
+    }
+
+    /// Adds what the name of a parameter, key or attribute says about its value.
+    fn add_evidence_of_name(&mut self, value: ValueId, name: &str) {
+        self.facts(value).usual_kind = usual_kind(name);
+        self.facts(value).range = usual_range(name);
+        match last_word(name).as_str() {
+            "df" | "dataframe" => self.vote(value, &[ValueKind::Frame], FRAME_NAME_WEIGHT),
+            word => self.vote(value, kind_named(word).as_slice(), 1),
+        };
+
+        if let Some(TextName { topic, is_plural, is_text }) = text_name(name) {
+            let text = if is_plural { self.part(value, ValuePart::Element) } else { value };
+            if is_text {
+                self.vote(text, &[ValueKind::Str], 1);
+            }
+            self.facts(text).topic = Some(topic);
+        }
+    }
+
+    /// Returns a value and its parts, which are nested at most [`MAX_TEXT_LEVELS`] deep. Each comes before its own parts.
+    pub fn with_parts(&self, value: ValueId) -> Vec<ValueId> {
+        let mut values = Vec::new();
+        self.collect_parts(value, MAX_TEXT_LEVELS, &mut values);
+        values
+    }
+
+    fn collect_parts(&self, value: ValueId, levels: usize, values: &mut Vec<ValueId>) {
+        values.push(value);
+        if levels > 0 {
+            for part in self.facts[self.root(value)].parts.values() {
+                self.collect_parts(*part, levels - 1, values);
             }
         }
-        self.facts(value).parts.insert(part, new);
-        new
+    }
+
+    /// Returns the elements that a loop gets, and those at constant indices.
+    pub fn elements_of(&mut self, value: ValueId) -> Vec<ValueId> {
+        let parts = &self.facts(value).parts;
+        let is_element = |part: &ValuePart| matches!(part, ValuePart::Element | ValuePart::Item(_));
+        parts.iter().filter(|(part, _)| is_element(part)).map(|(_, element)| *element).collect()
+    }
+
+    /// Returns the literals that a value and its parts are compared or combined with.
+    pub fn constants_of(&mut self, value: ValueId) -> Vec<Literal> {
+        let mut constants = Vec::new();
+        for part in self.with_parts(value) {
+            for constant in &self.facts(part).constants {
+                if !constants.contains(constant) {
+                    constants.push(constant.clone());
+                }
+            }
+        }
+        constants
     }
 
     /// Notes that the function looks for these fragments in `text`.
     pub fn add_fragments(
         &mut self,
-        text: Value,
+        text: ValueId,
         role: FragmentPosition,
         fragments: impl IntoIterator<Item = impl Into<String>>,
     ) {
@@ -197,16 +264,17 @@ impl Graph {
     }
 
     /// Notes that the function looks for `piece` in `text`. The piece may be a collection of texts.
-    pub fn add_piece(&mut self, text: Value, role: FragmentPosition, piece: Value) {
+    pub fn add_piece(&mut self, text: ValueId, role: FragmentPosition, piece: ValueId) {
         let constants = self.constants_of(piece);
         if constants.iter().any(|constant| matches!(constant, Literal::Bytes(_))) {
-            self.vote(text, &[Kind::Bytes], 3);
+            self.vote(text, &[ValueKind::Bytes], 3);
         } else {
-            self.vote(text, &[Kind::Str], 3);
-            self.vote(piece, &[Kind::Str], 2);
+            self.vote(text, &[ValueKind::Str], 3);
+            self.vote(piece, &[ValueKind::Str], 2);
         }
         self.facts(piece).traits.insert(Trait::Piece(role));
         let texts = constants.iter().filter_map(text_in);
+        // `strip` takes its argument as a set of characters.
         if role == FragmentPosition::Around {
             self.add_fragments(text, role, texts.collect::<String>().chars());
         } else {
@@ -214,43 +282,54 @@ impl Graph {
         }
     }
 
-    /// Merges two values that have the same type, unless one contains the other.
-    pub fn unify(&mut self, a: Value, b: Value) {
-        let mut pairs = vec![(a, b)];
-        while let Some((a, b)) = pairs.pop() {
-            if self.is_same(a, b) || self.contains(a, b, 0) || self.contains(b, a, 0) {
+    /// Merges two values that have the same type, unless one contains the other. Their matching parts are merged too.
+    pub fn unify(&mut self, first: ValueId, second: ValueId) {
+        let mut pending = vec![(first, second)];
+        while let Some((kept, merged)) = pending.pop() {
+            if self.is_same(kept, merged) || self.contains(kept, merged, 0) || self.contains(merged, kept, 0) {
                 continue;
             }
-            let (root, merged) = (self.root(a), self.root(b));
-            let merged_facts = std::mem::take(&mut self.facts[merged]);
-            self.merged_into[merged] = root;
-            let facts = &mut self.facts[root];
-            for (kind, weight) in merged_facts.votes {
-                *facts.votes.entry(kind).or_default() += weight;
-            }
-            facts.traits.extend(merged_facts.traits);
-            facts.usual_kind = facts.usual_kind.or(merged_facts.usual_kind);
-            facts.topic = facts.topic.or(merged_facts.topic);
-            facts.class = facts.class.take().or(merged_facts.class);
-            facts.range = facts.range.or(merged_facts.range);
-            let room = MAX_FRAGMENTS.saturating_sub(facts.fragments.len());
-            facts.fragments.extend(merged_facts.fragments.into_iter().take(room));
-            for constant in merged_facts.constants {
-                if facts.constants.len() < MAX_CONSTANTS && !facts.constants.contains(&constant) {
-                    facts.constants.push(constant);
-                }
-            }
-            for (part, value) in merged_facts.parts {
-                match facts.parts.get(&part) {
-                    Some(known) => pairs.push((*known, value)),
-                    None => _ = facts.parts.insert(part, value),
-                }
-            }
+
+            let kept_root = self.root(kept);
+            let merged_root = self.root(merged);
+            let merged_facts = std::mem::take(&mut self.facts[merged_root]);
+            self.merged_into[merged_root] = kept_root;
+            self.facts[kept_root].absorb(merged_facts, &mut pending);
         }
     }
 
-    fn contains(&self, outer: Value, inner: Value, depth: usize) -> bool {
+    /// Whether `inner` is a part of `outer`, or a part of one of its parts.
+    fn contains(&self, outer: ValueId, inner: ValueId, depth: usize) -> bool {
         let mut parts = self.facts[self.root(outer)].parts.values();
         depth < MAX_DEPTH && parts.any(|part| self.is_same(*part, inner) || self.contains(*part, inner, depth + 1))
+    }
+}
+
+impl ValueFacts {
+    /// Adds the facts of another value. A part that both values have is added to `parts_to_merge`.
+    fn absorb(&mut self, other: Self, parts_to_merge: &mut Vec<(ValueId, ValueId)>) {
+        for (kind, weight) in other.votes {
+            *self.votes.entry(kind).or_default() += weight;
+        }
+        self.traits.extend(other.traits);
+        self.usual_kind = self.usual_kind.or(other.usual_kind);
+        self.topic = self.topic.or(other.topic);
+        self.class = self.class.take().or(other.class);
+        self.range = self.range.or(other.range);
+
+        let room = MAX_FRAGMENTS.saturating_sub(self.fragments.len());
+        self.fragments.extend(other.fragments.into_iter().take(room));
+        for constant in other.constants {
+            if self.constants.len() < MAX_CONSTANTS && !self.constants.contains(&constant) {
+                self.constants.push(constant);
+            }
+        }
+
+        for (part, value) in other.parts {
+            match self.parts.get(&part) {
+                Some(known) => parts_to_merge.push((*known, value)),
+                None => _ = self.parts.insert(part, value),
+            }
+        }
     }
 }

@@ -1,8 +1,11 @@
+//! The kinds of values for which the inference counts votes.
+
 use python::literals::Literal;
 
-/// A type of value. If two are equally likely, the first one is chosen.
+/// The outermost level of a type, such as "list" for a list of texts. If two kinds are equally likely, the one that is
+/// declared first here is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
+pub(super) enum ValueKind {
     Int,
     List,
     Str,
@@ -24,7 +27,7 @@ pub(super) enum Kind {
     None,
 }
 
-impl Kind {
+impl ValueKind {
     pub fn of(literal: &Literal) -> Self {
         match literal {
             Literal::None => Self::None,

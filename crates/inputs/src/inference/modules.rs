@@ -4,8 +4,8 @@ use ruff_python_ast::Stmt;
 
 use super::{
     evaluate::{Evaluator, NUMBER},
-    graph::{Part, Trait, Value},
-    kind::Kind,
+    graph::{Trait, ValueId, ValuePart},
+    kind::ValueKind,
     objects::kind_with_member,
     patterns::{formatted_times, matching_texts},
 };
@@ -17,10 +17,10 @@ use python::{AllowedImports, imports_of, literals::Literal};
 const ARRAY_MEMBERS: &str = "T all any argmax argmin argsort astype cumsum dot dtype flatten max mean min ndim ravel \
                              reshape shape size squeeze std sum tolist transpose var";
 
-/// The same for a data frame of pandas.
+/// The attributes and methods by which a data frame of pandas is recognised.
 const FRAME_MEMBERS: &str =
     "assign columns dtypes groupby iterrows itertuples melt merge pivot_table select_dtypes set_index";
-/// The same for a series.
+/// The attributes and methods by which a series is recognised.
 const SERIES_MEMBERS: &str = "between map str to_frame unique value_counts";
 /// The attributes and methods that both a data frame and a series have.
 const PANDAS_MEMBERS: &str = "agg apply diff drop drop_duplicates dropna empty fillna head idxmax iloc isin isna isnull loc \
@@ -46,124 +46,170 @@ impl Evaluator<'_> {
         }
     }
 
-    /// `full_name` is the function with its module, such as `os.path.join`.
-    pub fn result_of_module_call(&mut self, full_name: &str, arguments: &[Value]) -> Value {
+    /// Returns the result of a module's function. `full_name` is the function with its module, such as `os.path.join`.
+    pub fn result_of_module_call(&mut self, full_name: &str, arguments: &[ValueId]) -> ValueId {
         let mut parts = full_name.split('.');
-        let (module, name) = (parts.next().unwrap_or_default(), parts.next_back().unwrap_or_default());
+        let module = parts.next().unwrap_or_default();
+        let name = parts.next_back().unwrap_or_default();
         let Some(&first) = arguments.first() else { return self.graph.new_value() };
-        let kinds: &[Kind] = match (module, name) {
-            ("re", "compile") => return self.new_pattern(first),
-            ("re", _) if arguments.len() > 1 => {
-                let pattern = self.new_pattern(first);
-                return self.result_of_pattern_method(pattern, name, &arguments[1..]);
-            }
-            (_, "strptime") => {
-                if let Some(Literal::Str(format)) =
-                    arguments.get(1).and_then(|it| self.graph.facts(*it).constants.first())
-                {
-                    let times = formatted_times(format).map(Literal::Str);
-                    self.graph.facts(first).constants.extend(times);
-                }
-                &[Kind::Str]
-            }
-            ("struct", "unpack" | "unpack_from") if arguments.len() > 1 => {
-                self.graph.vote(arguments[1], &[Kind::Bytes], 3);
-                &[]
-            }
-            ("unicodedata", "bidirectional" | "category" | "combining" | "east_asian_width" | "name") => {
-                self.require_character(first);
-                self.graph
-                    .facts(first)
-                    .constants
-                    .extend(["中", "é", "\u{301}", "\u{a0}"].map(|it| Literal::Str(it.into())));
-                &[]
-            }
-            ("unicodedata", "normalize") if arguments.len() > 1 => {
-                self.graph.add_fragments(arguments[1], FragmentPosition::Inside, ["café", "Zürich", "señor"]);
-                return self.graph.vote(arguments[1], &[Kind::Str], 3);
-            }
-            ("urllib", "urlparse" | "urlsplit" | "urljoin") | ("json", "loads") | ("base64", "b64decode") => {
-                self.graph.facts(first).topic = Topic::named(if module == "urllib" { "url" } else { module });
-                &[Kind::Str]
-            }
-            ("itertools" | "heapq" | "bisect" | "statistics", _) | ("collections", "Counter" | "deque") => {
-                self.graph.vote(first, &[Kind::List], 2);
-                &[]
-            }
-            ("os" | "ntpath" | "posixpath", _) => {
-                for argument in arguments {
-                    self.graph.vote(*argument, &[Kind::Str], 12);
-                    let facts = self.graph.facts(*argument);
-                    facts.topic = facts.topic.filter(|it| Topic::named("file") == Some(it)).or(Topic::named("path"));
-                }
-                return if name.starts_with("split") { self.graph.new_value() } else { first };
-            }
-            ("numpy", "arange" | "empty" | "eye" | "full" | "identity" | "linspace" | "ones" | "zeros") => {
-                self.graph.facts(first).traits.insert(Trait::Small);
-                &[]
-            }
-            ("numpy", "array" | "asanyarray" | "asarray" | "atleast_1d") => return self.vote_array(first, false),
-            ("numpy", "abs" | "cos" | "exp" | "log" | "sin" | "sqrt") => &[Kind::Float, Kind::Array],
-            ("numpy", _) => {
-                self.vote_array(first, full_name.contains("linalg") || matches!(name, "diag" | "trace"));
-                &[Kind::Array]
-            }
-            ("scipy", _) => &[Kind::Float, Kind::Array],
-            ("pandas", "to_datetime") => {
-                let dates = Topic::named("date")
-                    .into_iter()
-                    .flat_map(|topic| &topic.texts)
-                    .map(|date| Literal::Str(date.to_string()));
-                self.graph.facts(first).constants = dates.collect();
-                self.graph.facts(first).traits.insert(Trait::Choice);
-                &[]
-            }
-            ("pandas", _) => &[Kind::Series, Kind::Frame],
-            ("math", _) => NUMBER,
-            ("base64" | "binascii" | "hashlib" | "zlib", _) | ("io", "BytesIO") => &[Kind::Bytes],
-            ("html" | "json" | "re" | "shlex" | "string" | "textwrap" | "unicodedata" | "urllib", _) => &[Kind::Str],
-            _ => &[],
+
+        if let Some(result) = self.known_result(module, name, arguments) {
+            return result;
+        }
+
+        let kinds = match module {
+            _ if name == "strptime" => self.note_time_format(arguments),
+            "numpy" => self.note_numpy_call(full_name, name, first),
+            _ => self.note_other_call(module, name, arguments),
         };
-        arguments.iter().for_each(|argument| _ = self.graph.vote(*argument, kinds, 2));
+        for argument in arguments {
+            self.graph.vote(*argument, kinds, 2);
+        }
         self.graph.new_value()
     }
 
-    /// Adds strong evidence that a value is an array. Returns the value.
-    pub fn vote_array(&mut self, value: Value, is_matrix: bool) -> Value {
-        self.graph.facts(value).traits.extend(is_matrix.then_some(Trait::Matrix));
-        self.graph.vote(value, &[Kind::Array], 30)
-    }
-
-    /// Adds the evidence that an object has the attribute or method `name`. Returns whether it belongs to numpy or pandas.
-    pub fn add_member(&mut self, object: Value, name: &str) -> bool {
-        self.graph.vote(object, kind_with_member(name).as_slice(), 4);
-        let kinds: &[Kind] = match name {
-            _ if self.graph.numpy.is_some() && has_word(ARRAY_MEMBERS, name) => {
-                self.vote_array(object, name == "T");
-                return true;
+    /// Handles the functions whose result matters, because it is a pattern or stands for one of the arguments. Returns
+    /// `None` for all others. There is at least one argument.
+    fn known_result(&mut self, module: &str, name: &str, arguments: &[ValueId]) -> Option<ValueId> {
+        let first = arguments[0];
+        Some(match (module, name) {
+            ("re", "compile") => self.new_pattern(first),
+            ("re", _) if arguments.len() > 1 => {
+                let pattern = self.new_pattern(first);
+                self.result_of_pattern_method(pattern, name, &arguments[1..])
             }
-            _ if self.graph.pandas.is_none() => &[],
-            _ if has_word(FRAME_MEMBERS, name) => &[Kind::Frame],
-            _ if has_word(SERIES_MEMBERS, name) => &[Kind::Series],
-            _ if has_word(PANDAS_MEMBERS, name) || has_word(ARRAY_MEMBERS, name) => &[Kind::Frame, Kind::Series],
-            _ => &[],
-        };
-        self.graph.vote(object, kinds, 40);
-        !kinds.is_empty()
+            (_, "strptime") => return None,
+            ("unicodedata", "normalize") if arguments.len() > 1 => {
+                self.graph.add_fragments(arguments[1], FragmentPosition::Inside, ["café", "Zürich", "señor"]);
+                self.graph.vote(arguments[1], &[ValueKind::Str], 3)
+            }
+            ("os" | "ntpath" | "posixpath", _) => {
+                arguments.iter().for_each(|argument| self.require_path(*argument));
+                if name.starts_with("split") { self.graph.new_value() } else { first }
+            }
+            ("numpy", "array" | "asanyarray" | "asarray" | "atleast_1d") => self.vote_array(first),
+            _ => return None,
+        })
     }
 
-    /// Takes the constant texts in `names` for columns of a data frame.
-    pub fn add_columns(&mut self, frame: Value, names: Value) {
-        for name in self.graph.constants_of(names) {
-            if let Literal::Str(name) = name {
-                self.graph.part(frame, Part::Entry(name));
+    /// Notes that a value is a path. One that is already known as the name of a file keeps that topic.
+    fn require_path(&mut self, value: ValueId) {
+        self.graph.vote(value, &[ValueKind::Str], 12);
+        let facts = self.graph.facts(value);
+        let is_file_name = facts.topic.is_some_and(|topic| Topic::named("file") == Some(topic));
+        if !is_file_name {
+            facts.topic = Topic::named("path");
+        }
+    }
+
+    /// Gives the text in `strptime(text, format)` some times in that format. Returns the likely kinds of all arguments.
+    fn note_time_format(&mut self, arguments: &[ValueId]) -> &'static [ValueKind] {
+        if let [text, format, ..] = *arguments
+            && let Some(Literal::Str(format)) = self.graph.facts(format).constants.first()
+        {
+            let times = formatted_times(format).map(Literal::Str);
+            self.graph.facts(text).constants.extend(times);
+        }
+        &[ValueKind::Str]
+    }
+
+    /// Notes what a function of numpy shows about its first argument. Returns the likely kinds of all arguments.
+    fn note_numpy_call(&mut self, full_name: &str, name: &str, first: ValueId) -> &'static [ValueKind] {
+        match name {
+            "arange" | "empty" | "eye" | "full" | "identity" | "linspace" | "ones" | "zeros" => {
+                self.graph.add_trait(first, Trait::Small);
+                &[]
+            }
+            "abs" | "cos" | "exp" | "log" | "sin" | "sqrt" => &[ValueKind::Float, ValueKind::Array],
+            _ if full_name.contains("linalg") || matches!(name, "diag" | "trace") => {
+                self.vote_matrix(first);
+                &[ValueKind::Array]
+            }
+            _ => {
+                self.vote_array(first);
+                &[ValueKind::Array]
             }
         }
     }
 
-    /// A compiled regular expression. Its constants are texts that it matches.
-    fn new_pattern(&mut self, source: Value) -> Value {
-        self.graph.vote(source, &[Kind::Str], 2);
+    /// Notes what a function of another module shows about single arguments. Returns the likely kinds of all arguments.
+    fn note_other_call(&mut self, module: &str, name: &str, arguments: &[ValueId]) -> &'static [ValueKind] {
+        let first = arguments[0];
+        match (module, name) {
+            ("struct", "unpack" | "unpack_from") if arguments.len() > 1 => {
+                self.graph.vote(arguments[1], &[ValueKind::Bytes], 3);
+                &[]
+            }
+            ("unicodedata", "bidirectional" | "category" | "combining" | "east_asian_width" | "name") => {
+                self.require_character(first);
+                let unusual = ["中", "é", "\u{301}", "\u{a0}"].map(|character| Literal::Str(character.into()));
+                self.graph.facts(first).constants.extend(unusual);
+                &[]
+            }
+            ("urllib", "urlparse" | "urlsplit" | "urljoin") | ("json", "loads") | ("base64", "b64decode") => {
+                self.graph.facts(first).topic = Topic::named(if module == "urllib" { "url" } else { module });
+                &[ValueKind::Str]
+            }
+            ("itertools" | "heapq" | "bisect" | "statistics", _) | ("collections", "Counter" | "deque") => {
+                self.graph.vote(first, &[ValueKind::List], 2);
+                &[]
+            }
+            ("pandas", "to_datetime") => {
+                let dates = Topic::named("date").into_iter().flat_map(|topic| &topic.texts);
+                self.graph.set_choices(first, dates.cloned().map(Literal::Str).collect());
+                &[]
+            }
+            ("pandas", _) => &[ValueKind::Series, ValueKind::Frame],
+            ("scipy", _) => &[ValueKind::Float, ValueKind::Array],
+            ("math", _) => NUMBER,
+            ("base64" | "binascii" | "hashlib" | "zlib", _) | ("io", "BytesIO") => &[ValueKind::Bytes],
+            ("html" | "json" | "re" | "shlex" | "string" | "textwrap" | "unicodedata" | "urllib", _) => {
+                &[ValueKind::Str]
+            }
+            _ => &[],
+        }
+    }
+
+    /// Adds the evidence that an object has the attribute or method `name`. Returns whether it belongs to numpy or pandas.
+    pub fn add_member(&mut self, object: ValueId, name: &str) -> bool {
+        self.graph.vote(object, kind_with_member(name).as_slice(), 4);
+
+        if self.graph.numpy.is_some() && has_word(ARRAY_MEMBERS, name) {
+            if name == "T" {
+                self.graph.add_trait(object, Trait::Matrix);
+            }
+            self.vote_array(object);
+            return true;
+        }
+        if self.graph.pandas.is_none() {
+            return false;
+        }
+
+        let kinds: &[ValueKind] = if has_word(FRAME_MEMBERS, name) {
+            &[ValueKind::Frame]
+        } else if has_word(SERIES_MEMBERS, name) {
+            &[ValueKind::Series]
+        } else if has_word(PANDAS_MEMBERS, name) || has_word(ARRAY_MEMBERS, name) {
+            &[ValueKind::Frame, ValueKind::Series]
+        } else {
+            return false;
+        };
+        self.graph.vote(object, kinds, 40);
+        true
+    }
+
+    /// Takes the constant texts in `names` for columns of a data frame.
+    pub fn add_columns(&mut self, frame: ValueId, names: ValueId) {
+        for name in self.graph.constants_of(names) {
+            if let Literal::Str(name) = name {
+                self.graph.part(frame, ValuePart::Entry(name));
+            }
+        }
+    }
+
+    /// Returns a compiled regular expression. Its constants are texts that it matches.
+    fn new_pattern(&mut self, source: ValueId) -> ValueId {
+        self.graph.vote(source, &[ValueKind::Str], 2);
         let texts = match self.graph.facts(source).constants.first() {
             Some(Literal::Str(source)) => matching_texts(source).into_iter().map(Literal::Str).collect(),
             Some(Literal::Bytes(source)) => {
@@ -172,31 +218,32 @@ impl Evaluator<'_> {
             }
             _ => Vec::new(),
         };
+        let source_text = self.graph.facts(source).constants.first().and_then(text_in);
+        let is_anchored = source_text.is_some_and(|text| text.starts_with('^') && text.ends_with('$'));
+
         let pattern = self.graph.new_value();
-        self.graph.facts(pattern).traits.insert(Trait::Pattern);
-        if self
-            .graph
-            .facts(source)
-            .constants
-            .first()
-            .and_then(text_in)
-            .is_some_and(|it| it.starts_with('^') && it.ends_with('$'))
-        {
-            self.graph.facts(pattern).traits.insert(Trait::Piece(FragmentPosition::Whole));
+        self.graph.add_trait(pattern, Trait::Pattern);
+        if is_anchored {
+            self.graph.add_trait(pattern, Trait::Piece(FragmentPosition::Whole));
         }
         self.graph.facts(pattern).constants = texts;
         pattern
     }
 
-    pub fn result_of_pattern_method(&mut self, pattern: Value, name: &str, arguments: &[Value]) -> Value {
-        let kind = self.graph.facts(pattern).constants.first().map_or(Kind::Str, Kind::of);
+    /// Notes that the text which a method such as `search` gets should contain matches of the pattern.
+    pub fn result_of_pattern_method(&mut self, pattern: ValueId, name: &str, arguments: &[ValueId]) -> ValueId {
+        let kind = self.graph.facts(pattern).constants.first().map_or(ValueKind::Str, ValueKind::of);
         let text = self.graph.new_value_of(kind);
+
         let matches: Vec<String> = self.graph.facts(pattern).constants.iter().filter_map(text_in).collect();
-        let is_anchored = self.graph.facts(pattern).traits.contains(&Trait::Piece(FragmentPosition::Whole));
+        let is_anchored = self.graph.has_trait(pattern, Trait::Piece(FragmentPosition::Whole));
         let role =
             if name.ends_with("match") || is_anchored { FragmentPosition::Whole } else { FragmentPosition::Inside };
         self.graph.add_fragments(text, role, matches);
-        if let Some(argument) = arguments.get(usize::from(name.starts_with("sub"))) {
+
+        // `sub` and `subn` take the replacement first.
+        let text_position = if name.starts_with("sub") { 1 } else { 0 };
+        if let Some(argument) = arguments.get(text_position) {
             self.graph.unify(*argument, text);
         }
         if name == "sub" { text } else { self.graph.new_value() }

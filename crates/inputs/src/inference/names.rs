@@ -1,6 +1,6 @@
 //! What a value's name tells about the value.
 
-use super::kind::Kind;
+use super::kind::ValueKind;
 use crate::topics::{Topic, has_word};
 
 /// These names suit other types as well as texts.
@@ -33,49 +33,57 @@ const RANGES: [(&str, i64, i64); 19] = [
     ("duration secs seconds", 0, 100_000),
 ];
 
-/// For some names: the usual kind of such a value, and the kinds that are ruled out where the code allows the usual one.
-const USUAL_KINDS: [(Kind, &[Kind], &str); 2] = [
-    (
-        Kind::Int,
-        &[Kind::Float, Kind::Str],
-        "age axis cols columns count day depth height hi high hour i idx index j k length limit lo low m minute month n num \
-         number rows size start step width year",
-    ),
-    (
-        Kind::List,
-        &[Kind::Str, Kind::Bytes],
-        "arr array elements grid items list lst matrix numbers nums pairs points values seq sequence iterable xs heap stack vector",
-    ),
-];
+/// Values whose name ends in one of these words are usually integers.
+const INTEGER_NAMES: &str = "age axis cols columns count day depth height hi high hour i idx index j k length limit lo low m minute month n num \
+         number rows size start step width year";
+/// Values whose name ends in one of these words are usually lists.
+const LIST_NAMES: &str = "arr array elements grid items list lst matrix numbers nums pairs points values seq sequence \
+                          iterable xs heap stack vector";
 
-/// The usual kind of a value with this name, and the kinds that it does not have then, although the code would allow it.
-pub(super) fn usual_kind(name: &str) -> Option<(Kind, &'static [Kind])> {
+/// What a name says about the kind of its value.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct UsualKind {
+    pub kind: ValueKind,
+    /// If the code allows `kind`, the value does not have these kinds, although the code may allow them too.
+    pub ruled_out: &'static [ValueKind],
+}
+
+pub(super) fn usual_kind(name: &str) -> Option<UsualKind> {
     let last = last_word(name);
-    let row = USUAL_KINDS.iter().find(|(_, _, names)| has_word(names, &last));
-    row.map(|(usual, excluded, _)| (*usual, *excluded))
+    if has_word(INTEGER_NAMES, &last) {
+        Some(UsualKind { kind: ValueKind::Int, ruled_out: &[ValueKind::Float, ValueKind::Str] })
+    } else if has_word(LIST_NAMES, &last) {
+        Some(UsualKind { kind: ValueKind::List, ruled_out: &[ValueKind::Str, ValueKind::Bytes] })
+    } else {
+        None
+    }
 }
 
 /// The words of a name such as `file_name2` or `fileName`, in lower case.
 pub(crate) fn words(name: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), '_');
+    let mut snake_case = String::new();
+    let mut previous = '_';
     for character in name.chars() {
         if character.is_uppercase() && previous.is_lowercase() {
-            spaced.push('_');
+            snake_case.push('_');
         }
-        spaced.extend(character.to_lowercase());
+        snake_case.extend(character.to_lowercase());
         previous = character;
     }
-    let numbered = |word: &str| word.trim_end_matches(['1', '2', '3']).to_owned();
-    spaced.split('_').map(numbered).filter(|word| !word.is_empty()).collect()
+
+    let without_number = |word: &str| word.trim_end_matches(['1', '2', '3']).to_owned();
+    snake_case.split('_').map(without_number).filter(|word| !word.is_empty()).collect()
 }
 
 pub(super) fn last_word(name: &str) -> String {
     words(name).pop().unwrap_or_default()
 }
 
+/// Returns the smallest and the largest integer that suit a name. In `day_of_year` and `theday`, the word `day` decides.
 pub(super) fn usual_range(name: &str) -> Option<(i64, i64)> {
     let last = if name == "day_of_week" { "weekday".into() } else { last_word(name.split("_of_").next()?) };
-    RANGES.iter().find(|(names, ..)| has_word(names, last.trim_start_matches("the"))).map(|(_, min, max)| (*min, *max))
+    let word = last.trim_start_matches("the");
+    RANGES.iter().find(|(names, ..)| has_word(names, word)).map(|(_, min, max)| (*min, *max))
 }
 
 /// What a name says about a text.
@@ -86,36 +94,48 @@ pub(super) struct TextName {
     pub is_text: bool,
 }
 
+/// Returns what a name says about a text, or `None` if no topic suits the name.
 pub(super) fn text_name(name: &str) -> Option<TextName> {
     let last = last_word(name);
-    let singular = last.strip_suffix('s').filter(|word| word.len() > 2 && Topic::named(&last).is_none());
+    let singular = last.strip_suffix('s').filter(|stem| stem.len() > 2 && Topic::named(&last).is_none());
     let word = singular.unwrap_or(&last);
-    // `hostname` and `version_string`
-    let ending = || ["name", "path", "text", "str", "dir", "line"].into_iter().find(|end| word.ends_with(end));
-    let topic = Topic::named(word).or_else(|| Topic::named(ending()?))?;
-    let topic = special_topic(name)
-        .filter(|_| {
-            has_word(GENERAL, word)
-                && (word != "name" || has_word("file dir host module package user", &words(name)[0]))
-        })
-        .unwrap_or(topic);
+
+    // A word such as `hostname` or `logdir` has the topic of its ending, unless it has one of its own.
+    let ending = || ["name", "path", "text", "str", "dir", "line"].into_iter().find(|ending| word.ends_with(ending));
+    let mut topic = Topic::named(word).or_else(|| Topic::named(ending()?))?;
+
+    // In `version_string`, the last word is general, and an earlier one tells more. Before `name`, only a few words do.
+    let is_plain_name = word == "name" && !has_word("file dir host module package user", &words(name)[0]);
+    if has_word(GENERAL, word) && !is_plain_name {
+        topic = special_topic(name).unwrap_or(topic);
+    }
     Some(TextName { topic, is_plural: singular.is_some(), is_text: !has_word(AMBIGUOUS, word) })
 }
 
 /// The topic of a parameter of this function, if the parameter's own name says little.
 pub(super) fn topic_by_function(function: &str, parameter: &str) -> Option<&'static Topic> {
+    let topic = special_topic(function)?;
+
     // In `make_url`, the name describes the result.
-    let names_result = words(function).first().is_some_and(|it| has_word("build create generate get make", it));
-    special_topic(function)
-        .filter(|_| !names_result && (has_word(GENERAL, parameter) || text_name(parameter).is_none()))
+    let names_result = words(function).first().is_some_and(|verb| has_word("build create generate get make", verb));
+    let parameter_says_little = has_word(GENERAL, parameter) || text_name(parameter).is_none();
+    if parameter_says_little && !names_result { Some(topic) } else { None }
 }
 
-/// In `hex_to_rgb`, only the words before `to` describe the input.
+/// Returns the topic of the first telling word in a name.
 fn special_topic(name: &str) -> Option<&'static Topic> {
     let words = words(name);
-    let case_style = Topic::named("camel").filter(|topic| words.iter().any(|word| has_word(topic.names, word)));
+
+    // A word for a style of names, as in `to_camel_case`, counts wherever it stands.
+    if let Some(styles) = Topic::named("camel")
+        && words.iter().any(|word| has_word(styles.names, word))
+    {
+        return Some(styles);
+    }
+
+    // In `hex_to_rgb`, only the words before `to` describe the input.
     let before_result = words.iter().take_while(|word| !has_word("to as", word));
-    let special =
+    let telling =
         before_result.filter(|word| !has_word(GENERAL, word) && !has_word("number digits prefix suffix word", word));
-    case_style.or_else(|| special.filter_map(|word| Topic::named(word)).find(|topic| !topic.is_closed))
+    telling.filter_map(|word| Topic::named(word)).find(|topic| !topic.is_closed)
 }

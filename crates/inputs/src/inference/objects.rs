@@ -1,6 +1,6 @@
 //! Objects of the standard library that functions often take, and how a program shows that it needs one.
 
-use super::kind::Kind;
+use super::kind::ValueKind;
 use crate::topics::has_word;
 
 /// A type of object. The lists of words are separated by spaces.
@@ -9,12 +9,13 @@ pub struct StandardObject {
     names: &'static str,
     /// The attributes and methods by which it is recognised.
     members: &'static str,
-    /// Some objects. The search for further inputs changes the literals in them.
+    /// Code that builds some such objects. The search for further inputs changes the literals in them.
     pub expressions: &'static [&'static str],
 }
 
-/// The first row of [`STANDARD_OBJECTS`].
-pub(super) const CLASS: Kind = Kind::Standard(0);
+/// The row of [`STANDARD_OBJECTS`] for arguments that are classes themselves, and their kind.
+pub(super) const CLASS_ROW: usize = 0;
+pub(super) const CLASS: ValueKind = ValueKind::Standard(CLASS_ROW);
 
 pub const STANDARD_OBJECTS: [StandardObject; 10] = [
     StandardObject {
@@ -97,11 +98,11 @@ pub const STANDARD_OBJECTS: [StandardObject; 10] = [
 ];
 
 /// The kind of object that this class or name suggests.
-pub(super) fn kind_named(name: &str) -> Option<Kind> {
-    STANDARD_OBJECTS.iter().position(|object| has_word(object.names, name)).map(Kind::Standard)
+pub(super) fn kind_named(name: &str) -> Option<ValueKind> {
+    STANDARD_OBJECTS.iter().position(|object| has_word(object.names, name)).map(ValueKind::Standard)
 }
 
 /// The kind of object that has this attribute or method.
-pub(super) fn kind_with_member(name: &str) -> Option<Kind> {
-    STANDARD_OBJECTS.iter().position(|object| has_word(object.members, name)).map(Kind::Standard)
+pub(super) fn kind_with_member(name: &str) -> Option<ValueKind> {
+    STANDARD_OBJECTS.iter().position(|object| has_word(object.members, name)).map(ValueKind::Standard)
 }

@@ -4,12 +4,14 @@
 //! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
 //! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
 //!
-//! No prompt shows a wide call. They need no mutants, because they are fair if they run only shown code.
+//! No prompt shows a wide call. Wide calls need no mutants: a test is fair if it runs only code that the examples run too.
 
+mod named;
 mod names;
 mod narrow;
 mod ranges;
 mod stretch;
+mod usage;
 
 use python::{
     Statement,
@@ -18,7 +20,7 @@ use python::{
     presentation::syntax::{function, reads},
     with_module,
 };
-use records::Draws;
+use records::{Call, Draws};
 
 pub use self::{
     names::with_longer_names,
@@ -30,8 +32,8 @@ pub use self::{
 /// The name that the model's `generate` has in a combined generator.
 const EXAMPLE: &str = "generate_example";
 const WIDE: &str = "generate_wide";
-/// The numbers of entries that a generator with a `size` is asked for. Tiny calls show one rule alone. In long ones,
-/// state ends and begins again.
+/// The numbers of entries that a generator with a `size` is asked for. Tiny calls show one rule alone. Long calls show how
+/// state in the function ends and begins again.
 const EXAMPLE_SIZES: &str = "1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20";
 const WIDE_SIZES: &str = "1, 2, 3, 4, 6, 8, 12, 16, 24, 32";
 /// A marked call has this keyword. No parameter can have such a name. Its value is `True`, or why the draw failed.
@@ -41,7 +43,7 @@ const MARK: &str = "is wide";
 fn parameter_count(source: &str, name: &str) -> Option<usize> {
     let count = with_module(source, |module| {
         let parameters = function(module, name)?.parameters.iter_non_variadic_params();
-        Some(parameters.filter(|it| it.default().is_none()).count())
+        Some(parameters.filter(|parameter| parameter.default().is_none()).count())
     });
     count.ok()?
 }
@@ -51,30 +53,38 @@ pub fn is_wide(source: &str) -> bool {
     parameter_count(source, WIDE).is_some()
 }
 
-/// The source with another name for `generate`. That name may be followed by a `size`.
+/// Returns the source with `generate` renamed to [`EXAMPLE`]. If it cannot be renamed, it gets that name as an alias.
 fn with_example_name(source: &str) -> String {
     let renamed = with_module(source, |module| module.renamed("generate", EXAMPLE)).ok().flatten();
     renamed.unwrap_or_else(|| format!("{}\n\n\n{EXAMPLE} = generate\n", source.trim_end()))
 }
 
-/// One `generate(rng)` that draws both kinds of calls, and chooses their sizes. A generator that is one already stays.
+/// Returns a generator with one `generate(rng)` that draws both kinds of calls, and chooses their sizes. A generator that
+/// is combined already, or that has neither wide calls nor sizes, stays as it is.
 pub fn combined(source: &str) -> String {
     let takes_size = |name| parameter_count(source, name) == Some(2);
-    let draws_wide = |it: &Statement| it.bound_names(source).contains(&"generate") && reads(it).contains(WIDE);
-    let is_combined = with_module(source, |module| module.statements.iter().any(draws_wide)).unwrap_or(false);
-    if is_combined || !is_wide(source) && !takes_size("generate") {
+    let needs_combining = !is_combined(source) && (is_wide(source) || takes_size("generate"));
+    if !needs_combining {
         return source.to_owned();
     }
-    let size = |name, sizes| if takes_size(name) { format!(", rng.choice([{sizes}])") } else { String::new() };
+
+    let size_argument = |name, sizes| if takes_size(name) { format!(", rng.choice([{sizes}])") } else { String::new() };
     let mut body = String::new();
     if is_wide(source) {
-        body += &format!("    if rng.random() < 0.4:\n        return {WIDE}(rng{})\n", size(WIDE, WIDE_SIZES));
+        body += &format!("    if rng.random() < 0.4:\n        return {WIDE}(rng{})\n", size_argument(WIDE, WIDE_SIZES));
     }
-    body += &format!("    return {EXAMPLE}(rng{})\n", size("generate", EXAMPLE_SIZES));
+    body += &format!("    return {EXAMPLE}(rng{})\n", size_argument("generate", EXAMPLE_SIZES));
     format!("{}\n\n\ndef generate(rng):\n{body}", with_example_name(source).trim_end())
 }
 
-/// A combined generator whose wide calls have a mark.
+/// Whether `generate` itself uses `generate_wide`.
+fn is_combined(source: &str) -> bool {
+    let draws_wide =
+        |statement: &Statement| statement.bound_names(source).contains(&"generate") && reads(statement).contains(WIDE);
+    with_module(source, |module| module.statements.iter().any(draws_wide)).unwrap_or(false)
+}
+
+/// Changes a combined generator so that its wide calls have a mark, by which [`split`] recognises them.
 pub fn marked(source: &str) -> String {
     if !is_wide(source) {
         return source.to_owned();
@@ -93,10 +103,11 @@ def {WIDE}(*given, unmarked={WIDE}):
 
 /// Divides the draws of a marked generator into ordinary and wide ones.
 pub fn split(draws: Draws) -> (Draws, Draws) {
-    let (mut ordinary, mut wide) = (Vec::new(), Vec::new());
+    let mut ordinary = Vec::new();
+    let mut wide = Vec::new();
     for mut draw in draws {
-        let mark = draw.as_mut().ok().and_then(|call| call.extract_if(.., |(name, _)| name == MARK).next());
-        match mark.and_then(|(_, value)| Literal::parse(&value)) {
+        let mark = draw.as_mut().ok().and_then(take_mark);
+        match mark {
             None => ordinary.push(draw),
             Some(Literal::Str(fault)) => wide.push(Err(fault)),
             Some(_) => wide.push(draw),
@@ -105,10 +116,17 @@ pub fn split(draws: Draws) -> (Draws, Draws) {
     (ordinary, wide)
 }
 
+/// Removes the [`MARK`] from a call, and returns its value.
+fn take_mark(call: &mut Call) -> Option<Literal> {
+    let position = call.iter().position(|(name, _)| name == MARK)?;
+    let (_, value) = call.remove(position);
+    Literal::parse(&value)
+}
+
 /// The generator's sentence `INPUTS`, which says which inputs count.
 pub fn inputs_sentence(generator: &str) -> Option<String> {
     let Literal::Str(text) = value_in(generator, "INPUTS")? else { return None };
-    Some(text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|it| !it.is_empty())
+    Some(text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|sentence| !sentence.is_empty())
 }
 
 #[cfg(test)]

@@ -1,36 +1,46 @@
-//! Generators take names from short lists, so a prompt often shows the longest. These tests have longer ones.
+//! Adds wide calls with longer names. Generators take names from short lists, so a prompt often shows the longest one.
 
 use std::collections::BTreeSet;
 
 use records::Call;
 
 use super::{
-    narrow::Named,
-    ranges::{Ranges, Values, distinct, largest},
+    named::NamedValues,
+    ranges::{Ranges, distinct, largest},
 };
 
 const CALLS_PER_PLACE: usize = 3;
 /// At most one call is added for so many generated ones. So crashes on added calls alone cannot get a generator refused.
 const GENERATED_PER_CALL: usize = 15;
 
-/// Copies of some `wide` calls with longer names, wherever none has longer ones than the `ordinary` calls. Words that the
-/// program or the sentence `inputs` names may be codes, and so may texts of one length.
+/// Returns copies of some `wide` calls with longer names. They are made for each place at which no wide call has a longer
+/// text than the `ordinary` calls.
+///
+/// Texts that may be codes stay as they are. These are the words that the program or the generator's sentence `inputs`
+/// names, and texts that all have one length.
 pub fn with_longer_names(ordinary: &[&Call], wide: &[&Call], program: &str, inputs: &str) -> Vec<Call> {
-    let named = Named::in_program(program);
-    let listed = BTreeSet::from_iter(inputs.split(|letter: char| !letter.is_alphabetic()));
-    let mut wide_places = Ranges::of(wide.iter().copied()).0;
+    let named = NamedValues::in_program(program);
+    let sentence_words = BTreeSet::from_iter(inputs.split(|letter: char| !letter.is_alphabetic()));
+    let wide_places = Ranges::of(wide.iter().copied()).by_place;
+
     let mut calls = Vec::new();
-    for (place, usual) in Ranges::of(ordinary.iter().copied()).0 {
-        let Some(Values { words, lengths, .. }) = wide_places.remove(&place) else { continue };
-        let are_names =
-            named.has_free_words(&usual) && !usual.words.iter().any(|word| is_name(word) && listed.contains(&**word));
+    for (place, usual) in Ranges::of(ordinary.iter().copied()).by_place {
+        let Some(wide_values) = wide_places.get(&place) else { continue };
+
+        let is_listed = usual.words.iter().any(|word| is_name(word) && sentence_words.contains(&**word));
+        let may_be_codes = !named.has_free_words(&usual) || is_listed || distinct(&usual.lengths) < 2;
         let longest = largest(&usual.lengths).unwrap_or_default();
-        if !are_names || distinct(&usual.lengths) < 2 || largest(&lengths) > Some(longest) {
+        let is_exceeded = largest(&wide_values.lengths).is_some_and(|length| length > longest);
+        if may_be_codes || is_exceeded {
             continue;
         }
-        let changed = |call: &&Call| Some(lengthened(call, &words, longest as usize)).filter(|longer| longer != *call);
+
+        let changed = |call: &&Call| {
+            Some(lengthened(call, &wide_values.words, longest as usize)).filter(|longer| longer != *call)
+        };
         calls.extend(wide.iter().filter_map(changed).take(CALLS_PER_PLACE));
     }
+
     calls.truncate((ordinary.len() + wide.len()) / GENERATED_PER_CALL);
     calls.sort();
     calls.dedup();
@@ -41,7 +51,8 @@ fn is_name(word: &str) -> bool {
     word.len() > 2 && word.chars().skip(1).all(char::is_lowercase) && !["nan", "inf"].contains(&word)
 }
 
-/// Repeats the letters of each text that is one of the words. It changes in all arguments, so that a key still finds its entry.
+/// Repeats the letters of each text that is one of the words, until it has more than `beyond` characters. The text changes
+/// in all arguments, so that a key still finds its entry.
 fn lengthened(call: &Call, words: &BTreeSet<String>, beyond: usize) -> Call {
     let mut call = call.clone();
     for word in words.iter().filter(|word| is_name(word)) {

@@ -10,11 +10,11 @@ use records::Call;
 const MIN_CALLS_BEYOND: usize = 3;
 
 /// A parameter, and the way from it to a value, such as `[*][0]` for the first field of each entry.
-type Place = (String, String);
+type ArgumentPlace = (String, String);
 
 /// The values at one place.
 #[derive(Default)]
-pub(super) struct Values {
+pub(super) struct PlaceValues {
     /// Numbers, and digits in texts.
     pub numbers: Vec<f64>,
     /// The lengths of texts and collections.
@@ -26,9 +26,11 @@ pub(super) struct Values {
 
 /// The values of some calls by their places.
 #[derive(Default)]
-pub(super) struct Ranges(pub BTreeMap<Place, Values>);
+pub(super) struct Ranges {
+    pub by_place: BTreeMap<ArgumentPlace, PlaceValues>,
+}
 
-impl Values {
+impl PlaceValues {
     /// Adds a value, but not those inside it.
     pub fn add(&mut self, value: &Literal) {
         match value {
@@ -38,10 +40,10 @@ impl Values {
             }
             Literal::Float(number) => self.numbers.push(*number),
             Literal::Str(text) => {
-                let words = text.split(|it: char| !it.is_alphabetic()).filter(|it| !it.is_empty());
+                let words = text.split(|character: char| !character.is_alphabetic()).filter(|word| !word.is_empty());
                 self.words.extend(words.map(str::to_owned));
-                let digits = text.split(|it: char| !it.is_ascii_digit());
-                self.numbers.extend(digits.filter_map(|it| it.parse::<f64>().ok()));
+                let digits = text.split(|character: char| !character.is_ascii_digit());
+                self.numbers.extend(digits.filter_map(|run| run.parse::<f64>().ok()));
                 self.lengths.push(text.chars().count() as f64);
             }
             Literal::List(items) | Literal::Set(items) => {
@@ -66,7 +68,7 @@ impl Ranges {
     }
 
     fn add(&mut self, parameter: &str, way: &str, value: &Literal) {
-        self.0.entry((parameter.to_owned(), way.to_owned())).or_default().add(value);
+        self.by_place.entry((parameter.to_owned(), way.to_owned())).or_default().add(value);
         match value {
             Literal::List(items) | Literal::Set(items) => {
                 let inner = format!("{way}[*]");
@@ -89,8 +91,8 @@ impl Ranges {
 }
 
 /// The length of the longest text or collection at each place in the arguments of a call.
-pub fn lengths_in(call: &[(String, String)]) -> BTreeMap<Place, usize> {
-    let Ranges(places) = Ranges::of([&call.to_vec()]);
+pub fn lengths_in(call: &[(String, String)]) -> BTreeMap<ArgumentPlace, usize> {
+    let places = Ranges::of([&call.to_vec()]).by_place;
     places.into_iter().filter_map(|(place, values)| Some((place, largest(&values.lengths)? as usize))).collect()
 }
 
@@ -102,44 +104,73 @@ fn smallest(numbers: &[f64]) -> Option<f64> {
     numbers.iter().copied().min_by(f64::total_cmp)
 }
 
+/// Returns the number of different numbers.
 pub(super) fn distinct(numbers: &[f64]) -> usize {
-    numbers.iter().map(|it| it.to_bits()).collect::<BTreeSet<_>>().len()
+    numbers.iter().map(|number| number.to_bits()).collect::<BTreeSet<_>>().len()
 }
 
-/// For each direction, by how much the values of one call exceed the ordinary ones.
-const DIRECTIONS: [fn(&Values, &Values) -> Option<f64>; 4] = [
-    |own, ordinary| Some(largest(&own.numbers)? - largest(&ordinary.numbers)?),
-    |own, ordinary| Some(smallest(&ordinary.numbers)? - smallest(&own.numbers)?),
-    |own, ordinary| Some(largest(&own.lengths)? - largest(&ordinary.lengths)?),
-    |own, ordinary| Some(own.words.difference(&ordinary.words).count() as f64).filter(|count| *count > 0.0),
+/// The directions in which a wide call can go beyond the ordinary calls: larger numbers, smaller numbers, greater lengths,
+/// and new words. Each function returns by how much it does, or `None` if the direction does not apply.
+const DIRECTIONS: [fn(&PlaceValues, &PlaceValues) -> Option<f64>; 4] = [
+    |wide, ordinary| Some(largest(&wide.numbers)? - largest(&ordinary.numbers)?),
+    |wide, ordinary| Some(smallest(&ordinary.numbers)? - smallest(&wide.numbers)?),
+    |wide, ordinary| Some(largest(&wide.lengths)? - largest(&ordinary.lengths)?),
+    |wide, ordinary| Some(wide.words.difference(&ordinary.words).count() as f64).filter(|count| *count > 0.0),
 ];
 
 /// The indices of the `wide` calls that go beyond the `ordinary` ones. Each place and each direction take turns, so any
 /// start of the list covers them evenly.
 pub fn most_telling<'a>(ordinary: impl IntoIterator<Item = &'a Call>, wide: &[&Call]) -> Vec<usize> {
-    let (ordinary, each) = (Ranges::of(ordinary), Vec::from_iter(wide.iter().map(|call| Ranges::of([*call]))));
+    let ordinary_ranges = Ranges::of(ordinary);
+    let wide_ranges: Vec<Ranges> = wide.iter().map(|call| Ranges::of([*call])).collect();
+
     let mut queues: Vec<Vec<usize>> = Vec::new();
-    for (place, usual) in &ordinary.0 {
-        for excess in DIRECTIONS {
-            let of_call = |(at, own): (usize, &Ranges)| Some((excess(own.0.get(place)?, usual)?, at));
-            let mut calls: Vec<(f64, usize)> = each.iter().enumerate().filter_map(of_call).collect();
-            calls.sort_by(|a, b| b.0.total_cmp(&a.0));
-            // All values are the same here, as the lengths of dates are.
-            if calls.iter().all(|(excess, _)| *excess == 0.0) {
-                continue;
-            }
-            let beyond = calls.iter().filter(|(excess, _)| *excess > 0.0).count();
-            calls.truncate(beyond.max(MIN_CALLS_BEYOND));
-            // The farthest call comes first. The others stay as they were drawn, because a small excess may matter too.
-            if let Some(others) = calls.get_mut(1..beyond) {
-                others.sort_by_key(|(_, at)| *at);
-            }
-            queues.push(calls.into_iter().map(|(_, at)| at).collect());
+    for (place, ordinary_values) in &ordinary_ranges.by_place {
+        for direction in DIRECTIONS {
+            let excess_of = |(call, ranges): (usize, &Ranges)| {
+                Some(Excess { call, amount: direction(ranges.by_place.get(place)?, ordinary_values)? })
+            };
+            queues.push(calls_to_take(wide_ranges.iter().enumerate().filter_map(excess_of).collect()));
         }
     }
+
     let mut seen = BTreeSet::new();
-    let turns = (0..wide.len()).flat_map(|turn| queues.iter().filter_map(move |queue| queue.get(turn)));
-    turns.copied().filter(|at| seen.insert(*at)).collect()
+    let mut indices = Vec::new();
+    for turn in 0..wide.len() {
+        for &call in queues.iter().filter_map(|queue| queue.get(turn)) {
+            let is_new = seen.insert(call);
+            if is_new {
+                indices.push(call);
+            }
+        }
+    }
+    indices
+}
+
+/// How far one wide call goes beyond the ordinary calls, at one place and in one direction.
+struct Excess {
+    /// The index of the call.
+    call: usize,
+    /// The amount is negative if the call stays within the ordinary range.
+    amount: f64,
+}
+
+/// Returns the indices of the calls that are worth taking for one place and direction, the best first.
+fn calls_to_take(mut excesses: Vec<Excess>) -> Vec<usize> {
+    // No call tells anything if all values are the same, as the lengths of dates are.
+    if excesses.iter().all(|excess| excess.amount == 0.0) {
+        return Vec::new();
+    }
+
+    excesses.sort_by(|left, right| right.amount.total_cmp(&left.amount));
+    let calls_beyond = excesses.iter().filter(|excess| excess.amount > 0.0).count();
+    excesses.truncate(calls_beyond.max(MIN_CALLS_BEYOND));
+
+    // The farthest call comes first. The others stay as they were drawn, because a small excess may matter too.
+    if let Some(others) = excesses.get_mut(1..calls_beyond) {
+        others.sort_by_key(|excess| excess.call);
+    }
+    excesses.into_iter().map(|excess| excess.call).collect()
 }
 
 #[cfg(test)]

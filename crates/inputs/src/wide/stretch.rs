@@ -1,5 +1,7 @@
-//! The last resort for a generator that draws no wide calls, as those of older releases: it stretches the ordinary ones.
-//! Only a model knows which calls are valid, so it changes little that could be a code, an order or a unique name.
+//! Gives wide calls to a generator that draws none, such as one of an older release, by stretching its ordinary calls.
+//!
+//! This is the last resort, because only a model knows which calls are valid. So stretching avoids values that could be a
+//! code, an order or a unique name.
 
 use std::collections::BTreeSet;
 
@@ -7,13 +9,13 @@ use python::literals::Literal;
 use records::Call;
 
 use super::{
-    narrow::Named,
+    named::NamedValues,
     parameter_count,
     ranges::{Ranges, distinct},
 };
 
 const TEMPLATE: &str = include_str!("stretch.txt");
-/// It replaces the author's sentence, to which a stretched call need not keep.
+/// This sentence about the inputs replaces that of the generator's author, because a stretched call may violate that one.
 const INPUTS: &str = "The inputs are like those of the examples, also with larger and smaller positive numbers, other words and longer lists.";
 
 /// Whether [`stretched`] has made the wide calls of a generator.
@@ -24,32 +26,44 @@ pub fn is_stretched(generator: &str) -> bool {
 /// Adds a `generate_wide` to a generator that has none. `calls` are its draws, and `program` is the function. Only the
 /// parameters that are `wanted` change.
 pub fn stretched(generator: &str, calls: &[&Call], program: &str, wanted: impl Fn(&str) -> bool) -> String {
-    let named = Named::in_program(program);
+    let named = NamedValues::in_program(program);
     let takes_size = parameter_count(generator, "generate") == Some(2);
-    let [mut numbers, mut coded, mut words, mut longer] = [const { BTreeSet::<String>::new() }; 4];
-    for ((parameter, way), values) in Ranges::of(calls.iter().copied()).0 {
+
+    // The first three sets have names of parameters.
+    let mut with_free_numbers = BTreeSet::new();
+    let mut with_number_codes = BTreeSet::new();
+    let mut to_lengthen = BTreeSet::new();
+    let mut free_words = BTreeSet::new();
+    for ((parameter, way), values) in Ranges::of(calls.iter().copied()).by_place {
         if !wanted(&parameter) {
             continue;
         }
+
         if named.has_free_numbers(&values) {
-            numbers.insert(parameter.clone());
-        } else if values.has_whole_number && values.numbers.iter().any(|it| *it > 1.0) {
-            coded.insert(parameter.clone());
+            with_free_numbers.insert(parameter.clone());
+        } else if values.has_whole_number && values.numbers.iter().any(|number| *number > 1.0) {
+            with_number_codes.insert(parameter.clone());
         }
-        if way.is_empty() && !takes_size && distinct(&values.lengths) > 1 && may_repeat(calls, &parameter) {
-            longer.insert(parameter);
+
+        let is_argument_of_varying_length = way.is_empty() && distinct(&values.lengths) > 1;
+        if is_argument_of_varying_length && !takes_size && may_repeat(calls, &parameter) {
+            to_lengthen.insert(parameter);
         }
         if named.has_free_words(&values) {
-            words.extend(values.words);
+            free_words.extend(values.words);
         }
     }
-    let list = |names: &BTreeSet<String>| Literal::List(names.iter().cloned().map(Literal::Str).collect()).source();
+
     let wide = TEMPLATE
         .replace("SIZE", if takes_size { ", size" } else { "" })
-        .replace("NUMBERS", &list(&(&numbers - &coded)))
-        .replace("LONGER", &list(&longer))
-        .replace("WORDS", &list(&words));
+        .replace("NUMBERS", &python_list(&(&with_free_numbers - &with_number_codes)))
+        .replace("LONGER", &python_list(&to_lengthen))
+        .replace("WORDS", &python_list(&free_words));
     format!("{}\n\n\nINPUTS = '{INPUTS}'\n\n\n{wide}", generator.trim_end())
+}
+
+fn python_list(texts: &BTreeSet<String>) -> String {
+    Literal::List(texts.iter().cloned().map(Literal::Str).collect()).source()
 }
 
 /// Whether some call shows that the entries of a list, or the words of a text, may repeat.
