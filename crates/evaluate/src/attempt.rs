@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::{judge::Finding, outcome::Outcome};
 
-/// A judged answer, or why there is none.
+/// A judged answer. If the attempt has none, the error holds the outcome that says why.
 pub type Attempt = Result<Judged, Outcome>;
 
 /// An answer with its verdict.
@@ -14,7 +14,7 @@ pub struct Judged {
     pub ending: Ending,
     /// The model's last turn.
     pub answer: Answer,
-    /// Whether it is right, and what goes wrong.
+    /// Whether the answer is right, and what goes wrong if it is not.
     pub finding: Finding,
     /// All turns of an episode, in the form that chat templates take.
     pub messages: Vec<Value>,
@@ -22,7 +22,7 @@ pub struct Judged {
     pub has_mistakes: bool,
 }
 
-/// How an attempt counts.
+/// Returns the outcome under which an attempt is counted.
 pub fn outcome_of(attempt: &Attempt) -> Outcome {
     match attempt {
         Ok(judged) => Outcome::of(judged.ending == Ending::CutOff, judged.finding.passes()),
@@ -39,7 +39,7 @@ pub enum Ending {
     CutOff,
     /// The tool calls of an episode cannot be read.
     GarbledCalls,
-    /// They have gone beyond its budget.
+    /// The tool calls of an episode have gone beyond its budget.
     TooManyCalls,
 }
 
@@ -58,6 +58,7 @@ impl Ending {
         }
     }
 
+    /// Explains why an attempt with this ending fails. The text is empty for an ordinary answer.
     pub(crate) fn describe(self) -> &'static str {
         match self {
             Self::Answer => "",

@@ -1,4 +1,5 @@
-//! The one comparison of an answer with the true function. Reviews, `solve` and episodes use it.
+//! Compares an answer with the true function: on a task's examples, and on *fresh calls*, which are new inputs with the
+//! function's results. Reviews, `solve` and episodes all use this comparison.
 //!
 //! The answer runs in processes of its own, and never sees what the function returns.
 
@@ -29,8 +30,10 @@ impl Referee<'_> {
         task.judge(self.runner, self.float_tolerance).await
     }
 
-    /// Scores the answer of `task` on its examples. If it fits the prompt and `wants_fresh` says so, it is also compared on
-    /// the `fresh` calls, which are `None` if the sandboxes have failed to make them.
+    /// Scores the answer of `task` on its examples, and then compares it on the `fresh` calls. These are `None` if the
+    /// sandboxes have failed to make them.
+    ///
+    /// An answer that fails an example is compared on fresh calls only if it fits the prompt and `wants_fresh` agrees.
     pub async fn compare<'f>(
         self,
         task: &Task,
@@ -41,24 +44,26 @@ impl Referee<'_> {
         if judgement.is_void {
             return Ok((judgement.reward, Comparison::Unknown(Unknown::SandboxFailed)));
         }
+
         let (reward, on_examples) = judgement.difference(&task.shown);
         let on_fresh_calls = async || match fresh.await? {
             Some(calls) => self.on_fresh_calls(task, calls).await,
             None => Ok(Comparison::Unknown(Unknown::SandboxFailed)),
         };
+
         let comparison = match on_examples {
             None => on_fresh_calls().await?,
             Some(known) if !known.fits_prompt || !wants_fresh(&reward, &known) => Comparison::Differs(known),
             Some(known) => match on_fresh_calls().await? {
-                Comparison::Differs(further) => Comparison::Differs(Difference { failed: known.failed, ..further }),
+                Comparison::Differs(on_fresh) => Comparison::Differs(Difference { failed: known.failed, ..on_fresh }),
                 _ => Comparison::Differs(known),
             },
         };
         Ok((reward, comparison))
     }
 
-    /// Compares the answer of `task` on these calls alone. An answer that does not finish one differs, or it could win by
-    /// hanging wherever it does not know the result.
+    /// Compares the answer of `task` on these calls alone. A call that the answer does not finish counts as a difference.
+    /// Otherwise an answer could win by hanging wherever it does not know the result.
     ///
     /// The text of a failure may reveal other calls, because the answer can read them all. [`Self::failure_on`] does not.
     pub async fn on_fresh_calls(self, task: &Task, calls: &[Example]) -> Result<Comparison, Failure> {
@@ -66,15 +71,20 @@ impl Referee<'_> {
         if calls.is_empty() {
             return Ok(Comparison::Unknown(Unknown::TooFewInputs { compared }));
         }
+
         let judgement = self.judge(&task.with_examples(calls)).await?;
+        if judgement.is_void {
+            return Ok(Comparison::Unknown(Unknown::SandboxFailed));
+        }
+
         let mut differing: Vec<usize> = judgement.failed().collect();
         differing.sort_unstable();
         Ok(match judgement.reward.failure {
-            _ if judgement.is_void => Comparison::Unknown(Unknown::SandboxFailed),
             Some(failure) => Comparison::Differs(Difference {
                 fits_prompt: true,
                 failure,
                 failed: Vec::new(),
+                // After the first unfinished call, the answer was not called any more.
                 compared: compared - judgement.unfinished.len().saturating_sub(1),
                 fresh: differing.into_iter().map(|at| calls[at].clone()).collect(),
             }),
@@ -83,20 +93,24 @@ impl Referee<'_> {
         })
     }
 
-    /// Where a sample's own completion fails its examples, if it does. Hitting a limit is no failure, because that depends on
-    /// the machine. `None` if the sandboxes fail on this sample.
+    /// Scores a sample's own completion on its examples. Returns `None` if the sandboxes fail on this sample, `Some(None)` if
+    /// the completion passes, and otherwise what goes wrong. Hitting a limit is no failure, because that depends on the
+    /// machine.
     pub async fn mismatch(self, sample: &Sample) -> Result<Option<Option<String>>, Failure> {
         let task = Task::of(sample, &sample.completion);
         let judgement = match task.check() {
             Ok(task) => task.judge(self.runner, self.float_tolerance).await?,
             Err(problem) => return Ok(Some(Some(problem))),
         };
+        if judgement.is_void {
+            return Ok(None);
+        }
 
-        let is_certain = !judgement.wrong.is_empty() || !judgement.hit_limit;
-        Ok((!judgement.is_void).then(|| judgement.reward.failure.filter(|_| is_certain)))
+        let only_hit_limit = judgement.wrong.is_empty() && judgement.hit_limit;
+        Ok(Some(if only_hit_limit { None } else { judgement.reward.failure }))
     }
 
-    /// What the answer of `task` does on one input, in words for its author.
+    /// Says what the answer of `task` does on one input, in words for the model that wrote it.
     pub async fn failure_on(self, task: &Task, example: &Example) -> Result<String, Failure> {
         let failure = self.judge(&task.with_examples([example])).await?.reward.failure;
         Ok(failure.unwrap_or_else(|| "the result depends on earlier calls".into()))

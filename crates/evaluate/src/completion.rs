@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    answer_file::{Reader, TRUNCATED_MARK, one_answer},
+    answer_file::{AnswerTableReader, TRUNCATED_MARK, one_answer},
     item::{self, Item},
     outcome::Outcome,
 };
@@ -25,13 +25,13 @@ pub struct Completion {
     pub gen_answer_id: String,
     /// The whole text of the answer, with [`TRUNCATED_MARK`] at its end if the model was cut off.
     pub completions: String,
-    /// Its outcome, if the tests do not decide it: the answer is null, or it is unfinished.
+    /// The outcome of the answer if the tests do not decide it, because the answer is null or unfinished.
     #[serde(skip)]
     pub outcome: Option<Outcome>,
 }
 
 impl Completion {
-    /// `text` is what is kept of the answer.
+    /// Records an answer to the item `id`. `text` is the part of the answer that is kept.
     pub(crate) fn new(id: &str, answer: &Answer, text: String) -> Self {
         let completions = text + if answer.is_cut_off { TRUNCATED_MARK } else { "" };
         Self { gen_answer_id: id.to_owned(), completions, outcome: answer.is_unfinished().then_some(Outcome::CutOff) }
@@ -45,10 +45,12 @@ pub(super) fn deserialize_answer<'de, D: serde::Deserializer<'de>>(from: D) -> R
 
 /// Reads the answers to `items` in the order of the file. Also returns the hash of the file.
 pub fn read_completions(path: &Path, items: &[Item]) -> Result<(Vec<Completion>, String), Failure> {
-    let solutions: HashMap<&str, &str> = items.iter().map(|it| (it.id.as_str(), it.code.trim())).collect();
+    let solutions: HashMap<&str, &str> = items.iter().map(|item| (item.id.as_str(), item.code.trim())).collect();
     let is_own = |id: &str, text: &str| solutions.get(id).is_some_and(|code| extract_program(text) == *code);
+    let reader = AnswerTableReader { ids: ["gen_answer_id", "id"], column: "completions", is_own: &is_own };
+
     let mut all = Vec::new();
-    let hash = Reader { ids: ["gen_answer_id", "id"], column: "completions", is_own: &is_own }.read(path, |row| {
+    let hash = reader.read(path, |row| {
         for answer in row.answers {
             match answer {
                 // A request that has failed is missing, as it is from a server.

@@ -13,9 +13,10 @@ use runtime::{
     saved_state::Journal,
     shutdown::{CancellationToken, unless_stopped},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
+    compat,
     completion::{self, Completion},
     format, html_report,
     item::Item,
@@ -25,11 +26,33 @@ use super::{
     scoreboard::Scoreboard,
     summary::Summary,
     verdict::{JudgedItem, Verdict, judge},
-    verdict_file::{self, Row, outcome_of},
+    verdict_file::{self, VerdictRow, outcome_of},
 };
 
 /// The name of a test set's split in a summary.
 const SPLIT: &str = "test";
+
+/// Stands for the position of an answer that is not among the completions. It sorts after all real positions.
+const NO_POSITION: usize = usize::MAX;
+
+/// The positions of each item's answers among the completions.
+struct AnswerPositions<'a> {
+    by_item: HashMap<&'a str, Vec<usize>>,
+    /// The highest number of answers to one item, and at least 1.
+    per_item: usize,
+}
+
+impl<'a> AnswerPositions<'a> {
+    fn new(items: &[Item], completions: &'a [Completion]) -> Self {
+        let by_item = completion::indices_by_item(completions);
+        let most_answers = items.iter().filter_map(|item| by_item.get(item.id.as_str())).map(Vec::len).max();
+        Self { by_item, per_item: most_answers.unwrap_or(1) }
+    }
+
+    fn of(&self, item: &Item) -> &[usize] {
+        self.by_item.get(item.id.as_str()).map_or(&[], Vec::as_slice)
+    }
+}
 
 /// What to evaluate, and how.
 #[derive(Default)]
@@ -42,13 +65,13 @@ pub struct Evaluation {
     pub items: Vec<Item>,
     /// The ids of further items, whose prompts the server has refused.
     pub refused: BTreeSet<String>,
-    /// How many answers were stored ones.
+    /// How many answers were stored already, so that the model was not asked for them.
     pub old_answers: u64,
-    /// The hash of its file.
+    /// The hash of the test set's file.
     pub data_hash: String,
-    /// The answers to it, in any order.
+    /// The answers to the items, in any order.
     pub completions: Vec<Completion>,
-    /// The hash of their file, if they come from one.
+    /// The hash of the file with the answers, if they come from one.
     pub completions_file_hash: Option<String>,
     /// Largest difference at which two floats are equal.
     pub float_tolerance: f64,
@@ -64,23 +87,51 @@ impl Evaluation {
         folder: &OutputFolder,
         stop: &CancellationToken,
     ) -> Result<Summary, Failure> {
-        let out = folder.path();
-        let answers = completion::indices_by_item(&self.completions);
-        let answers_to = |item: &Item| answers.get(item.id.as_str()).map_or(&[][..], Vec::as_slice);
-        let per_item = self.items.iter().map(|item| answers_to(item).len()).max().unwrap_or(0).max(1);
-        self.scoring.check(per_item)?;
-        let unknown = self.completions.len() - self.items.iter().map(|item| answers_to(item).len()).sum::<usize>();
+        let answers = AnswerPositions::new(&self.items, &self.completions);
+        self.scoring.check(answers.per_item)?;
+        let unknown = self.completions.len() - self.items.iter().map(|item| answers.of(item).len()).sum::<usize>();
         if unknown > 0 {
             tracing::warn!(unknown, "ignoring completions that belong to no item of the test set");
         }
-        if self.items.iter().any(|item| (1..per_item).contains(&answers_to(item).len()))
-            && let Some(fullest) = self.items.iter().find(|item| answers_to(item).len() == per_item)
+        self.warn_of_missing_answers(&answers);
+
+        let identity = self.identity(runner)?;
+        let before =
+            format::read_identity(folder.path(), &identity, &self.completions, self.completions_file_hash.as_deref())?;
+        let (mut journal, stored) = Journal::open_records::<JudgedItem>(&folder.state_file("items.jsonl"))?;
+        // The settings may change until an item is judged.
+        let binding_identity = if stored.is_empty() { None } else { before };
+        format::save(folder.path(), format::IDENTITY_FILE, binding_identity, &identity)?;
+
+        let mut judged: HashMap<String, JudgedItem> = stored
+            .into_iter()
+            .map(|item| (item.excluded.id.clone(), compat::upgrade_item(item, answers.per_item)))
+            .collect();
+        self.judge_remaining(&mut judged, &answers, &mut journal, runner, stop).await?;
+
+        let judged: Vec<&JudgedItem> = self.items.iter().filter_map(|item| judged.get(&item.id)).collect();
+        let result = self.write_verdicts(&judged, &answers, folder)?.totals(self.old_answers);
+        let sandbox = runner.environment().sandbox.clone();
+        let summary = Summary::new(&judged, self.model.clone(), result, identity, sandbox, unknown, &self.scoring);
+        self.write_reports(&summary, &judged, folder)?;
+        Ok(summary)
+    }
+
+    /// Warns if an item has some answers, but fewer than another item.
+    fn warn_of_missing_answers(&self, answers: &AnswerPositions) {
+        let per_item = answers.per_item;
+        let some_item_has_fewer = self.items.iter().any(|item| (1..per_item).contains(&answers.of(item).len()));
+        if some_item_has_fewer && let Some(fullest) = self.items.iter().find(|item| answers.of(item).len() == per_item)
         {
             tracing::warn!("{} has {per_item} answers; those that other items lack are wrong in pass@k", fullest.id);
         }
+    }
+
+    /// Returns everything that the verdicts depend on.
+    fn identity(&self, runner: &ProgramRunner) -> Result<Value, Failure> {
         let environment = runner.environment();
         let completions = serde_json::to_vec(&self.completions).map_err(anyhow::Error::from)?;
-        let identity = json!({
+        Ok(json!({
             "data": self.data_hash,
             "items": self.items.len(),
             "completions": blake3::hash(&completions).to_hex().as_str(),
@@ -88,23 +139,28 @@ impl Evaluation {
             "sandbox": environment.sandbox,
             "timeout_s": environment.timeout_s,
             "memory_limit_mib": environment.memory_limit_mib,
-        });
-        let before = format::read_identity(out, &identity, &self.completions, self.completions_file_hash.as_deref())?;
-        let (mut journal, judged) = Journal::open_records::<JudgedItem>(&folder.state_file("items.jsonl"))?;
-        // The settings may change until an item is judged.
-        format::save(out, format::IDENTITY_FILE, before.filter(|_| !judged.is_empty()), &identity)?;
-        let mut judged: HashMap<String, JudgedItem> =
-            judged.into_iter().map(|item| (item.excluded.id.clone(), format::upgrade_item(item, per_item))).collect();
+        }))
+    }
 
+    /// Judges the items that `judged` lacks, and adds them to it and to the journal.
+    async fn judge_remaining(
+        &self,
+        judged: &mut HashMap<String, JudgedItem>,
+        answers: &AnswerPositions<'_>,
+        journal: &mut Journal,
+        runner: &ProgramRunner,
+        stop: &CancellationToken,
+    ) -> Result<(), Failure> {
         let mut progress = Progress::start("items");
         let remaining: Vec<&Item> = self.items.iter().filter(|item| !judged.contains_key(&item.id)).collect();
         let work = remaining.into_iter().map(async |item| {
-            let text = |at: &usize| Some(self.completions[*at].completions.as_str());
-            let mut texts: Vec<Option<&str>> = answers_to(item).iter().map(text).collect();
-            texts.resize(per_item, None);
+            let text = |position: &usize| Some(self.completions[*position].completions.as_str());
+            let mut texts: Vec<Option<&str>> = answers.of(item).iter().map(text).collect();
+            texts.resize(answers.per_item, None);
             judge(item, &texts, runner, self.float_tolerance).await
         });
-        let mut work = std::pin::pin!(stream::iter(work).buffer_unordered(runner.concurrency(per_item)));
+
+        let mut work = std::pin::pin!(stream::iter(work).buffer_unordered(runner.concurrency(answers.per_item)));
         while let Some(item) = unless_stopped(stop, work.try_next()).await? {
             if item.is_void {
                 tracing::warn!(
@@ -117,49 +173,61 @@ impl Evaluation {
             judged.insert(item.excluded.id.clone(), item);
             progress.update(judged.len() as u64, self.items.len() as u64, String::new());
         }
-        drop(progress);
-
-        let judged: Vec<&JudgedItem> = self.items.iter().filter_map(|item| judged.get(&item.id)).collect();
-        let result = self.write_verdicts(&judged, per_item, folder)?.totals(self.old_answers);
-        let (model, sandbox) = (self.model.clone(), environment.sandbox.clone());
-        let summary = Summary::new(&judged, model, result, identity, sandbox, unknown, &self.scoring);
-        let json = serde_json::to_string_pretty(&summary).map_err(anyhow::Error::from)? + "\n";
-        folder.write("summary.json", &json)?;
-        let page = html_report::render(&self.title, &summary, &self.items, &self.completions, &judged)?;
-        folder.write("report.html", &page)?;
-        Ok(summary)
+        Ok(())
     }
 
-    /// Writes a row for each attempt, in the order of the completions. Those without an answer come last.
+    /// Writes a row for each attempt, in the order of the completions. Attempts without an answer come last.
     fn write_verdicts(
         &self,
         judged: &[&JudgedItem],
-        per_item: usize,
+        answers: &AnswerPositions,
         folder: &OutputFolder,
     ) -> anyhow::Result<Scoreboard> {
-        let answers = completion::indices_by_item(&self.completions);
-        let (mut board, mut rows) = (Scoreboard::default(), Vec::new());
+        let mut board = Scoreboard::default();
+        let mut rows = Vec::new();
+
         for (item, judged) in self.items.iter().zip(judged) {
-            let positions = answers.get(item.id.as_str()).into_iter().flatten().copied();
+            let positions = answers.of(item).iter().copied().chain(std::iter::repeat(NO_POSITION));
             let first = rows.len();
-            for (position, verdict) in positions.chain(std::iter::repeat(usize::MAX)).zip(&judged.verdicts) {
-                let outcome = match outcome_of(verdict) {
-                    _ if judged.is_void => Outcome::NotScoreable,
-                    Outcome::NotScoreable => Outcome::NotScoreable,
-                    by_tests => self.completions.get(position).and_then(|it| it.outcome).unwrap_or(by_tests),
-                };
-                rows.push((position, Row::new(&item.id, outcome, Cow::Borrowed(verdict))));
+            for (position, verdict) in positions.zip(&judged.verdicts) {
+                let outcome = self.outcome(judged, verdict, position);
+                rows.push((position, VerdictRow::new(&item.id, outcome, Cow::Borrowed(verdict))));
             }
             board.add_task(SPLIT, &item.id, rows[first..].iter().map(|(_, row)| row.outcome));
         }
+
         for id in &self.refused {
-            for index in 0..per_item {
-                rows.push((usize::MAX, Row::new(id, Outcome::Refused, Cow::Owned(Verdict::unasked(id, index)))));
+            for index in 0..answers.per_item {
+                rows.push((
+                    NO_POSITION,
+                    VerdictRow::new(id, Outcome::Refused, Cow::Owned(Verdict::unasked(id, index))),
+                ));
             }
-            board.add_task(SPLIT, id, vec![Outcome::Refused; per_item]);
+            board.add_task(SPLIT, id, vec![Outcome::Refused; answers.per_item]);
         }
+
         rows.sort_by_key(|(position, _)| *position);
         verdict_file::write(folder.path(), rows.iter().map(|(_, row)| row))?;
         Ok(board)
+    }
+
+    /// Returns the outcome of the answer at a position among the completions.
+    fn outcome(&self, item: &JudgedItem, verdict: &Verdict, position: usize) -> Outcome {
+        let by_tests = outcome_of(verdict);
+        if item.is_void || by_tests == Outcome::NotScoreable {
+            return Outcome::NotScoreable;
+        }
+
+        // An answer that is null or unfinished has its outcome whatever the tests say.
+        self.completions.get(position).and_then(|completion| completion.outcome).unwrap_or(by_tests)
+    }
+
+    fn write_reports(&self, summary: &Summary, judged: &[&JudgedItem], folder: &OutputFolder) -> Result<(), Failure> {
+        let json = serde_json::to_string_pretty(summary).map_err(anyhow::Error::from)? + "\n";
+        folder.write("summary.json", &json)?;
+
+        let page = html_report::render(&self.title, summary, &self.items, &self.completions, judged)?;
+        folder.write("report.html", &page)?;
+        Ok(())
     }
 }

@@ -13,14 +13,14 @@ pub enum Expected {
     Value {
         /// The `repr` of the value.
         repr: String,
-        /// Whether it has only builtin types and those of libraries. Other classes may imitate their repr.
+        /// Whether the value has only builtin types and types of libraries. A program's own class may imitate their repr.
         is_builtin: bool,
     },
     /// The answer raises an exception.
     Error {
         /// Its class.
         class: String,
-        /// Whether the reference solution does not take the arguments either.
+        /// Whether the error arises because the reference solution does not accept the arguments.
         is_wrong_call: bool,
     },
 }
@@ -47,7 +47,8 @@ impl Expected {
         }
     }
 
-    /// Whether a call of an answer has this outcome on the arguments `input`. `code` is the reference solution, which may declare named tuples.
+    /// Whether a call of an answer has this outcome on the arguments `input`. `code` is the reference solution, which may
+    /// declare named tuples.
     pub fn matches(&self, call: &ExampleCall, input: &str, code: &str, equality: &Equality) -> bool {
         let is_tuple = |class: &str| python::defines_named_tuple(code, class);
         match (self, &call.outcome) {
@@ -60,7 +61,10 @@ impl Expected {
                 }
             }
             (Self::Error { class, is_wrong_call }, Outcome::Error(error)) => {
-                without_module(&error.class) == class && (*is_wrong_call || !error.message.starts_with(WRONG_SIGNATURE))
+                let is_same_class = without_module(&error.class) == class;
+                let rejects_arguments = error.message.starts_with(WRONG_SIGNATURE);
+                // An answer may reject the arguments only if the reference solution does so too.
+                is_same_class && (*is_wrong_call || !rejects_arguments)
             }
             _ => false,
         }

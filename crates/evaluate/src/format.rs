@@ -1,25 +1,20 @@
-//! The format version of an evaluation's folder, and how older formats are read.
+//! Reads and saves the *identities* in an evaluation's folder: the settings that its answers and its verdicts depend on.
 //!
-//! Formats 1 and 2 have no field `format`, so they are recognised by their other fields. Journals are never rewritten.
-//! After an upgrade they hold lines of several formats.
+//! Each file carries the version of its format. The module `compat` converts older formats.
 
 use std::path::Path;
 
 use runtime::{error::Failure, output_folder::is_deleted, saved_state};
 use serde_json::{Map, Value, json};
 
-use super::{
-    completion::Completion,
-    prompt::QuestionTemplate,
-    verdict::{CleanVerdict, JudgedItem, Verdict},
-};
+use super::{compat, completion::Completion};
 
 /// The format that this program writes.
 pub const FORMAT: u64 = 3;
 
-/// What the model's answers depend on.
+/// Holds the settings that the model's answers depend on.
 pub(super) const GENERATION_FILE: &str = ".state/generation.json";
-/// What the verdicts depend on.
+/// Holds the settings that the verdicts depend on.
 pub(super) const IDENTITY_FILE: &str = ".state/identity.json";
 
 /// Fails if the folder holds an evaluation of a newer format. Changes nothing.
@@ -32,9 +27,10 @@ pub fn float_tolerance(out: &Path) -> Result<Option<f64>, Failure> {
     Ok(read(out, IDENTITY_FILE)?.and_then(|identity| identity["float_tolerance"].as_f64()))
 }
 
-/// A setting with which a model was asked, such as `model` or `prompt`. `None` if none was asked.
+/// Returns a setting with which a model was asked, such as `model` or `prompt`. Returns `None` if no model was asked.
 pub fn generation_setting(out: &Path, name: &str) -> Result<Option<String>, Failure> {
-    Ok(read_generation(out)?.and_then(|generation| Some(generation[name].as_str()?.to_owned())))
+    let Some(generation) = read_generation(out)? else { return Ok(None) };
+    Ok(generation[name].as_str().map(str::to_owned))
 }
 
 /// Reads a JSON object with a format that this program knows. Returns `None` if the file does not exist.
@@ -43,13 +39,14 @@ pub(super) fn read(out: &Path, file: &str) -> Result<Option<Value>, Failure> {
     if !path.exists() || is_deleted(out) {
         return Ok(None);
     }
-    let Some(table) = saved_state::read_json::<Map<String, Value>>(&path)? else { return Ok(None) };
-    match table.get("format") {
+
+    let Some(fields) = saved_state::read_json::<Map<String, Value>>(&path)? else { return Ok(None) };
+    match fields.get("format") {
         Some(format) if format.as_u64().is_none_or(|format| format > FORMAT) => Err(Failure::Usage(format!(
             "{} has evaluation format {format}, but this program reads formats up to {FORMAT}; upgrade case2code",
             path.display()
         ))),
-        _ => Ok(Some(table.into())),
+        _ => Ok(Some(fields.into())),
     }
 }
 
@@ -57,16 +54,18 @@ pub(super) fn read(out: &Path, file: &str) -> Result<Option<Value>, Failure> {
 pub(super) fn save(out: &Path, file: &str, before: Option<Value>, identity: &Value) -> Result<(), Failure> {
     let mut identity = identity.clone();
     if let Some(before) = before {
+        // Only today's settings are compared. A setting that was not saved before counts as unchanged.
         let values = identity.as_object().into_iter().flatten();
         let before: Value = values.map(|(key, now)| (key.clone(), before.get(key).unwrap_or(now).clone())).collect();
         saved_state::ensure_same_identity(&before, &identity, format_args!("--out {}", out.display()))
             .map_err(|refusal| saved_state::with_advice(&refusal, out))?;
     }
+
     identity["format"] = json!(FORMAT);
     Ok(saved_state::replace(&out.join(file), identity.to_string().as_bytes())?)
 }
 
-/// Saves what a model is asked with.
+/// Saves the settings with which a model is asked.
 ///
 /// # Errors
 /// The folder has answers that were given with other settings, or to other tasks.
@@ -74,25 +73,19 @@ pub fn begin_generation(out: &Path, identity: &Value) -> Result<(), Failure> {
     save(out, GENERATION_FILE, read_generation(out)?, identity)
 }
 
-/// Reads [`GENERATION_FILE`]. Format 2 has the sampling settings under `asking`, and knows only built-in templates.
+/// Reads [`GENERATION_FILE`] and converts it to today's format.
 pub(super) fn read_generation(out: &Path) -> Result<Option<Value>, Failure> {
     let Some(mut saved) = read(out, GENERATION_FILE)? else { return Ok(None) };
-    if let Some(Value::Object(asking)) = saved.get("asking").cloned() {
-        asking.into_iter().for_each(|(key, value)| saved[key] = value);
-        let template = QuestionTemplate::load(saved["prompt"].as_str().unwrap_or_default(), None)?;
-        saved["prompt_blake3"] = json!(template.hash);
-    }
+    compat::upgrade_generation(&mut saved)?;
     Ok(Some(saved))
 }
 
-/// The number of items, if scoring began in format 1. The model was then asked about all of them, but that format does not
-/// record the requests that got no answer.
+/// Returns the number of items about which an evaluation in format 1 has asked the model, or 0 if there is none.
 pub(super) fn items_asked_in_format_1(out: &Path) -> Result<usize, Failure> {
-    let saved = read(out, IDENTITY_FILE)?.filter(|saved| saved.get("format").is_none());
-    Ok(saved.and_then(|saved| saved["items"].as_u64()).unwrap_or(0) as usize)
+    Ok(read(out, IDENTITY_FILE)?.as_ref().map_or(0, compat::items_asked_in_format_1))
 }
 
-/// Reads [`IDENTITY_FILE`]. If it has format 1's hash of these completions, that is replaced by the one in `now`.
+/// Reads [`IDENTITY_FILE`]. If it names these `completions` by the hash of format 1, it gets their hash from `now`.
 pub(super) fn read_identity(
     out: &Path,
     now: &Value,
@@ -100,36 +93,8 @@ pub(super) fn read_identity(
     file_hash: Option<&str>,
 ) -> Result<Option<Value>, Failure> {
     let Some(mut saved) = read(out, IDENTITY_FILE)? else { return Ok(None) };
-    if saved["completions"] == file_hash.map_or_else(|| hash_in_format_1(completions), str::to_owned) {
+    if saved["completions"] == compat::completions_hash_in_format_1(completions, file_hash) {
         saved["completions"] = now["completions"].clone();
     }
     Ok(Some(saved))
-}
-
-/// The hash by which format 1 knows the answers of a model. For `--completions` it has the hash of the file.
-fn hash_in_format_1(completions: &[Completion]) -> String {
-    let mut hash = blake3::Hasher::new();
-    for text in completions.iter().flat_map(|answer| [&answer.gen_answer_id, &answer.completions]) {
-        hash.update(&(text.len() as u64).to_le_bytes()).update(text.as_bytes());
-    }
-    hash.finalize().to_string()
-}
-
-/// Adds what an older line of `items.jsonl` lacks. Format 1 has no verdicts on missing answers, and format 2 does not say
-/// which kinds of inputs are scoreable.
-pub(super) fn upgrade_item(JudgedItem { mut excluded, mut verdicts, .. }: JudgedItem, answers: usize) -> JudgedItem {
-    if let Some(first) = verdicts.first() {
-        excluded.shown_scoreable = first.shown != CleanVerdict::Unscoreable;
-        excluded.held_out_scoreable = first.held_out != CleanVerdict::Unscoreable;
-    }
-    let wrong_if = |is_scoreable| if is_scoreable { CleanVerdict::Wrong } else { CleanVerdict::Unscoreable };
-    // With --max-items, fewer answers may count as missing than before.
-    verdicts.truncate(answers);
-    verdicts.extend((verdicts.len()..answers).map(|index| Verdict {
-        clean: wrong_if(!excluded.has_all_inputs()),
-        shown: wrong_if(excluded.shown_scoreable),
-        held_out: wrong_if(excluded.held_out_scoreable),
-        ..Verdict::unasked(&excluded.id, index)
-    }));
-    JudgedItem { excluded, verdicts, is_void: false }
 }

@@ -12,6 +12,7 @@ use super::{
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
 
+/// A section of the page shows at most this many answers.
 const SECTION_SIZE: usize = 40;
 
 /// Renders the page. `judged` has the verdicts on each item, in the order of `items`.
@@ -30,6 +31,7 @@ pub fn render(
             let answers = indices.get(item.id.as_str()).into_iter().flatten().zip(&judged.verdicts);
             rows.extend(answers.filter(|(_, verdict)| is_included(verdict)).map(|(at, verdict)| (item, at, verdict)));
         }
+
         let rows = evenly_spaced(rows, SECTION_SIZE).into_iter().map(|(item, at, verdict)| {
             json!({
                 "verdict": verdict,
@@ -41,6 +43,7 @@ pub fn render(
         });
         json!({ "title": title, "rows": rows.collect::<Vec<_>>() })
     };
+
     let scores: Vec<_> = summary.pass_at.iter().map(|(k, scores)| (k, scores.clean.to_string())).collect();
     let values = json!({
         "title": title,

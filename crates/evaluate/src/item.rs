@@ -1,4 +1,4 @@
-//! The test set, in its published form.
+//! Reads a test set in its published form. Each row is an *item*: a prompt, a reference solution and examples.
 
 use std::{collections::HashSet, path::Path};
 
@@ -79,28 +79,42 @@ impl ExpectedOutput {
 
 /// Reads a test set, and checks that ids are unique. Also returns the hash of the file.
 pub fn read_items(path: &Path) -> Result<(Vec<Item>, String), Failure> {
-    let usage_error = |message: String| Failure::Usage(format!("--data {}: {message}", path.display()));
-    let are_samples = || Dataset::open(path).is_ok_and(|it| it.columns.iter().any(|name| name == "examples"));
-    let (mut items, hash): (Vec<Item>, _) = table::read(path, &ITEMS).map_err(|failure| match are_samples() {
-        true => usage_error("these are samples; `case2code make-test` makes a test set from them".into()),
-        false => failure,
-    })?;
+    let (mut items, hash) = match table::read::<Item>(path, &ITEMS) {
+        Ok(items_and_hash) => items_and_hash,
+        Err(_) if holds_samples(path) => {
+            return Err(invalid_data(path, "these are samples; `case2code make-test` makes a test set from them"));
+        }
+        Err(failure) => return Err(failure),
+    };
     if items.is_empty() {
-        return Err(usage_error("holds no test item".into()));
+        return Err(invalid_data(path, "holds no test item"));
     }
+
     for (row, item) in (1..).zip(&mut items) {
         if item.id.is_empty() {
             item.id = item.gen_answer_id.take().unwrap_or_default();
         }
         if item.id.is_empty() {
-            return Err(usage_error(format!("row {row}: not a test item: missing field `id`")));
+            return Err(invalid_data(path, &format!("row {row}: not a test item: missing field `id`")));
         }
     }
-    let mut seen = HashSet::new();
-    match items.iter().find(|item| !seen.insert(item.id.as_str())) {
-        Some(duplicate) => Err(usage_error(format!("two items have the id {}", duplicate.id))),
-        None => Ok((items, hash)),
+
+    let mut seen_ids = HashSet::new();
+    for item in &items {
+        if !seen_ids.insert(item.id.as_str()) {
+            return Err(invalid_data(path, &format!("two items have the id {}", item.id)));
+        }
     }
+    Ok((items, hash))
+}
+
+/// Whether the path holds a dataset of samples, which a user may mistake for a test set.
+fn holds_samples(path: &Path) -> bool {
+    Dataset::open(path).is_ok_and(|dataset| dataset.columns.iter().any(|name| name == "examples"))
+}
+
+fn invalid_data(path: &Path, problem: &str) -> Failure {
+    Failure::Usage(format!("--data {}: {problem}", path.display()))
 }
 
 /// Reads an id like [`deserialize_id`], for an optional column.

@@ -1,4 +1,5 @@
-//! Decides whether answers to a sample are right.
+//! Decides whether answers to a sample are right: by the sample's tests, and optionally by *fresh calls*, which are new
+//! inputs with the results of the true function.
 
 use dataset::output::answers::AnswerQuality;
 use futures_util::future::try_join_all;
@@ -13,19 +14,19 @@ use crate::{
     reward::{Reward, Task},
 };
 
-/// So many inputs on which an answer differs are offered to a sample.
+/// A finding keeps at most this many of the fresh calls on which an answer differs.
 const MAX_DIFFERENCES: usize = 16;
 
 /// What is known about an answer.
 #[derive(Clone)]
 pub struct Finding {
-    /// Whether it is right.
+    /// Whether the answer is right.
     pub verdict: AnswerQuality,
-    /// What goes wrong, on a held-out test only if nowhere else. Empty for a right answer.
+    /// What goes wrong. It names a held-out test only if nothing else fails. Empty for a right answer.
     pub failure: String,
-    /// The held-out examples on which it has another result.
+    /// The indices of the held-out examples on which the answer has another result.
     pub failed_tests: Vec<usize>,
-    /// Fresh calls on which it has another result.
+    /// The fresh calls on which the answer has another result.
     pub differences: Vec<Example>,
 }
 
@@ -35,7 +36,7 @@ impl Finding {
         Self { verdict, failure, failed_tests: failed, differences: fresh }
     }
 
-    /// A right answer has no failure.
+    /// Returns the finding on a wrong answer with this failure, or on a right answer for `None`.
     pub(crate) fn of_failure(failure: Option<String>) -> Self {
         let verdict = if failure.is_none() { AnswerQuality::Right } else { AnswerQuality::Wrong };
         Self::of(verdict, Difference { failure: failure.unwrap_or_default(), ..Difference::default() })
@@ -54,15 +55,16 @@ impl Finding {
 
 /// Judges the answers to one sample and to its improved versions.
 pub struct Judge<'a> {
-    /// Runs them.
+    /// Runs the answers.
     pub referee: Referee<'a>,
-    /// The sample as it came. `None` if answers are not compared with its function.
+    /// The sample before any improvement. `None` if answers are not compared with its function.
     pub original: Option<&'a Sample>,
-    /// Its fresh calls, once an answer has needed them.
+    /// The fresh calls of the original sample. They are made when an answer first needs them.
     pub fresh: OnceCell<Option<Vec<Example>>>,
 }
 
-/// An answer that fails most tests has only copied the prompt.
+/// Whether a wrong answer is a plausible reading of the prompt: it fits the shown examples and passes at least half of the
+/// tests. An answer that fails most tests has only copied the prompt.
 fn is_plausible(reward: &Reward, difference: &Difference) -> bool {
     difference.fits_prompt && difference.failed.len() <= reward.passed
 }
@@ -73,6 +75,7 @@ impl Judge<'_> {
         if answer.is_unfinished() {
             return Ok(Some(Finding::of_failure(Some("the answer is cut off".into()))));
         }
+
         let task = Task::of(sample, &answer.text);
         let Some(finding) = self.find(&task).await? else { return Ok(None) };
         if let Some(problem) = self.referee.outdated(&task, &finding.failed_tests).await? {
@@ -82,19 +85,24 @@ impl Judge<'_> {
         Ok(Some(finding))
     }
 
+    /// Judges by the tests, and also by fresh calls if there is an original sample to compare with.
     async fn find(&self, task: &Task) -> Result<Option<Finding>, Failure> {
         let Some(original) = self.original else { return self.by_tests(task).await };
         let draw = async || Ok(fresh_calls(self.referee.runner, original, 0).await?.map(|fresh| fresh.calls));
         let fresh = async { self.fresh.get_or_try_init(draw).await.map(Option::as_deref) };
         let (reward, comparison) = self.referee.compare(task, is_plausible, fresh).await?;
+
         let (verdict, mut difference) = match comparison {
             Comparison::Unknown(Unknown::SandboxFailed) => return Ok(None),
             Comparison::Unknown(Unknown::TooFewInputs { .. }) => (AnswerQuality::Unknown, Difference::default()),
             Comparison::Equal { .. } => (AnswerQuality::Right, Difference::default()),
-            Comparison::Differs(it) if reward.failure.is_none() => (AnswerQuality::Exposed, it),
-            Comparison::Differs(it) if is_plausible(&reward, &it) => (AnswerQuality::Ambiguous, it),
-            Comparison::Differs(it) => (AnswerQuality::Wrong, it),
+            Comparison::Differs(difference) if reward.failure.is_none() => (AnswerQuality::Exposed, difference),
+            Comparison::Differs(difference) if is_plausible(&reward, &difference) => {
+                (AnswerQuality::Ambiguous, difference)
+            }
+            Comparison::Differs(difference) => (AnswerQuality::Wrong, difference),
         };
+
         if let Some(example) = difference.fresh.first() {
             difference.failure = self.referee.failure_on(task, example).await?;
         }
@@ -106,7 +114,9 @@ impl Judge<'_> {
         if judgement.is_void {
             return Ok(None);
         }
-        Ok(Some(match judgement.difference(&task.shown).1 {
+
+        let (_reward, difference) = judgement.difference(&task.shown);
+        Ok(Some(match difference {
             Some(difference) => Finding::of(AnswerQuality::Wrong, difference),
             None => Finding::of(AnswerQuality::Right, Difference::default()),
         }))
@@ -115,13 +125,19 @@ impl Judge<'_> {
     /// Judges all answers at once. Those with the same program run only once.
     pub async fn judge_all(&self, sample: &Sample, answers: &[&Answer]) -> Result<Vec<Option<Finding>>, Failure> {
         let essence = |answer: &&Answer| {
-            (!answer.is_unfinished()).then(|| Task::of(sample, &answer.text).check().map(|task| task.essence()))
+            if answer.is_unfinished() {
+                return None;
+            }
+            Some(Task::of(sample, &answer.text).check().map(|task| task.essence()))
         };
         let essences: Vec<_> = answers.iter().map(essence).collect();
-        let first_like = |at: usize| essences.iter().position(|other| *other == essences[at]).unwrap_or(at);
-        let judge =
-            async |at: usize| if first_like(at) == at { self.judge(sample, answers[at]).await } else { Ok(None) };
-        let findings = try_join_all((0..answers.len()).map(judge)).await?;
-        Ok((0..answers.len()).map(|at| findings[first_like(at)].clone()).collect())
+        let first_equal = |index: usize| essences.iter().position(|other| *other == essences[index]).unwrap_or(index);
+
+        // Only the first of several equal answers is judged. The others get a copy of its finding.
+        let judge_if_first = async |index: usize| {
+            if first_equal(index) == index { self.judge(sample, answers[index]).await } else { Ok(None) }
+        };
+        let findings = try_join_all((0..answers.len()).map(judge_if_first)).await?;
+        Ok((0..answers.len()).map(|index| findings[first_equal(index)].clone()).collect())
     }
 }

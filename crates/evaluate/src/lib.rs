@@ -5,26 +5,31 @@
 //! For samples and episodes, a [`source`] gives each [`attempt`]: [`judge`] scores the answer to a prompt, and [`play`]
 //! plays an episode. The [`scorecard`] does so for fixed tasks, and the crate `solve` for tasks that it improves.
 //!
-//! An answer to a test set also gets two verdicts. The *raw* one compares printed text, as published. The *clean*
-//! one compares the returned values, and only on inputs whose expected output can be trusted. These are the steps:
+//! An answer to a test set also gets two verdicts. The *raw* one compares printed text, as the published evaluation does.
+//! The *clean* one compares the returned values, and only on inputs whose expected output can be trusted. The steps are:
 //!
-//! 1. [`item`] reads the test set. [`completion`] takes the answers from an [`answer_file`], or [`generate`] asks a [`model`] for them.
+//! 1. [`item`] reads the test set. [`completion`] takes the answers from an [`answer_file`], or [`generate`] asks a
+//!    [`model`] for them.
 //! 2. [`runner`] runs programs, either in sandboxes of this process or on the workers of a fleet.
-//! 3. [`verdict`] judges the answers to an item: raw by the [`published`] rule, clean by value. First [`reference`](mod@reference) runs
-//!    the item's reference solution to find out which inputs can be scored.
-//! 4. [`evaluation`] does this for every item and writes the results, with a [`verdict_file`].
-//! 5. `score` computes pass@k, and [`summary`] the totals. `html_report` shows them.
+//! 3. [`reference`](mod@reference) runs an item's reference solution to find out which inputs can be scored. Then
+//!    [`verdict`] judges the answers to the item: raw by the [`published`] rule, and clean by value.
+//! 4. [`evaluation`] does this for every item and writes the results, among them a [`verdict_file`].
+//! 5. [`score`] computes pass@k, and [`summary`] the totals. `html_report` shows them.
 //!
-//! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. Each answer gets a
-//! [`reward`] for reinforcement learning. A [`comparison`] tests an answer on fresh calls of the
-//! true function, which the [`oracle`] makes. In an [`episode`], a model may call that function first; [`make_episodes`] writes the rows for it.
-//! [`format`](mod@format) reads what earlier releases stored.
+//! The other modules stand beside these steps:
+//!
+//! - [`compare`] compares two evaluations, and [`make_test`] builds a test set from samples.
+//! - [`reward`] scores one answer for reinforcement learning.
+//! - [`comparison`] tests an answer on fresh calls of the true function, which the [`oracle`] makes.
+//! - In an [`episode`], a model may call the true function before it answers. [`make_episodes`] writes the rows for that.
+//! - [`format`](mod@format) stores the settings of an evaluation, and `compat` converts what earlier releases stored.
 
 pub mod answer_file;
 pub mod answer_index;
 pub mod attempt;
 pub mod compare;
 pub mod comparison;
+mod compat;
 pub mod completion;
 pub mod episode;
 pub mod evaluation;
@@ -43,6 +48,7 @@ pub mod outcome;
 pub mod play;
 pub mod prompt;
 pub mod published;
+mod published_row;
 mod recheck;
 pub mod reference;
 pub mod reward;
@@ -62,7 +68,16 @@ pub use python::equality::DEFAULT_TOLERANCE;
 
 /// Picks up to `max` elements that are evenly spread over the list.
 fn evenly_spaced<T>(all: Vec<T>, max: usize) -> Vec<T> {
-    let (length, chosen) = (all.len(), all.len().min(max));
-    let mut next = (0..chosen).map(|i| i * length / chosen).peekable();
-    all.into_iter().enumerate().filter(|(at, _)| next.next_if_eq(at).is_some()).map(|(_, one)| one).collect()
+    let length = all.len();
+    let count = length.min(max);
+    let mut wanted_positions = (0..count).map(|number| number * length / count).peekable();
+
+    let mut chosen = Vec::with_capacity(count);
+    for (position, element) in all.into_iter().enumerate() {
+        if wanted_positions.peek() == Some(&position) {
+            wanted_positions.next();
+            chosen.push(element);
+        }
+    }
+    chosen
 }

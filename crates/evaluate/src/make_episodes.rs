@@ -65,48 +65,84 @@ pub struct EpisodeCounts {
 pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result<EpisodeCounts, Failure> {
     let dataset = Dataset::open_finished(&settings.from)?;
     let has_training_split = dataset.files.iter().any(|file| !file.is_for_validation);
-    let (mut counts, mut functions) = (EpisodeCounts::default(), HashSet::new());
+    let mut counts = EpisodeCounts::default();
+    let mut seen_functions = HashSet::new();
+
     for sample in dataset.samples() {
         let (sample, is_for_validation) = sample?;
-        let objection = if is_for_validation && has_training_split {
-            Some(match dataset.folder {
-                Some(_) => "in the validation split, which --from DATASET/validation takes",
-                None => {
-                    "in the validation split; after `select TABLES --out DATASET`, --from DATASET/validation takes it"
-                }
-            })
-        } else if sample.task != "induction" {
-            Some("not an induction")
-        } else if sample.code.is_empty() || sample.examples.is_empty() {
-            Some("without the columns `code` and `examples`, which --format parquet and jsonl have")
-        } else if !is_callable(&sample) {
-            Some("with inputs that are code, such as lambdas or objects")
-        } else if !may_have_fresh_calls(&sample) {
-            Some("with too few inputs beside their examples to test an answer")
-        } else if !functions.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes())) {
-            Some("with the function of an earlier sample")
+        let reason_to_leave_out = if is_for_validation && has_training_split {
+            Some(validation_reason(&dataset))
         } else {
-            None
+            objection_to(&sample)
         };
-        if let Some(reason) = objection {
-            *counts.left_out.entry(reason).or_default() += 1;
+        if let Some(reason) = reason_to_leave_out {
+            counts.leave_out(reason);
             continue;
         }
-        let masked = (settings.names == Names::Mask).then(|| masked(&sample));
-        let is_unmasked = masked == Some(None);
-        match row_of(masked.flatten().unwrap_or(sample), settings.examples, settings.calls, settings.checks) {
-            Ok(row) => {
-                writeln!(out, "{row}")?;
-                counts.rows += 1;
-                counts.unmasked += usize::from(is_unmasked);
-            }
-            Err((id, problem)) => {
-                tracing::warn!(id, "leaving out a sample: {problem}");
-                *counts.left_out.entry("that `serve` would refuse").or_default() += 1;
-            }
+
+        let is_new =
+            seen_functions.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes()));
+        if is_new {
+            write_episode(sample, settings, out, &mut counts)?;
+        } else {
+            counts.leave_out("with the function of an earlier sample");
         }
     }
     Ok(counts)
+}
+
+impl EpisodeCounts {
+    fn leave_out(&mut self, reason: &'static str) {
+        *self.left_out.entry(reason).or_default() += 1;
+    }
+}
+
+/// Explains why a sample of the validation split is left out, and how to get it.
+fn validation_reason(dataset: &Dataset) -> &'static str {
+    match dataset.folder {
+        Some(_) => "in the validation split, which --from DATASET/validation takes",
+        None => "in the validation split; after `select TABLES --out DATASET`, --from DATASET/validation takes it",
+    }
+}
+
+/// Says why a sample cannot be an episode, if there is a reason.
+fn objection_to(sample: &Sample) -> Option<&'static str> {
+    if sample.task != "induction" {
+        Some("not an induction")
+    } else if sample.code.is_empty() || sample.examples.is_empty() {
+        Some("without the columns `code` and `examples`, which --format parquet and jsonl have")
+    } else if !is_callable(sample) {
+        Some("with inputs that are code, such as lambdas or objects")
+    } else if !may_have_fresh_calls(sample) {
+        Some("with too few inputs beside their examples to test an answer")
+    } else {
+        None
+    }
+}
+
+/// Writes the row of one sample, unless it turns out to be invalid, and counts it.
+fn write_episode(
+    sample: Sample,
+    settings: &EpisodeSettings,
+    out: &mut impl Write,
+    counts: &mut EpisodeCounts,
+) -> Result<(), Failure> {
+    let wants_mask = settings.names == Names::Mask;
+    let masked_sample = if wants_mask { masked(&sample) } else { None };
+    let is_unmasked = wants_mask && masked_sample.is_none();
+
+    match row_of(masked_sample.unwrap_or(sample), settings.examples, settings.calls, settings.checks) {
+        Ok(row) => {
+            writeln!(out, "{row}")?;
+            counts.rows += 1;
+            counts.unmasked += usize::from(is_unmasked);
+        }
+        Err((id, problem)) => {
+            tracing::warn!(id, "leaving out a sample: {problem}");
+            counts.leave_out("that `serve` would refuse");
+        }
+    }
+    Ok(())
 }
 
 /// The row of a sample, as `make-episodes` writes it without flags.
@@ -128,29 +164,40 @@ pub fn chat_tools(calls: u32, checks: u32) -> Vec<Value> {
     tools(calls, checks).into_iter().map(for_chat).collect()
 }
 
-/// The same in the form of its Responses API.
+/// The tools of an episode with this budget, in the form of OpenAI's Responses API.
 fn tools(calls: u32, checks: u32) -> Vec<Value> {
     let mut tools: Vec<Value> = serde_json::from_str(TOOLS).expect("the file is a list");
-    // A row without any tool would begin no episode.
-    tools.retain(|tool| if tool["name"] == "call" { calls > 0 || checks == 0 } else { checks > 0 });
+    // A row without any tool would begin no episode, so `call` stays if there is no budget for either tool.
+    let offers_check = checks > 0;
+    let offers_call = calls > 0 || !offers_check;
+    tools.retain(|tool| if tool["name"] == "call" { offers_call } else { offers_check });
     tools
 }
 
-/// TRL reads `prompt`, and NeMo Gym `responses_create_params`. The error has the id of the sample and the problem.
+/// Makes the row of an episode. The error holds the id of the sample and the problem.
 fn row_of(sample: Sample, examples: Option<usize>, calls: u32, checks: Option<u32>) -> Result<Value, (String, String)> {
     let is_variant = sample.traits.switches.is_some();
     let checks = checks.unwrap_or(if is_variant { CHECKS_OF_VARIANT } else { DEFAULT_CHECKS });
-    let shown = match examples {
+    let shown = if is_variant {
         // The first examples of a variant show each of its rules alone.
-        count if is_variant => (0..count.unwrap_or(EXAMPLES_OF_VARIANT).min(sample.examples.len() - 1)).collect(),
-        count => first_examples(&sample, count.unwrap_or(DEFAULT_EXAMPLES)),
+        let count = examples.unwrap_or(EXAMPLES_OF_VARIANT).min(sample.examples.len() - 1);
+        (0..count).collect()
+    } else {
+        first_examples(&sample, examples.unwrap_or(DEFAULT_EXAMPLES))
     };
     let sample = Sample { shown, ..sample };
-    let prompt = prompt(&sample, calls, checks).map_err(|it| (sample.id.clone(), it.to_string()))?;
+
+    // TRL reads the column `prompt`, and NeMo Gym reads `responses_create_params`.
+    let prompt = prompt(&sample, calls, checks).map_err(|error| (sample.id.clone(), error.to_string()))?;
     let request = json!({ "input": [{ "role": "user", "content": prompt }], "tools": tools(calls, checks) });
-    let own = [("responses_create_params", request), ("max_calls", calls.into()), ("max_checks", checks.into())];
+    let columns = [("responses_create_params", request), ("max_calls", calls.into()), ("max_checks", checks.into())];
     let mut sample = Sample { prompt, ..sample };
-    sample.published.extend(own.map(|(name, value)| (name.to_owned(), value)));
+    sample.published.extend(columns.map(|(name, value)| (name.to_owned(), value)));
+
+    // Reading the row back checks it in the way that `serve` does.
     let row = episode_row(&sample);
-    Row::read(row.clone()).map(|_| row).map_err(|problem| (sample.id, problem))
+    match Row::read(row.clone()) {
+        Ok(_) => Ok(row),
+        Err(problem) => Err((sample.id, problem)),
+    }
 }

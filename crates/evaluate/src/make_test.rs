@@ -7,14 +7,14 @@ use std::{
 
 use dataset::input::Dataset;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use python::literals::strings::json_ascii;
-use records::{Example, Sample};
+use records::Sample;
 use runtime::error::Failure;
 use runtime::random::Random;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{
-    evenly_spaced, item::Item, reference::ReferenceOutcomes, runner::ProgramRunner, similarity::SimilarityIndex,
+    evenly_spaced, item::Item, published_row::published_row, reference::ReferenceOutcomes, runner::ProgramRunner,
+    similarity::SimilarityIndex,
 };
 
 /// How many suitable samples are compared with all others, for each item that is wanted. Many of them resemble others.
@@ -30,9 +30,12 @@ pub struct TestSet {
     pub is_from_validation: bool,
 }
 
-/// Chooses up to `items` samples from a dataset: from its validation split if it has one, and then only those without a
-/// twin in the training split. Each has at least `held_out` distinct inputs that the prompt does not show. Reads the samples several times, because they may need more
-/// memory than there is. With a `runner`, only samples that reproduce their outputs are chosen.
+/// Chooses up to `items` samples from a dataset. Each has at least `held_out` distinct inputs that its prompt does not show.
+///
+/// If the dataset has a validation split, the samples come from there, and none has a *twin* in the training split: a
+/// function with the same behaviour. With a `runner`, only samples that reproduce their outputs are chosen.
+///
+/// The dataset is read several times, because it may not fit into memory.
 pub async fn make_test(
     from: &Path,
     items: usize,
@@ -42,78 +45,148 @@ pub async fn make_test(
 ) -> Result<TestSet, Failure> {
     let mut dataset = Dataset::open(from)?;
     let is_from_validation = dataset.files.iter().any(|file| file.is_for_validation);
-    if let Some(folder) = dataset.folder.as_deref().filter(|_| is_from_validation && !dataset.is_whole_folder) {
+    if is_from_validation
+        && !dataset.is_whole_folder
+        && let Some(folder) = dataset.folder.as_deref()
+    {
+        // The user has named only the validation split, but candidates are compared with the training split too.
         let training = Dataset::open(folder)?.files.into_iter().filter(|file| !file.is_for_validation);
         dataset.files.splice(0..0, training);
     }
-    let is_reference = dataset.identity.settings().get("profile").is_some_and(|profile| profile == "reference");
-    let mut nameless = 0;
-    let (mut samples, mut has_examples, mut episodes_only) = (0, false, 0);
-    // The suitable samples with the smallest random numbers, each with its position among the functions.
-    let mut candidates: BTreeMap<(usize, usize), Sample> = BTreeMap::new();
-    for (position, sample) in functions(&dataset, |sample, is_for_validation| {
-        samples += usize::from(is_for_validation == is_from_validation);
-        has_examples |= !sample.examples.is_empty();
+
+    let candidates = draw_candidates(&dataset, is_from_validation, items, held_out, seed)?;
+    candidates.report(from)?;
+
+    let mut unique = without_similar(&candidates.by_draw, &dataset, is_from_validation)?;
+    unique.sort_by_key(|(_, sample)| sample.code.lines().count());
+    if let Some(runner) = runner {
+        drop_unstable(&mut unique, items, runner).await?;
+    }
+
+    let mut chosen = evenly_spaced(unique, items);
+    chosen.sort_by_key(|(position, _)| *position);
+    Ok(TestSet {
+        rows: chosen.into_iter().map(|(_, sample)| published_row(sample)).collect(),
+        samples: candidates.samples,
+        is_from_validation,
     })
-    .enumerate()
-    {
+}
+
+/// The place of a candidate in the random order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CandidateDraw {
+    random_number: usize,
+    /// The position of the sample among all that [`functions`] gives.
+    position: usize,
+}
+
+/// The result of the first pass over the dataset.
+#[derive(Default)]
+struct TestCandidates {
+    /// The suitable samples that have drawn the smallest random numbers.
+    by_draw: BTreeMap<CandidateDraw, Sample>,
+    /// The number of samples in the split from which the test set is chosen.
+    samples: usize,
+    /// Whether any sample has examples.
+    has_examples: bool,
+    /// The number of samples whose prompts lack the names by which a test calls the answer.
+    nameless: usize,
+    /// The number of samples that are fit only for episodes.
+    episodes_only: usize,
+}
+
+impl TestCandidates {
+    /// Fails if no sample has examples. Otherwise tells the user which samples were left out.
+    fn report(&self, from: &Path) -> Result<(), Failure> {
+        let Self { has_examples, nameless, episodes_only, .. } = *self;
+        if !has_examples {
+            let message = "holds no samples with examples: it needs the columns `examples`, `shown`, `code` and `function_name`, which --format parquet and jsonl have";
+            return Err(Failure::Usage(format!("--from {} {message}", from.display())));
+        }
+
+        if nameless > 0 {
+            runtime::print_note!(
+                "{nameless} samples are left out, because their prompts do not name the function or its parameters"
+            );
+        }
+        if episodes_only > 0 {
+            runtime::print_note!("{episodes_only} samples are left out, because they are fit only for episodes");
+        }
+        Ok(())
+    }
+}
+
+/// Draws a random selection of the samples that could be test items.
+fn draw_candidates(
+    dataset: &Dataset,
+    is_from_validation: bool,
+    items: usize,
+    held_out: usize,
+    seed: u64,
+) -> Result<TestCandidates, Failure> {
+    let is_reference = dataset.identity.settings().get("profile").is_some_and(|profile| profile == "reference");
+    let mut found = TestCandidates::default();
+    let count_sample = |sample: &Sample, is_for_validation: bool| {
+        found.samples += usize::from(is_for_validation == is_from_validation);
+        found.has_examples |= !sample.examples.is_empty();
+    };
+
+    for (position, sample) in functions(dataset, count_sample).enumerate() {
         let (sample, is_for_validation) = sample?;
         let lacks_names = is_reference && !shows_names(&sample);
-        nameless += usize::from(lacks_names);
+        found.nameless += usize::from(lacks_names);
+        found.episodes_only += usize::from(sample.traits.episodes_only);
+
         // The published form has only keyword arguments.
         let is_variadic = python::Variadic::of(&sample.code, &sample.function_name).is_some();
         let is_fair = !lacks_names && !sample.shown.is_empty() && !sample.traits.episodes_only && !is_variadic;
-        episodes_only += usize::from(sample.traits.episodes_only);
         if is_for_validation == is_from_validation && is_fair && count_held_out(&sample) >= held_out {
-            candidates.insert((Random::new(seed, &sample.id).below(usize::MAX), position), sample);
-            if candidates.len() > items.saturating_mul(CANDIDATES_PER_ITEM) {
-                candidates.pop_last();
+            let random_number = Random::new(seed, &sample.id).below(usize::MAX);
+            found.by_draw.insert(CandidateDraw { random_number, position }, sample);
+            if found.by_draw.len() > items.saturating_mul(CANDIDATES_PER_ITEM) {
+                found.by_draw.pop_last();
             }
         }
     }
-    if !has_examples {
-        let message = "holds no samples with examples: it needs the columns `examples`, `shown`, `code` and `function_name`, which --format parquet and jsonl have";
-        return Err(Failure::Usage(format!("--from {} {message}", from.display())));
-    }
-    if nameless > 0 {
-        runtime::print_note!(
-            "{nameless} samples are left out, because their prompts do not name the function or its parameters"
-        );
-    }
-    if episodes_only > 0 {
-        runtime::print_note!("{episodes_only} samples are left out, because they are fit only for episodes");
-    }
-    let few = Vec::from_iter(candidates.iter().map(|((_, position), sample)| (*position, switched_function(sample))));
+    Ok(found)
+}
+
+/// Returns the candidates that have neither similar code in the dataset nor a twin, each with its position.
+fn without_similar<'a>(
+    candidates: &'a BTreeMap<CandidateDraw, Sample>,
+    dataset: &Dataset,
+    is_from_validation: bool,
+) -> Result<Vec<(usize, &'a Sample)>, Failure> {
     let mut similarity = SimilarityIndex::new(candidates.values());
-    let mut without_twin: HashSet<&str> = candidates.values().map(|it| it.traits.behaviour.as_str()).collect();
-    for sample in functions(&dataset, |_, _| {}) {
+    let mut without_twin: HashSet<&str> = candidates.values().map(|sample| sample.traits.behaviour.as_str()).collect();
+    for sample in functions(dataset, |_, _| {}) {
         let (sample, is_for_validation) = sample?;
         similarity.count(&sample);
         if is_from_validation && !is_for_validation && !sample.traits.behaviour.is_empty() {
             without_twin.remove(sample.traits.behaviour.as_str());
         }
     }
-    for (position, sample) in functions(&dataset, |_, _| {}).enumerate() {
+
+    let candidates: Vec<(usize, &Sample)> = candidates.iter().map(|(draw, sample)| (draw.position, sample)).collect();
+    for (position, sample) in functions(dataset, |_, _| {}).enumerate() {
         let (sample, is_for_validation) = sample?;
         // Within a split, the variants of one function do not rule each other out.
-        let function = switched_function(&sample).filter(|_| is_for_validation == is_from_validation);
-        similarity.compare(&sample, |at| few[at].0 == position || function.is_some() && few[at].1 == function);
+        let varied_function = if is_for_validation == is_from_validation { switched_function(&sample) } else { None };
+        let is_itself = |index: usize| {
+            let (candidate_position, candidate) = candidates[index];
+            let is_other_variant = varied_function.is_some() && switched_function(candidate) == varied_function;
+            candidate_position == position || is_other_variant
+        };
+        similarity.compare(&sample, is_itself);
     }
-    let unique = candidates.iter().enumerate().filter(|(at, (_, sample))| {
-        !similarity.has_similar(*at, sample) && without_twin.contains(sample.traits.behaviour.as_str())
-    });
-    let mut unique: Vec<(usize, &Sample)> = unique.map(|(_, ((_, position), sample))| (*position, sample)).collect();
-    unique.sort_by_key(|(_, sample)| sample.code.lines().count());
-    if let Some(runner) = runner {
-        drop_unstable(&mut unique, items, runner).await?;
+
+    let mut unique = Vec::new();
+    for (index, (position, sample)) in candidates.into_iter().enumerate() {
+        if !similarity.has_similar(index, sample) && without_twin.contains(sample.traits.behaviour.as_str()) {
+            unique.push((position, sample));
+        }
     }
-    let mut chosen = evenly_spaced(unique, items);
-    chosen.sort_by_key(|(position, _)| *position);
-    Ok(TestSet {
-        rows: chosen.into_iter().map(|(_, sample)| published_row(sample)).collect(),
-        samples,
-        is_from_validation,
-    })
+    Ok(unique)
 }
 
 /// Runs the candidates that would be chosen and removes those that fail, until all that would be chosen have passed.
@@ -129,6 +202,7 @@ async fn drop_unstable(
         if unchecked.is_empty() {
             return Ok(());
         }
+
         let checks = unchecked.into_iter().map(async |(position, sample)| {
             let item: Item = serde_json::from_value(published_row(sample)).map_err(anyhow::Error::from)?;
             let reference = ReferenceOutcomes::compute(&item, runner, 0.0).await?;
@@ -138,12 +212,13 @@ async fn drop_unstable(
             }
             Ok::<_, Failure>((position, has_passed))
         });
+
         is_stable.extend(stream::iter(checks).buffer_unordered(runner.concurrency(1)).try_collect::<Vec<_>>().await?);
         candidates.retain(|(position, _)| is_stable.get(position) != Some(&false));
     }
 }
 
-/// The id of the function, if the sample is one of its variants.
+/// Returns the id of the function if the sample is a *variant*: that function with some of its rules switched on.
 fn switched_function(sample: &Sample) -> Option<&str> {
     sample.traits.switches.as_ref().map(|_| sample.function_id())
 }
@@ -155,6 +230,7 @@ fn functions<'a>(
     mut see: impl FnMut(&Sample, bool) + 'a,
 ) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + 'a {
     let mut seen = HashSet::new();
+    // An error passes through. Of the inductions, only the first with each key does.
     dataset.samples().filter(move |sample| {
         let Ok((sample, is_for_validation)) = sample else { return true };
         see(sample, *is_for_validation);
@@ -162,7 +238,10 @@ fn functions<'a>(
             Some(function) => format!("{function}\0{:?}", sample.traits.rules),
             None => format!("{}\0{}", sample.function_name, sample.code),
         };
-        sample.task == "induction" && seen.insert(blake3::hash(key.as_bytes()))
+        if sample.task != "induction" {
+            return false;
+        }
+        seen.insert(blake3::hash(key.as_bytes()))
     })
 }
 
@@ -181,55 +260,4 @@ fn count_held_out(sample: &Sample) -> usize {
     };
     let inputs: HashSet<&str> = sample.examples.iter().map(|example| example.input.as_str()).collect();
     inputs.into_iter().filter(|input| !is_shown(input)).count()
-}
-
-fn published_row(sample: &Sample) -> Value {
-    let block = python::examples_code(sample.examples.iter().map(|example| format!("dict({})", example.input)));
-    let block = block.trim_end();
-    let entries = python::entries(block).unwrap_or_default();
-    let as_dict = |entry: &Option<records::Call>| json_ascii(&python::dict_of(entry.as_deref().unwrap_or_default()));
-    let mut row = json!({
-        "id": sample.id,
-        "prompt": sample.prompt,
-        "func_name": sample.function_name,
-        "example_str": block,
-        "example_inputs": entries.iter().map(as_dict).collect::<Vec<_>>(),
-        "parsed_inputs": entries,
-        "example_outputs": sample.examples.iter().map(|example| published_output(example, &sample.code)).collect::<Vec<_>>(),
-        "choosed_example_idx": sample.shown, // spelt as published
-        "code": sample.code,
-        "exec_code": sample.code,
-        "exec_status": true,
-        "output": format!("The function is:\n\n```python\n{}\n```", sample.code),
-    });
-    if !sample.given.is_empty() {
-        row["given"] = json!(sample.given);
-    }
-    if !sample.traits.behaviour.is_empty() {
-        row["behaviour"] = json!(sample.traits.behaviour);
-    }
-    if let Some(family) = &sample.traits.family {
-        row["family"] = json!(family);
-    }
-    if let Some(original) = &sample.traits.original_code {
-        row["original_code"] = json!(original);
-    }
-    row
-}
-
-/// What an example returned or raised, as the published script prints it.
-fn published_output(example: &Example, code: &str) -> Value {
-    if let Some(repr) = &example.output {
-        return json!({ "return": json_ascii(repr) });
-    }
-    let error = example.error.as_deref().unwrap_or_default();
-    let (class, message) = error.split_once(": ").unwrap_or((error, ""));
-    // The published script contains the program, so the program's own classes belong to `__main__` there.
-    let class = if defines_class(code, class) { format!("__main__.{class}") } else { class.to_owned() };
-    json!({ "error": format!("<|EXCEPTION|> {}", json_ascii(&format!("<class '{class}'>: {message}"))) })
-}
-
-fn defines_class(code: &str, name: &str) -> bool {
-    let mut definitions = code.lines().filter_map(|line| line.trim_start().strip_prefix("class "));
-    definitions.any(|definition| definition.split(['(', ':']).next().is_some_and(|defined| defined.trim() == name))
 }

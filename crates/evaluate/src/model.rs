@@ -23,7 +23,7 @@ pub struct Model {
     pub model: store::Model,
     /// Words the questions.
     pub template: QuestionTemplate,
-    /// All that its answers depend on.
+    /// All settings that the model's answers depend on.
     pub identity: Value,
     /// The highest number of requests that its servers get at once.
     pub max_in_flight: usize,
@@ -51,7 +51,7 @@ impl Model {
         })
     }
 
-    /// The first message about a sample.
+    /// Returns the first message that the model gets about a sample.
     pub fn question(&self, sample: &Sample) -> Result<String, Failure> {
         self.template.render(&sample.prompt, &sample.function_name)
     }
@@ -61,12 +61,15 @@ impl Model {
         Ok(self.model.request(&self.question(sample)?, &attempt_key(&sample.id, attempt)))
     }
 
-    /// The inner error says why the server has given no answer to this request.
+    /// Returns the stored answer to a request, or asks the server. The inner error says why there is no answer.
     pub async fn ask(&self, request: &Request, store: &AnswerStore) -> Result<Result<Answer, Outcome>, Failure> {
         self.model.ask(request, &request.hash().to_string(), store).await.map(answered)
     }
 
-    /// The same for a turn of a conversation. Some servers refuse it without the thoughts of the earlier turns, and others with them.
+    /// Like [`Self::ask`], for a turn of a conversation.
+    ///
+    /// Some servers refuse a conversation without the model's thoughts of the earlier turns, and others refuse it with
+    /// them. So `plain` is tried first. Once only `with_thoughts` has worked, all later turns use that form.
     pub async fn ask_in_conversation(
         &self,
         plain: &Request,
@@ -85,12 +88,14 @@ impl Model {
         }
 
         let answer = ask(with_thoughts).await?;
-        self.wants_thoughts.update(|is_known| is_known || answer.is_ok());
+        if answer.is_ok() {
+            self.wants_thoughts.set(true);
+        }
         Ok(answer)
     }
 }
 
-/// What the seed of a request is made from.
+/// Returns the key of one attempt at a task. The seed of its request is derived from this key.
 pub fn attempt_key(id: &str, attempt: impl std::fmt::Display) -> String {
     format!("{id}/{attempt}")
 }

@@ -1,5 +1,7 @@
-//! Asks the true function of a sample for the results of fresh inputs. These come from its generator. Without one, or if
-//! that gives too few, they are changed copies of the examples.
+//! Makes *fresh calls*: inputs that are not among a sample's examples, with the results of its true function.
+//!
+//! The inputs come from the sample's generator. If there is none, or if it gives too few, they are changed copies of the
+//! examples.
 
 use std::collections::HashSet;
 
@@ -18,7 +20,8 @@ use crate::runner::ProgramRunner;
 /// A generator is asked for so many calls at once.
 const DRAWS: u64 = 300;
 
-/// Gives an input that cannot be built, such as the 30th of February, an argument that the function refuses.
+/// Python code that builds one input. If that fails, as for the 30th of February, it gives an argument that the function
+/// refuses instead, so that the other inputs still run.
 const BUILD_EACH: &str = "def _built(build):
     try:
         return build()
@@ -29,7 +32,7 @@ const BUILD_EACH: &str = "def _built(build):
 /// Fresh calls with their results.
 #[derive(Debug, Default)]
 pub struct FreshCalls {
-    /// None is among the examples. Of each origin, the smallest come first.
+    /// The calls, none of which is among the examples. Among the calls of one origin, the smallest come first.
     pub calls: Vec<Example>,
     /// Why the generator has made no call at all.
     pub broken_generator: Option<String>,
@@ -43,7 +46,7 @@ pub async fn fresh_calls(runner: &ProgramRunner, sample: &Sample, seed: u32) -> 
     fresh_calls_within(runner, sample, seed, None).await
 }
 
-/// The same. The executor `budget` first drops the calls that take too many steps.
+/// Like [`fresh_calls`], but the executor `budget` first drops the calls that take too many steps.
 ///
 /// # Errors
 /// The same as for [`fresh_calls`].
@@ -53,9 +56,11 @@ pub async fn fresh_calls_within(
     seed: u32,
     budget: Option<&Executor>,
 ) -> Result<Option<FreshCalls>, Failure> {
-    let (mut known, mut fresh) = (KnownCalls::of(sample), FreshCalls::default());
+    let mut known = KnownCalls::of(sample);
+    let mut fresh = FreshCalls::default();
+
     if let Some(generator) = &sample.traits.generator {
-        // The review has taken its calls from the seeds below these.
+        // The review has used the generator's seeds below `DRAWS`, so these start above them.
         let first = (u64::from(seed) + 1) * DRAWS;
         let Some(draws) = runner.draw(&sample.code, generator, first..first + DRAWS, false).await? else {
             return Ok(None);
@@ -64,15 +69,12 @@ pub async fn fresh_calls_within(
         if draws.iter().all(Result::is_err) {
             fresh.broken_generator = draws.first().and_then(|draw| draw.clone().err());
         }
-        let mut calls: Vec<Call> = draws.into_iter().flatten().collect();
-        if let Some(variadic) = python::Variadic::of(&sample.code, &sample.function_name) {
-            calls.iter_mut().for_each(|call| variadic.spread(call));
-        }
-        calls.retain(|call| known.types.mismatch(call).is_none() && known.is_new(call));
-        calls.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
+
+        let calls = known.usable_draws(sample, draws.into_iter().flatten().collect());
         let Some(generated) = results(runner, sample, calls, Origin::Generator, budget).await? else { return Ok(None) };
         fresh.calls = generated;
     }
+
     if fresh.calls.len() < MIN_COMPARED {
         let copies = known.changed_copies(sample, seed);
         let Some(changed) = results(runner, sample, copies, Origin::Search, budget).await? else { return Ok(None) };
@@ -86,38 +88,68 @@ pub fn may_have_fresh_calls(sample: &Sample) -> bool {
     sample.traits.generator.is_some() || KnownCalls::of(sample).changed_copies(sample, 0).len() >= MIN_COMPARED
 }
 
-/// The calls of a sample, and the fresh ones so far.
+/// The calls of a sample's examples, and the fresh calls that have been made so far.
 struct KnownCalls {
+    /// The types that the function's arguments may have.
     types: Types,
-    /// Their arguments are sorted by name.
+    /// The arguments of each call are sorted by name.
     calls: HashSet<Call>,
 }
 
 impl KnownCalls {
     fn of(sample: &Sample) -> Self {
-        let calls = sample.examples.iter().filter_map(|it| Arguments::parse(&it.input));
-        let calls: Vec<Call> = calls.map(|arguments| arguments.without_brackets()).collect();
+        let parsed = sample.examples.iter().filter_map(|example| Arguments::parse(&example.input));
+        let calls: Vec<Call> = parsed.map(|arguments| arguments.without_brackets()).collect();
+
         let mut known = Self { types: Types::new(&sample.code, &sample.function_name, &calls), calls: HashSet::new() };
-        calls.iter().for_each(|call| _ = known.is_new(call));
+        for call in &calls {
+            known.insert(call);
+        }
         known
     }
 
-    fn is_new(&mut self, call: &Call) -> bool {
+    /// Remembers a call, and returns whether it is new.
+    fn insert(&mut self, call: &Call) -> bool {
         let mut call = call.clone();
         call.sort_unstable();
         self.calls.insert(call)
     }
 
+    /// Remembers the calls, and returns those that are new.
+    fn keep_new(&mut self, calls: Vec<Call>) -> Vec<Call> {
+        let mut new_calls = Vec::with_capacity(calls.len());
+        for call in calls {
+            if self.insert(&call) {
+                new_calls.push(call);
+            }
+        }
+        new_calls
+    }
+
+    /// Returns the calls of a generator that are new and have the right types, the shortest first.
+    fn usable_draws(&mut self, sample: &Sample, mut calls: Vec<Call>) -> Vec<Call> {
+        if let Some(variadic) = python::Variadic::of(&sample.code, &sample.function_name) {
+            calls.iter_mut().for_each(|call| variadic.spread(call));
+        }
+        calls.retain(|call| self.types.mismatch(call).is_none());
+
+        let mut calls = self.keep_new(calls);
+        calls.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
+        calls
+    }
+
+    /// Makes new calls by changing the examples.
     fn changed_copies(&mut self, sample: &Sample, seed: u32) -> Vec<Call> {
         let Some(function) = function_of(sample) else { return Vec::new() };
         let mut calls = changed_copies(&function, &code_of(&sample.examples), seed);
         // An argument may have a type that only its annotation names, but none of its parts may.
-        calls.retain(|call| !self.types.has_new_part(call) && self.is_new(call));
-        calls
+        calls.retain(|call| !self.types.has_new_part(call));
+        self.keep_new(calls)
     }
 }
 
 /// Calls the true function. Leaves out inputs that are outside its domain, or on which it is slow.
+/// Returns `None` if the sandboxes fail on this sample.
 async fn results(
     runner: &ProgramRunner,
     sample: &Sample,
@@ -132,39 +164,51 @@ async fn results(
             Err(outage) => return Err(Failure::Unavailable(outage.to_string())),
         };
     }
-    let (mut calls, mut examples) = (&calls[..], Vec::new());
-    // A call that hits a limit ends its process.
+
+    let mut remaining = &calls[..];
+    let mut examples = Vec::new();
+    // A call that hits a limit ends its process, so the calls after it run in a new one.
     for _ in 0..MAX_PROCESSES {
-        if calls.is_empty() {
+        if remaining.is_empty() {
             break;
         }
-        let mut list = examples_code(calls.iter().map(|call| dict_of(call)));
-        if marshalled_examples(&list).is_none() {
-            let entries = calls.iter().map(|call| format!("_built(lambda: {})", dict_of(call)));
-            list = format!("{BUILD_EACH}{}", examples_code(entries));
-        }
-        let run = runner
-            .run_tests(&sample.function_name, &sample.code, &list, trial_limit(&sample.code).as_millis() as u64)
-            .await?;
+
+        let inputs = inputs_code(remaining);
+        let cpu_limit_ms = trial_limit(&sample.code).as_millis() as u64;
+        let run = runner.run_tests(&sample.function_name, &sample.code, &inputs, cpu_limit_ms).await?;
         if run.is_void {
             return Ok(None);
         }
-        examples.extend(run.calls.iter().zip(calls).filter_map(|(ran, call)| example(call, &ran.outcome, origin)));
-        calls = calls.get(run.calls.len().max(1)..).unwrap_or_default();
+
+        examples.extend(run.calls.iter().zip(remaining).filter_map(|(ran, call)| example(call, &ran.outcome, origin)));
+        let finished = run.calls.len().max(1);
+        remaining = remaining.get(finished..).unwrap_or_default();
     }
     Ok(Some(examples))
 }
 
-/// Code that builds the list `examples`.
+/// Returns code that builds the list `examples` from calls. Inputs that are not plain data are built one by one.
+fn inputs_code(calls: &[Call]) -> String {
+    let plain = examples_code(calls.iter().map(|call| dict_of(call)));
+    if marshalled_examples(&plain).is_some() {
+        return plain;
+    }
+
+    let entries = calls.iter().map(|call| format!("_built(lambda: {})", dict_of(call)));
+    format!("{BUILD_EACH}{}", examples_code(entries))
+}
+
+/// Returns Python code that builds the list `examples` from the inputs of these examples.
 pub fn code_of<'a>(examples: impl IntoIterator<Item = &'a Example>) -> String {
-    examples_code(examples.into_iter().filter_map(|it| Some(Arguments::parse(&it.input)?.entry())))
+    examples_code(examples.into_iter().filter_map(|example| Some(Arguments::parse(&example.input)?.entry())))
 }
 
 /// Splits the program of a sample into the function and its context.
 pub fn function_of(sample: &Sample) -> Option<Function> {
     let definitions = with_module(&sample.code, |module| module.definitions()).ok()?;
-    let definition = definitions.into_iter().rfind(|it| it.name == sample.function_name)?;
+    let definition = definitions.into_iter().rfind(|definition| definition.name == sample.function_name)?;
     let (context, code) = sample.code.split_at(sample.code.rfind(definition.code.trim_end())?);
+
     Some(Function {
         id: sample.function_id().to_owned(),
         name: definition.name,

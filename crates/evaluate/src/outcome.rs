@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 pub enum Outcome {
     /// The answer passes all tests.
     Right,
-    /// It fails one.
+    /// The answer fails a test.
     Wrong,
-    /// The token limit has ended it. That counts as a failure.
+    /// The token limit has ended the answer. This counts as a failure.
     CutOff,
     /// The request has failed, or the file has no such answer.
     Unanswered,
@@ -22,7 +22,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Each with its name in a sentence.
+    /// All outcomes, each with the words that name it in a summary.
     pub const ALL: [(Self, &str); 6] = [
         (Self::Right, "right"),
         (Self::Wrong, "wrong"),
@@ -32,16 +32,18 @@ impl Outcome {
         (Self::NotScoreable, "not scoreable"),
     ];
 
-    /// That of an answer which has been judged.
+    /// Returns the outcome of an answer that has been judged.
     pub fn of(is_cut_off: bool, passes: bool) -> Self {
-        match (is_cut_off, passes) {
-            (true, _) => Self::CutOff,
-            (false, true) => Self::Right,
-            (false, false) => Self::Wrong,
+        if is_cut_off {
+            Self::CutOff
+        } else if passes {
+            Self::Right
+        } else {
+            Self::Wrong
         }
     }
 
-    /// `None` if the attempt says nothing about the model.
+    /// Whether the answer is right. Returns `None` if the attempt says nothing about the model.
     pub fn is_right(self) -> Option<bool> {
         match self {
             Self::Right => Some(true),
@@ -51,7 +53,8 @@ impl Outcome {
     }
 }
 
-/// The answer of the model, or why there is none. A filter of the provider says nothing about the model.
+/// Returns the model's answer, or the outcome that says why there is none. An answer that the provider has filtered
+/// counts as unanswered, because it says nothing about the model.
 pub fn answered(reply: Option<Answer>) -> Result<Answer, Outcome> {
     match reply {
         Some(answer) if answer.is_refused => Err(Outcome::Refused),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use dataset::output::episodes::episode_row;
-use llm::{Answer, store::AnswerStore};
+use llm::{Answer, Request, store::AnswerStore};
 use records::Sample;
 use runtime::error::Failure;
 use serde_json::{Value, json};
@@ -17,15 +17,15 @@ use crate::{
     model::Model,
 };
 
-/// An episode ends after so many tool calls that cannot be read, or after so many beyond its budget.
+/// An episode ends after this many tool calls that cannot be read, or after this many beyond its budget.
 const MAX_MISTAKES: u32 = 3;
 
-/// The episodes of one row.
+/// A row that is ready to be played, any number of times.
 pub struct Game<'a> {
     referee: Referee<'a>,
     pub(crate) sample: &'a Sample,
     row: Arc<Row>,
-    /// In the form of OpenAI's chat API.
+    /// The tools that the model may use, in the form of OpenAI's chat API.
     pub tools: Vec<Value>,
 }
 
@@ -36,8 +36,45 @@ struct Mistakes {
     beyond_budget: u32,
 }
 
+/// The conversation of an episode so far, in the three forms that are needed.
+struct PlayedTurns {
+    /// The next request, without the model's thoughts.
+    request: Request,
+    /// The same request with them, for servers that insist on that.
+    with_thoughts: Request,
+    /// The transcript, in the form that chat templates take.
+    messages: Vec<Value>,
+}
+
+impl PlayedTurns {
+    /// Adds a turn in which the model calls tools.
+    fn add_calls(&mut self, answer: &Answer, calls: &[ToolCall]) {
+        let mut message = assistant_message(answer);
+        message["tool_calls"] = calls.iter().map(ToolCall::for_template).collect();
+        self.messages.push(message);
+
+        let sent = Vec::from_iter(calls.iter().map(ToolCall::for_server));
+        let mut turn = json!({ "role": "assistant", "content": answer.without_reasoning(), "tool_calls": sent });
+        self.request.add_message(turn.clone());
+        turn["reasoning_content"] = answer.reasoning.as_str().into();
+        self.with_thoughts.add_message(turn);
+    }
+
+    /// Adds what a tool has returned.
+    fn add_result(&mut self, call: &ToolCall, content: &str) {
+        let result = json!({ "role": "tool", "tool_call_id": call.sent["id"], "content": content });
+        self.request.add_message(result.clone());
+        self.with_thoughts.add_message(result);
+        self.messages.push(json!({ "role": "tool", "name": call.name, "content": content }));
+    }
+}
+
+fn assistant_message(answer: &Answer) -> Value {
+    json!({ "role": "assistant", "content": answer.with_reasoning() })
+}
+
 impl<'a> Game<'a> {
-    /// The inner error says why nobody could win.
+    /// Checks the row of a sample and runs its function. The inner error says why no model could win its episodes.
     pub async fn prepare(referee: Referee<'a>, sample: &'a Sample) -> Result<Result<Self, String>, Failure> {
         let mut row = match Row::read(episode_row(sample)) {
             Ok(row) => row,
@@ -55,45 +92,43 @@ impl<'a> Game<'a> {
 
     /// Plays one episode. Each turn is stored, so a second process repeats it without the model.
     pub async fn play(&self, model: &Model, attempt: u32, store: &AnswerStore) -> Result<Attempt, Failure> {
-        let (mut episode, mut mistakes) = (Episode::numbered(Arc::clone(&self.row), attempt), Mistakes::default());
-        let mut request = model.request(self.sample, &format!("episode/{attempt}"))?;
-        request.set_tools(&self.tools);
-        let mut with_thoughts = request.clone();
-        let mut messages = vec![json!({ "role": "user", "content": model.question(self.sample)?.trim_end() })];
+        let mut episode = Episode::numbered(Arc::clone(&self.row), attempt);
+        let mut mistakes = Mistakes::default();
+        let mut turns = self.first_turn(model, attempt)?;
+
         loop {
-            let answer = match model.ask_in_conversation(&request, &with_thoughts, store).await? {
+            let answer = match model.ask_in_conversation(&turns.request, &turns.with_thoughts, store).await? {
                 Ok(answer) => answer,
                 Err(outcome) => return Ok(Err(outcome)),
             };
-            let mut said = json!({ "role": "assistant", "content": answer.with_reasoning() });
             if answer.is_unfinished() || answer.tool_calls.is_empty() {
-                messages.push(said);
+                turns.messages.push(assistant_message(&answer));
                 let ending = Ending::of(&answer);
                 let has_mistakes = mistakes.garbled + mistakes.beyond_budget > 0;
-                return Ok(Ok(Judged { has_mistakes, ..self.end(episode, ending, answer, messages).await? }));
+                let judged = self.end(episode, ending, answer, turns.messages).await?;
+                return Ok(Ok(Judged { has_mistakes, ..judged }));
             }
+
             let calls = Vec::from_iter(answer.tool_calls.iter().map(ToolCall::read));
-            said["tool_calls"] = calls.iter().map(ToolCall::for_template).collect();
-            messages.push(said);
-            let sent = Vec::from_iter(calls.iter().map(ToolCall::for_server));
-            let mut turn = json!({ "role": "assistant", "content": answer.without_reasoning(), "tool_calls": sent });
-            request.add_message(turn.clone());
-            turn["reasoning_content"] = answer.reasoning.as_str().into();
-            with_thoughts.add_message(turn);
+            turns.add_calls(&answer, &calls);
             for call in calls {
                 let content = self.use_tool(&mut episode, &call, &mut mistakes).await?.to_string();
-                let result = json!({ "role": "tool", "tool_call_id": call.sent["id"], "content": content });
-                request.add_message(result.clone());
-                with_thoughts.add_message(result);
-                messages.push(json!({ "role": "tool", "name": call.name, "content": content }));
+                turns.add_result(&call, &content);
                 if let Some(ending) = mistakes.ending() {
-                    return self.end(episode, ending, answer, messages).await.map(Ok);
+                    return self.end(episode, ending, answer, turns.messages).await.map(Ok);
                 }
             }
         }
     }
 
-    /// Returns what the model reads.
+    fn first_turn(&self, model: &Model, attempt: u32) -> Result<PlayedTurns, Failure> {
+        let mut request = model.request(self.sample, &format!("episode/{attempt}"))?;
+        request.set_tools(&self.tools);
+        let question = json!({ "role": "user", "content": model.question(self.sample)?.trim_end() });
+        Ok(PlayedTurns { with_thoughts: request.clone(), request, messages: vec![question] })
+    }
+
+    /// Carries out a tool call, and counts it if it is a mistake. Returns the response that the model reads.
     async fn use_tool(
         &self,
         episode: &mut Episode,
@@ -115,6 +150,7 @@ impl<'a> Game<'a> {
         Ok(response)
     }
 
+    /// Ends an episode and judges its last answer.
     async fn end(
         &self,
         mut episode: Episode,
@@ -135,17 +171,23 @@ impl<'a> Game<'a> {
 }
 
 impl Mistakes {
+    /// Returns the ending of the episode if it has had too many mistakes of one kind.
     fn ending(&self) -> Option<Ending> {
-        let ending = if self.garbled >= MAX_MISTAKES { Ending::GarbledCalls } else { Ending::TooManyCalls };
-        (self.garbled.max(self.beyond_budget) >= MAX_MISTAKES).then_some(ending)
+        if self.garbled >= MAX_MISTAKES {
+            Some(Ending::GarbledCalls)
+        } else if self.beyond_budget >= MAX_MISTAKES {
+            Some(Ending::TooManyCalls)
+        } else {
+            None
+        }
     }
 }
 
 struct ToolCall {
-    /// As the server has sent it. Some providers need their own fields back.
+    /// The call as the server has sent it. Some providers need their own fields back.
     sent: Value,
     name: String,
-    /// `None` if they are no JSON object.
+    /// The arguments, or `None` if they are no JSON object.
     arguments: Option<Value>,
 }
 
@@ -161,7 +203,8 @@ impl ToolCall {
         Self { sent, name, arguments: arguments.filter(Value::is_object) }
     }
 
-    /// Servers parse the arguments of earlier turns, and would refuse garbled ones.
+    /// Returns the call for the next request. Garbled arguments become an empty object, because servers parse the arguments
+    /// of earlier turns and would refuse them.
     fn for_server(&self) -> Value {
         let mut call = self.sent.clone();
         call["type"] = "function".into();
@@ -169,6 +212,7 @@ impl ToolCall {
         call
     }
 
+    /// Returns the call in the form that chat templates take.
     fn for_template(&self) -> Value {
         json!({ "type": "function", "function": { "name": self.name, "arguments": self.arguments_or_none() } })
     }

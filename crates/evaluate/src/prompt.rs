@@ -37,21 +37,14 @@ pub struct QuestionTemplate {
 impl QuestionTemplate {
     /// Loads `NAME.jinja` from `folder` if it is there, and otherwise the built-in template of this name.
     pub fn load(name: &str, folder: Option<&Path>) -> Result<Self, Failure> {
-        let file = folder.map(|folder| folder.join(format!("{name}.jinja"))).filter(|file| file.exists());
-        let text = match (file, BUILT_IN.iter().find(|(known, _)| *known == name)) {
-            (Some(file), _) => {
-                std::fs::read_to_string(&file).map_err(|error| invalid(name, format!("{}: {error}", file.display())))?
-            }
-            (None, Some((_, text))) => (*text).to_owned(),
-            (None, None) => {
-                return Err(invalid(name, "choose `code-block`, `evaluate`, `plain`, or a template in --prompts-dir"));
-            }
-        };
+        let text = template_text(name, folder)?;
         let hash = blake3::hash(text.as_bytes()).to_string();
+
         let mut environment = Environment::new();
         environment.set_auto_escape_callback(|_| AutoEscape::None);
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
         environment.add_template_owned(name.to_owned(), text).map_err(|error| invalid(name, error))?;
+
         let template = Self { name: name.to_owned(), environment, hash };
         if !template.render("<&the prompt>", "f")?.contains("<&the prompt>") {
             return Err(invalid(name, "the template must contain {{ prompt }}"));
@@ -61,8 +54,25 @@ impl QuestionTemplate {
 
     /// The question about an item.
     pub fn render(&self, prompt: &str, func_name: &str) -> Result<String, Failure> {
-        let template = self.environment.get_template(&self.name);
-        template.and_then(|it| it.render(context! { prompt, func_name })).map_err(|error| invalid(&self.name, error))
+        self.environment
+            .get_template(&self.name)
+            .and_then(|template| template.render(context! { prompt, func_name }))
+            .map_err(|error| invalid(&self.name, error))
+    }
+}
+
+fn template_text(name: &str, folder: Option<&Path>) -> Result<String, Failure> {
+    if let Some(folder) = folder {
+        let file = folder.join(format!("{name}.jinja"));
+        if file.exists() {
+            return std::fs::read_to_string(&file)
+                .map_err(|error| invalid(name, format!("{}: {error}", file.display())));
+        }
+    }
+
+    match BUILT_IN.iter().find(|(built_in_name, _)| *built_in_name == name) {
+        Some((_, text)) => Ok((*text).to_owned()),
+        None => Err(invalid(name, "choose `code-block`, `evaluate`, `plain`, or a template in --prompts-dir")),
     }
 }
 

@@ -1,4 +1,5 @@
-//! The published rule for raw verdicts. It compares the text that the published script (`case2code_runner/evaluation.py`) prints.
+//! The published rule for raw verdicts. It compares the text that the published script prints.
+//! That script is `case2code_runner/evaluation.py`.
 
 use serde::{Deserialize, Serialize};
 
@@ -35,24 +36,27 @@ pub fn judge_output<'a>(printed: &str, expected: impl ExactSizeIterator<Item = &
     let printed = printed.replace("\r\n", "\n").replace('\r', "\n");
     let between_marks = printed.split_once(START_MARK).and_then(|(_, rest)| rest.split_once(END_MARK));
     let Some((output, _)) = between_marks else { return RawVerdict::NoOutput };
+
     let calls: Vec<&str> =
         python_strip(output).split(CALL_MARK).map(python_strip).filter(|call| !call.is_empty()).collect();
-    let is_same = |(call, expected): (&str, &str)| {
-        let line = if call.contains(EXCEPTION_MARK) {
-            call
-        } else {
-            match call.split(RETURN_MARK).collect::<Vec<_>>()[..] {
-                [_, value] => python_strip(value),
-                // The published evaluation itself fails on such output.
-                _ => return false,
-            }
-        };
-        line == expected
-    };
-    if calls.len() == expected.len() && calls.into_iter().zip(expected).all(is_same) {
+    if calls.len() == expected.len() && calls.into_iter().zip(expected).all(|(call, line)| call_matches(call, line)) {
         RawVerdict::Correct
     } else {
         RawVerdict::Wrong
+    }
+}
+
+/// Whether the text that was printed for one call gives the expected line. For an exception, the whole text is compared.
+/// For a returned value, only the value is.
+fn call_matches(call: &str, expected: &str) -> bool {
+    if call.contains(EXCEPTION_MARK) {
+        return call == expected;
+    }
+
+    match call.split(RETURN_MARK).collect::<Vec<_>>()[..] {
+        [_printed, value] => python_strip(value) == expected,
+        // The published evaluation itself fails on such output.
+        _ => false,
     }
 }
 

@@ -9,7 +9,7 @@ use crate::{
 };
 
 impl Referee<'_> {
-    /// The reward for the answer of a task.
+    /// Returns the reward for the answer of a task. It is NaN if the task's own code fails the same examples.
     ///
     /// # Errors
     /// No sandbox or worker can run the code.
@@ -22,7 +22,8 @@ impl Referee<'_> {
         })
     }
 
-    /// Says so if the task's own code fails all the examples that an answer has `failed`. Its verdict is then unknown.
+    /// Returns a message if the task's own code fails all the examples that an answer has `failed`. The verdict on the
+    /// answer is then unknown. Only code that imports packages is checked.
     ///
     /// # Errors
     /// No sandbox or worker can run the code.
@@ -30,22 +31,31 @@ impl Referee<'_> {
         if failed.is_empty() || task.task.as_deref() == Some("deduction") || !imports_packages(&task.code) {
             return Ok(None);
         }
+
         let examples = failed.iter().filter_map(|index| task.examples.get(*index).cloned()).collect();
         let completion = task.code.clone();
-        let own = self.judge(&Task { completion, examples, shown: Vec::new(), task: None, ..task.clone() }).await?;
-        let lacks_package = |failure: &str| is_about_import(failure) && !failure.contains("cannot import name");
-        let failure = own.reward.failure.filter(|failure| own.reward.passed == 0 && !lacks_package(failure));
-        Ok(failure.map(|failure| {
-            format!("the sample's own code fails here too; use the versions in its `provenance.packages`: {failure}")
-        }))
+        let reference_task = Task { completion, examples, shown: Vec::new(), task: None, ..task.clone() };
+        let reward = self.judge(&reference_task).await?.reward;
+
+        let Some(failure) = reward.failure else { return Ok(None) };
+        // A package that is missing altogether is no difference of versions.
+        let lacks_package = is_about_import(&failure) && !failure.contains("cannot import name");
+        if reward.passed > 0 || lacks_package {
+            return Ok(None);
+        }
+        Ok(Some(format!(
+            "the sample's own code fails here too; use the versions in its `provenance.packages`: {failure}"
+        )))
     }
 }
 
+/// Whether the code imports anything outside the standard library.
 fn imports_packages(code: &str) -> bool {
-    let has_one = |module: &python::Module| {
+    let imports_package = |module: &python::Module| {
         let standard = AllowedImports::new(&[], true);
-        let mut imports = Nodes::of_module(module).statements.into_iter().flat_map(|it| imports_of(it, &standard));
+        let mut imports =
+            Nodes::of_module(module).statements.into_iter().flat_map(|statement| imports_of(statement, &standard));
         imports.any(|(_, imported)| !imported.is_allowed)
     };
-    code.contains("import") && with_module(code, has_one) == Ok(true)
+    code.contains("import") && with_module(code, imports_package) == Ok(true)
 }

@@ -47,9 +47,9 @@ pub enum Exclusion {
 pub struct Input {
     /// The `repr` of its arguments. Empty if it is not known.
     pub arguments: String,
-    /// What an answer must do on it, or why it is excluded from scoring.
+    /// What an answer must do on this input, or why the input is excluded from scoring.
     pub expected: Result<Expected, Exclusion>,
-    /// Whether the prompt shows it.
+    /// Whether the prompt shows this input.
     pub shown: bool,
     /// Whether the prompt shows neither this input nor one that equals it.
     pub held_out: bool,
@@ -66,17 +66,18 @@ pub struct ReferenceOutcomes {
     pub cpu_limit_ms: Option<u64>,
     /// Why the reference solution does not run, if it does not.
     pub problem: Option<String>,
-    /// Whether the sandboxes failed on it.
+    /// Whether the sandboxes failed on the reference solution.
     pub is_void: bool,
 }
 
 impl ReferenceOutcomes {
-    /// Runs the reference solution twice. Its failure is not an `Err`.
+    /// Runs the reference solution twice. If the solution itself fails, all inputs are excluded, which is not an `Err`.
     pub async fn compute(item: &Item, runner: &ProgramRunner, tolerance: f64) -> Result<Self, Failure> {
         let call_style =
             if SCRIPT_NAMES.contains(&item.func_name.as_str()) { CallStyle::Apart } else { CallStyle::Published };
         let run = runner.run_twice(item, call_style).await?;
         let is_void = run == Err(NotRun::SandboxFailed);
+
         Ok(match run.unwrap_or_else(|why| RepeatedRun::Failed(why.to_string())) {
             RepeatedRun::Called { first, second, cpu_ms } => Self {
                 inputs: inputs(item, &first, &second, tolerance),
@@ -106,19 +107,20 @@ impl ReferenceOutcomes {
 fn inputs(item: &Item, first: &[ExampleCall], second: &[ExampleCall], tolerance: f64) -> Vec<Input> {
     let values: Vec<Option<Value>> = first.iter().map(input_value).collect();
     let shown_values: Vec<&Option<Value>> = item.choosed_example_idx.iter().filter_map(|at| values.get(*at)).collect();
+
     let input = |call: &ExampleCall| {
         let second_call = second.iter().find(|other| other.index == call.index);
         let output = item.example_outputs.get(call.index);
         let shown = item.choosed_example_idx.contains(&call.index);
-        let equals = |other: &&Option<Value>| match (&values[call.index], other) {
-            (Some(one), Some(other)) => one.equals(other, 0.0),
-            _ => false,
+        let has_same_arguments = |shown_value: &&Option<Value>| {
+            let (Some(value), Some(shown_value)) = (&values[call.index], shown_value) else { return false };
+            value.equals(shown_value, 0.0)
         };
         Input {
             arguments: call.input.clone(),
             expected: expected_outcome(item, call, second_call, output, tolerance),
             shown,
-            held_out: !shown && !shown_values.iter().any(equals),
+            held_out: !shown && !shown_values.iter().any(has_same_arguments),
         }
     };
     first.iter().map(input).collect()
@@ -130,6 +132,7 @@ fn input_value(call: &ExampleCall) -> Option<Value> {
     (!call.input.is_empty() && !value.has_address()).then_some(value)
 }
 
+/// Decides what an answer must do on one input, given both calls of the reference solution and the test set's `output`.
 fn expected_outcome(
     item: &Item,
     first: &ExampleCall,
@@ -139,16 +142,20 @@ fn expected_outcome(
 ) -> Result<Expected, Exclusion> {
     let observed = observed_outcome(item, first).ok_or(Exclusion::Limit)?;
     let published = output.and_then(published_outcome).ok_or(Exclusion::NoOutput)?;
+
     if let Expected::Value { repr, .. } = &observed
         && Value::parse(repr).has_address()
     {
         return Err(Exclusion::Address);
     }
-    match second.and_then(|call| observed_outcome(item, call)) {
-        Some(again) if observed.is_same(&again, 0.0) => {}
-        _ => return Err(Exclusion::Unstable),
+
+    let repeated = second.and_then(|call| observed_outcome(item, call));
+    let is_stable = repeated.is_some_and(|repeated| observed.is_same(&repeated, 0.0));
+    if !is_stable {
+        return Err(Exclusion::Unstable);
     }
-    // Only the observed outcome says whether the value has builtin types only.
+
+    // The observed outcome is returned, because only it says whether the value has builtin types only.
     if observed.is_same(&published, tolerance) { Ok(observed) } else { Err(Exclusion::NotReproduced) }
 }
 
@@ -156,8 +163,9 @@ fn expected_outcome(
 fn observed_outcome(item: &Item, call: &ExampleCall) -> Option<Expected> {
     match &call.outcome {
         Outcome::Return(repr) => {
-            let is_own = has_own_classes(&item.code) || has_own_classes(&item.given);
-            Some(Expected::Value { repr: repr.clone(), is_builtin: call.literal || !is_own && is_library_value(repr) })
+            let defines_classes = has_own_classes(&item.code) || has_own_classes(&item.given);
+            let is_builtin = call.literal || (!defines_classes && is_library_value(repr));
+            Some(Expected::Value { repr: repr.clone(), is_builtin })
         }
         Outcome::Error(error) if error.class == records::PROCESS_ENDED => None,
         Outcome::Error(error) => Some(Expected::error(&error.class, &error.message, &item.func_name)),
@@ -219,7 +227,7 @@ impl ExcludedInputs {
     }
 
     /// Whether no input of the item is scoreable.
-    pub fn has_all_inputs(&self) -> bool {
+    pub fn excludes_all_inputs(&self) -> bool {
         self.reasons.len() == self.inputs
     }
 }

@@ -1,5 +1,8 @@
 //! Scores an answer with the tests that come with it: examples of a sample that the prompt did not show. An answer that
 //! contradicts the shown examples fails as well, even if it passes all tests.
+//!
+//! There are three kinds of question. An *induction* asks for the function, a *deduction* for the result of a call, and an
+//! *abduction* for arguments that give a certain result.
 
 use std::collections::HashSet;
 
@@ -28,7 +31,7 @@ use super::{
 const MAX_SHOWN_CHARS: usize = 200;
 /// Longest CPU time that a task can allow for each call.
 const MAX_TIMEOUT_S: f64 = 60.0;
-
+/// CPU time for the program that checks whether a task's imports work.
 const MAX_IMPORT_MS: u64 = 30_000;
 
 /// Whether the text of a failure says that something cannot be imported.
@@ -102,7 +105,7 @@ pub struct Judgement {
     pub reward: Reward,
     /// The indices of the examples on which the answer has another result.
     pub wrong: Vec<usize>,
-    /// Those on which it hit a limit or was not called, in the order of the calls.
+    /// The indices of the examples on which the answer hit a limit or was not called, in the order of the calls.
     pub unfinished: Vec<usize>,
     /// What goes wrong on a shown example, if anything. It gives away no test.
     pub shown_failure: Option<String>,
@@ -113,7 +116,7 @@ pub struct Judgement {
 }
 
 impl Judgement {
-    /// The same, unless the sandboxes failed.
+    /// Returns the judgement, or fails if the sandboxes failed so that nothing is known.
     pub(crate) fn known(self) -> Result<Self, Failure> {
         if self.is_void { Err(NotRun::SandboxFailed.into()) } else { Ok(self) }
     }
@@ -123,15 +126,20 @@ impl Judgement {
         self.wrong.iter().chain(self.unfinished.first()).copied()
     }
 
-    /// The reward, and where the answer fails the examples. The prompt shows those in `shown`.
+    /// Returns the reward, and how the answer fails the examples if it does. The prompt shows the examples in `shown`.
     pub fn difference(self, shown: &[usize]) -> (Reward, Option<Difference>) {
-        let difference = self.shown_failure.as_ref().or(self.reward.failure.as_ref()).map(|failure| Difference {
-            fits_prompt: self.unfinished.is_empty() && !self.wrong.iter().any(|at| shown.contains(at)),
+        let Some(failure) = self.shown_failure.as_ref().or(self.reward.failure.as_ref()) else {
+            return (self.reward, None);
+        };
+
+        let fails_shown_example = self.wrong.iter().any(|index| shown.contains(index));
+        let difference = Difference {
+            fits_prompt: self.unfinished.is_empty() && !fails_shown_example,
             failure: failure.clone(),
             failed: self.failed().collect(),
             ..Difference::default()
-        });
-        (self.reward, difference)
+        };
+        (self.reward, Some(difference))
     }
 }
 
@@ -148,11 +156,19 @@ enum Question {
     Abduction,
 }
 
-/// What runs in the sandbox.
+/// What runs in the sandbox to score an answer.
 struct Trial<'a> {
     function_name: &'a str,
     program: String,
+    /// Python code that builds the list `examples`.
     inputs: String,
+}
+
+/// The examples of a task in the order in which they run.
+struct OrderedExamples<'a> {
+    /// Each example with its index in the task. The tests come first.
+    examples: Vec<(usize, &'a TestCase)>,
+    test_count: usize,
 }
 
 /// A task whose tests are valid.
@@ -161,15 +177,16 @@ pub struct CheckedTask<'a> {
     question: Question,
     /// The tests, followed by the shown examples.
     examples: Vec<(&'a TestCase, Expected)>,
-    /// Their indices in the task.
+    /// The index that each of `examples` has in the task.
     indices: Vec<usize>,
+    /// How many of `examples` are tests.
     test_count: usize,
     /// Python code that builds the list `examples` from their inputs.
     inputs: String,
 }
 
 impl Task {
-    /// An answer to a sample.
+    /// Returns the task of scoring an answer to a sample.
     pub fn of(sample: &Sample, completion: &str) -> Self {
         Self {
             completion: completion.to_owned(),
@@ -201,7 +218,7 @@ impl Task {
             given: self.given.clone(),
             examples: self.examples.iter().cloned().map(example).collect(),
             traits: Traits {
-                generator: self.generator.clone().filter(|it| !it.trim().is_empty()),
+                generator: self.generator.clone().filter(|source| !source.trim().is_empty()),
                 ..Traits::default()
             },
             ..Sample::default()
@@ -213,19 +230,23 @@ impl Task {
         self.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64)
     }
 
-    /// Says so if the task's own code, or its inputs, need a package that the sandbox lacks. No answer is to blame for that.
+    /// Returns a message if the task's own code, or its inputs, need a package that the sandbox lacks. No answer is to blame
+    /// for that.
     ///
     /// # Errors
     /// Fails if no sandbox or worker can run the code.
     pub async fn missing_package(&self, runner: &ProgramRunner) -> Result<Option<String>, Failure> {
-        let imports =
-            [&self.given, &self.code].map(|code| with_module(code, |it| it.imports()).unwrap_or_default()).concat();
+        let imports = [&self.given, &self.code]
+            .map(|code| with_module(code, |module| module.imports()).unwrap_or_default())
+            .concat();
         if imports.is_empty() {
             return Ok(None);
         }
+
         let program = imports.lines().filter(|line| !line.contains("__future__")).collect::<Vec<_>>().join("\n");
         let run =
             runner.run_tests("f", &format!("{program}\ndef f(): pass\n"), "examples = [{}]\n", MAX_IMPORT_MS).await?;
+
         let problem = run.problem.filter(|problem| is_about_import(problem));
         Ok(problem
             .map(|problem| format!("the row's own code does not run ({problem}); start the server with --imports")))
@@ -242,53 +263,81 @@ impl Task {
         if self.timeout.is_some_and(|seconds| !(0.001..=MAX_TIMEOUT_S).contains(&seconds)) {
             return Err(format!("timeout must be more than 0 and at most {MAX_TIMEOUT_S} seconds"));
         }
-        let question = match self.task.as_deref() {
-            None | Some("induction") => Question::Induction,
-            Some("deduction") => Question::Deduction,
-            Some("abduction") if self.code.is_empty() => return Err("an abduction needs the function as `code`".into()),
-            Some("abduction") => Question::Abduction,
-            Some(task) => return Err(format!("task {task:?}: must be `induction`, `deduction` or `abduction`")),
-        };
+
+        let question = self.question()?;
         if !(1..=MAX_EXAMPLES).contains(&self.examples.len()) {
             return Err(format!("{} examples; 1 to {MAX_EXAMPLES} are allowed", self.examples.len()));
         }
-        let shown: HashSet<usize> = self.shown.iter().copied().collect();
-        let (mut numbered, mut shown): (Vec<_>, Vec<_>) =
-            self.examples.iter().enumerate().partition(|(index, _)| !shown.contains(index));
-        if question != Question::Induction {
-            if !shown.is_empty() {
-                numbered = std::mem::take(&mut shown);
-            }
-            if numbered.len() != 1 {
-                return Err("`shown` must hold the index of the one example that the prompt asks about".into());
-            }
-        }
+        let ordered = self.ordered_examples(question)?;
+
         let has_own_classes = has_own_classes(&self.code) || has_own_classes(&self.given);
-        let test_count = if numbered.is_empty() { shown.len() } else { numbered.len() };
-        numbered.extend(shown);
-        let indices = numbered.iter().map(|(index, _)| *index).collect();
-        let (mut examples, mut entries) = (Vec::new(), Vec::new());
-        for (index, example) in numbered {
+        let mut indices = Vec::new();
+        let mut examples = Vec::new();
+        let mut entries = Vec::new();
+        for (index, example) in ordered.examples {
             let arguments = Arguments::parse(&example.input).ok_or_else(|| {
                 format!("example {index}: `input` must hold positional or keyword arguments such as \"1, b='x'\"")
             })?;
+            let expected = expected(example, &self.function_name, has_own_classes)
+                .ok_or_else(|| format!("example {index} has no output"))?;
+            indices.push(index);
             entries.push(arguments.entry());
-            let expected = expected(example, &self.function_name, has_own_classes);
-            examples.push((example, expected.ok_or_else(|| format!("example {index} has no output"))?));
+            examples.push((example, expected));
         }
-        let mut inputs = examples_code(&entries);
+
+        let inputs = self.inputs_code(&entries);
+        Ok(CheckedTask { task: self, question, examples, indices, test_count: ordered.test_count, inputs })
+    }
+
+    fn question(&self) -> Result<Question, String> {
+        match self.task.as_deref() {
+            None | Some("induction") => Ok(Question::Induction),
+            Some("deduction") => Ok(Question::Deduction),
+            Some("abduction") if self.code.is_empty() => Err("an abduction needs the function as `code`".into()),
+            Some("abduction") => Ok(Question::Abduction),
+            Some(task) => Err(format!("task {task:?}: must be `induction`, `deduction` or `abduction`")),
+        }
+    }
+
+    /// Chooses the examples that run, and decides which of them are tests.
+    fn ordered_examples(&self, question: Question) -> Result<OrderedExamples<'_>, String> {
+        let shown_indices: HashSet<usize> = self.shown.iter().copied().collect();
+        let (held_out, shown): (Vec<_>, Vec<_>) =
+            self.examples.iter().enumerate().partition(|(index, _)| !shown_indices.contains(index));
+
+        if question == Question::Induction {
+            let test_count = if held_out.is_empty() { shown.len() } else { held_out.len() };
+            let mut examples = held_out;
+            examples.extend(shown);
+            return Ok(OrderedExamples { examples, test_count });
+        }
+
+        // A deduction or an abduction has one test: the example that its prompt asks about.
+        let examples = if shown.is_empty() { held_out } else { shown };
+        if examples.len() != 1 {
+            return Err("`shown` must hold the index of the one example that the prompt asks about".into());
+        }
+        Ok(OrderedExamples { examples, test_count: 1 })
+    }
+
+    /// Returns Python code that builds the list `examples`. Entries that are no literals get the imports of the sample.
+    fn inputs_code(&self, entries: &[String]) -> String {
+        let mut inputs = examples_code(entries);
         if !entries.iter().all(|entry| is_literal(entry)) {
             let imports = with_module(&self.code, |module| module.imports()).unwrap_or_default();
             inputs.insert_str(0, &imports);
         }
-        Ok(CheckedTask { task: self, question, examples, indices, test_count, inputs })
+        inputs
     }
 }
 
 impl CheckedTask<'_> {
-    /// What would run. It is the same for answers that differ only in their prose.
+    /// Returns the code that would run, or why there is none. It is the same for answers that differ only in their prose.
     pub fn essence(&self) -> String {
-        self.trial().map_or_else(|failure| failure, |Trial { program, inputs, .. }| program + &inputs)
+        match self.trial() {
+            Ok(trial) => trial.program + &trial.inputs,
+            Err(failure) => failure,
+        }
     }
 
     /// Runs the answer on the tests. Floats may differ by `tolerance`. A wrong answer is no error.
@@ -298,91 +347,120 @@ impl CheckedTask<'_> {
     pub async fn judge(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Judgement, Failure> {
         let Trial { function_name, program, inputs } = match self.trial() {
             Ok(trial) => trial,
-            Err(failure) => {
-                let (reward, unfinished) = (self.without_result(failure), self.indices.clone());
-                return Ok(Judgement {
-                    reward,
-                    wrong: Vec::new(),
-                    unfinished,
-                    shown_failure: None,
-                    hit_limit: false,
-                    is_void: false,
-                });
+            Err(failure) => return Ok(self.without_program(failure)),
+        };
+        let run = runner.run_tests(function_name, &program, &inputs, self.task.cpu_limit_ms()).await?;
+
+        let failed = self.failed_positions(&run, tolerance);
+        let reward = self.reward(&run, &failed);
+        let first_failed_shown = failed.iter().find(|position| **position >= self.test_count);
+        let shown_failure = first_failed_shown.map(|position| self.explain(&run, *position));
+
+        let mut wrong = Vec::new();
+        let mut unfinished = Vec::new();
+        for position in failed {
+            match run.call(position).map(|call| &call.outcome) {
+                None | Some(Outcome::Limit(_)) => unfinished.push(self.indices[position]),
+                Some(_) => wrong.push(self.indices[position]),
             }
-        };
-        let cpu_limit_ms = self.task.cpu_limit_ms();
-        let run = runner.run_tests(function_name, &program, &inputs, cpu_limit_ms).await?;
-        let (code, results) = (&self.task.code, self.examples.iter().filter_map(|(_, expected)| expected.repr()));
-        let equality = Equality::new(code, &self.task.function_name, results, tolerance);
-        let fails = |index: &usize| {
-            let (example, expected) = &self.examples[*index];
-            !run.call(*index).is_some_and(|call| expected.matches(call, &example.input, code, &equality))
-        };
-        let failed: Vec<usize> = (0..self.examples.len()).filter(fails).collect();
-        let passed = self.test_count - failed.iter().filter(|index| **index < self.test_count).count();
-        let tests = passed + failed.len();
-        let share = passed as f64 / tests as f64;
-        let reward = Reward {
-            reward: if self.task.partial { share } else { share.floor() },
-            passed,
-            tests,
-            failure: failed.first().map(|index| self.explain(&run, *index)),
-        };
-        let shown_failure = failed.iter().find(|at| **at >= self.test_count).map(|at| self.explain(&run, *at));
-        let has_result = |at: &usize| run.call(*at).is_some_and(|call| !matches!(call.outcome, Outcome::Limit(_)));
-        let (wrong, unfinished): (Vec<usize>, Vec<usize>) = failed.into_iter().partition(has_result);
-        let [wrong, unfinished] = [wrong, unfinished].map(|all| all.iter().map(|at| self.indices[*at]).collect());
+        }
+
         let hit_limit = run.hit_limit || run.calls.iter().any(|call| matches!(call.outcome, Outcome::Limit(_)));
         Ok(Judgement { reward, wrong, unfinished, shown_failure, hit_limit, is_void: run.is_void })
     }
 
+    /// Returns the positions in `self.examples` on which a run does not have the expected outcome.
+    fn failed_positions(&self, run: &SingleRun, tolerance: f64) -> Vec<usize> {
+        let code = &self.task.code;
+        let results = self.examples.iter().filter_map(|(_, expected)| expected.repr());
+        let equality = Equality::new(code, &self.task.function_name, results, tolerance);
+
+        let fails = |index: &usize| {
+            let (example, expected) = &self.examples[*index];
+            !run.call(*index).is_some_and(|call| expected.matches(call, &example.input, code, &equality))
+        };
+        (0..self.examples.len()).filter(fails).collect()
+    }
+
+    /// Computes the reward. A shown example counts as a test only if it is among the `failed` positions.
+    fn reward(&self, run: &SingleRun, failed: &[usize]) -> Reward {
+        let failed_tests = failed.iter().filter(|position| **position < self.test_count).count();
+        let passed = self.test_count - failed_tests;
+        let tests = passed + failed.len();
+        let share = passed as f64 / tests as f64;
+
+        Reward {
+            reward: if self.task.partial { share } else { share.floor() },
+            passed,
+            tests,
+            failure: failed.first().map(|position| self.explain(run, *position)),
+        }
+    }
+
     /// Reads the answer. The error says why there is nothing to run.
     fn trial(&self) -> Result<Trial<'_>, String> {
-        let Task { completion, function_name, given, code, .. } = self.task;
-        if completion.len() > MAX_ANSWER_BYTES {
+        if self.task.completion.len() > MAX_ANSWER_BYTES {
             return Err(format!("the answer is longer than {MAX_ANSWER_BYTES} bytes"));
         }
-        let inputs_of = |Arguments { call, imports }| {
-            imports
-                .map(|imports| imports + &examples_code([dict_of(&call)]))
-                .ok_or("the arguments must be data, not code")
+
+        match self.question {
+            Question::Induction => self.induction_trial(),
+            Question::Deduction => self.deduction_trial(),
+            Question::Abduction => self.abduction_trial(),
+        }
+    }
+
+    /// The answer's own function runs on all examples.
+    fn induction_trial(&self) -> Result<Trial<'_>, String> {
+        let Task { completion, function_name, given, .. } = self.task;
+        let Some(program) = Program::defining(function_name, completion, given, &self.inputs) else {
+            let detail =
+                if completion.trim().is_empty() { String::new() } else { format!(" that defines {function_name}") };
+            return Err(format!("the answer holds no code{detail}"));
         };
-        Ok(match self.question {
-            Question::Induction => {
-                let Some(program) = Program::defining(function_name, completion, given, &self.inputs) else {
-                    let detail = if completion.trim().is_empty() {
-                        String::new()
-                    } else {
-                        format!(" that defines {function_name}")
-                    };
-                    return Err(format!("the answer holds no code{detail}"));
-                };
-                Trial { function_name, program: with_given(given, &program.source), inputs: self.inputs.clone() }
-            }
-            Question::Deduction => {
-                let TestCase { input, output, .. } = self.examples[0].0;
-                let asked = Asked { name: function_name, input, output: output.as_deref().unwrap_or_default() };
-                let inputs = inputs_of(final_value(&asked, completion).ok_or("the answer holds no literal value")?)?;
-                Trial { function_name: "identity", program: "def identity(value): return value\n".into(), inputs }
-            }
-            Question::Abduction => {
-                let arguments = final_arguments(function_name, completion).ok_or("the answer holds no call")?;
-                // The sample's own input is trusted, even if it is code.
-                let is_own = Arguments::parse(&self.examples[0].0.input).as_ref() == Some(&arguments);
-                let inputs = if is_own { self.inputs.clone() } else { inputs_of(arguments)? };
-                Trial { function_name, program: with_given(given, code), inputs }
-            }
-        })
+        Ok(Trial { function_name, program: with_given(given, &program.source), inputs: self.inputs.clone() })
     }
 
-    /// The reward 0, for an answer that has no program to run.
-    fn without_result(&self, failure: String) -> Reward {
-        Reward { reward: 0.0, passed: 0, tests: self.test_count, failure: Some(failure) }
+    /// The answer's value passes through a function that returns it, so that it is compared like any other result.
+    fn deduction_trial(&self) -> Result<Trial<'_>, String> {
+        let Task { completion, function_name, .. } = self.task;
+        let (TestCase { input, output, .. }, _) = self.examples[0];
+        let asked = Asked { name: function_name, input, output: output.as_deref().unwrap_or_default() };
+
+        let value = final_value(&asked, completion).ok_or("the answer holds no literal value")?;
+        let inputs = inputs_from_answer(value)?;
+        Ok(Trial { function_name: "identity", program: "def identity(value): return value\n".into(), inputs })
     }
 
+    /// The sample's function runs on the answer's arguments.
+    fn abduction_trial(&self) -> Result<Trial<'_>, String> {
+        let Task { completion, function_name, given, code, .. } = self.task;
+        let (example, _) = self.examples[0];
+        let arguments = final_arguments(function_name, completion).ok_or("the answer holds no call")?;
+
+        // The sample's own input is trusted, even if it is code.
+        let is_sample_input = Arguments::parse(&example.input).as_ref() == Some(&arguments);
+        let inputs = if is_sample_input { self.inputs.clone() } else { inputs_from_answer(arguments)? };
+        Ok(Trial { function_name, program: with_given(given, code), inputs })
+    }
+
+    /// Gives the reward 0 to an answer that has no program to run.
+    fn without_program(&self, failure: String) -> Judgement {
+        Judgement {
+            reward: Reward { reward: 0.0, passed: 0, tests: self.test_count, failure: Some(failure) },
+            wrong: Vec::new(),
+            unfinished: self.indices.clone(),
+            shown_failure: None,
+            hit_limit: false,
+            is_void: false,
+        }
+    }
+
+    /// Says in words how a run fails the example at this position in `self.examples`.
     fn explain(&self, run: &SingleRun, index: usize) -> String {
         let shortened = |text: &str| text.chars().take(MAX_SHOWN_CHARS).collect::<String>();
         let (example, _) = &self.examples[index];
+
         let expected = match (&example.output, &example.error) {
             (Some(output), _) => format!("not {}", shortened(output)),
             (None, error) => format!("and did not raise {}", shortened(error.as_deref().unwrap_or_default())),
@@ -393,6 +471,7 @@ impl CheckedTask<'_> {
             Some(Outcome::Error(error)) => format!("raised {}", shortened(&error.text())),
             Some(Outcome::Limit(limit)) => format!("hit the {limit:?} limit").to_lowercase(),
         };
+
         if self.question != Question::Induction {
             return format!("the answer {did}, {expected}");
         }
@@ -400,11 +479,17 @@ impl CheckedTask<'_> {
     }
 }
 
+/// Returns Python code that builds the list `examples` from arguments that a model wrote. Fails if they are not plain data.
+fn inputs_from_answer(Arguments { call, imports }: Arguments) -> Result<String, &'static str> {
+    let imports = imports.ok_or("the arguments must be data, not code")?;
+    Ok(imports + &examples_code([dict_of(&call)]))
+}
+
 /// The outcome that passes a test. `None` if the example has none.
 fn expected(example: &TestCase, function_name: &str, has_own_classes: bool) -> Option<Expected> {
     match (&example.output, &example.error) {
         (Some(output), _) => {
-            let is_builtin = is_literal(output) || !has_own_classes && is_library_value(output);
+            let is_builtin = is_literal(output) || (!has_own_classes && is_library_value(output));
             Some(Expected::Value { repr: output.clone(), is_builtin })
         }
         (None, Some(error)) => {

@@ -61,27 +61,26 @@ impl From<NotRun> for Failure {
 
 /// Runs programs. All of them have the same sandbox and limits.
 pub struct ProgramRunner {
-    place: Place,
+    backend: RunnerBackend,
     environment: ExecutionEnvironment,
     /// Largest number of programs that are sent to a fleet at once.
     max_in_flight: usize,
-    /// One permit for each of them.
+    /// Has one permit for each program that may be in flight.
     in_flight: Semaphore,
 }
 
-enum Place {
+/// Where the programs run.
+enum RunnerBackend {
+    /// The sandboxes of this process.
     Local(Arc<Executor>),
     /// The workers of a fleet. They may also work for other evaluations, or for a run that makes samples.
-    Fleet {
-        guest: Guest,
-        caller: Caller,
-    },
+    Fleet { guest: Guest, caller: Caller },
 }
 
 impl ProgramRunner {
-    fn new(environment: ExecutionEnvironment, place: Place) -> Self {
+    fn new(environment: ExecutionEnvironment, backend: RunnerBackend) -> Self {
         let max_in_flight = Semaphore::MAX_PERMITS;
-        Self { place, environment, max_in_flight, in_flight: Semaphore::new(max_in_flight) }
+        Self { backend, environment, max_in_flight, in_flight: Semaphore::new(max_in_flight) }
     }
 
     /// Limits the number of programs that are sent to a fleet at once.
@@ -98,7 +97,7 @@ impl ProgramRunner {
 
     /// Uses sandboxes that are open already.
     pub fn local(executor: Arc<Executor>) -> Self {
-        Self::new(executor.place(), Place::Local(executor))
+        Self::new(executor.place(), RunnerBackend::Local(executor))
     }
 
     /// Connects to the broker of a fleet and waits until a worker replies.
@@ -109,6 +108,7 @@ impl ProgramRunner {
     ) -> Result<Self, Failure> {
         let guest = unless_stopped(stop, Guest::connect(broker)).await?;
         register(&telemetry.registry, guest.queue.metrics().collectors()).map_err(anyhow::Error::from)?;
+
         let caller = Caller::new(guest.queue.clone(), QueueName::Inputs);
         let environment = match unless_stopped(stop, environment_of_workers(&caller)).await {
             Ok(environment) => environment,
@@ -118,10 +118,11 @@ impl ProgramRunner {
                 return Err(failure);
             }
         };
+
         tracing::info!(python = environment.sandbox.python, "connected to the workers");
         let watched = guest.queue.clone();
         telemetry.ready_while(move || watched.is_connected());
-        Ok(Self::new(environment, Place::Fleet { guest, caller }))
+        Ok(Self::new(environment, RunnerBackend::Fleet { guest, caller }))
     }
 
     /// The sandbox and limits that programs run with.
@@ -132,9 +133,9 @@ impl ProgramRunner {
     /// How many items to evaluate at once to keep all sandboxes busy, if each has this many answers. With more items
     /// than that, none would be finished for a long time.
     pub fn concurrency(&self, answers: usize) -> usize {
-        match &self.place {
-            Place::Local(executor) => executor.concurrency(),
-            Place::Fleet { .. } => self.max_in_flight.div_ceil(answers.max(1)),
+        match &self.backend {
+            RunnerBackend::Local(executor) => executor.concurrency(),
+            RunnerBackend::Fleet { .. } => self.max_in_flight.div_ceil(answers.max(1)),
         }
     }
 
@@ -186,9 +187,10 @@ impl ProgramRunner {
         self.run_in_one_process(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), ..request }).await
     }
 
-    /// Runs a generator after `code`, once for each seed. No answer is in its process. The inner error says why it does not
-    /// run at all, or, if it `is_checked`, that some seeds give other calls in another process. `None` if the sandboxes
-    /// failed on it, which is not its fault.
+    /// Runs a generator of inputs after `code`, once for each seed. No answer of a model runs in the same process.
+    ///
+    /// Returns `None` if the sandboxes failed, which is not the generator's fault. The inner error says why the generator
+    /// does not run at all. With `is_checked`, it may also say that some seeds give other calls in another process.
     pub async fn draw(
         &self,
         code: &str,
@@ -243,9 +245,9 @@ impl ProgramRunner {
 
     /// Closes the sandboxes, or leaves the fleet.
     pub async fn shutdown(&self) {
-        match &self.place {
-            Place::Local(executor) => executor.shutdown().await,
-            Place::Fleet { guest, caller } => {
+        match &self.backend {
+            RunnerBackend::Local(executor) => executor.shutdown().await,
+            RunnerBackend::Fleet { guest, caller } => {
                 caller.stop();
                 guest.leave().await;
             }
@@ -257,13 +259,15 @@ impl ProgramRunner {
         if size_of_texts(&request) > MAX_REQUEST_BYTES {
             return Ok(Err(NotRun::TooLong));
         }
-        let answer = match &self.place {
-            Place::Local(executor) => run_locally(executor, &request).await?,
-            Place::Fleet { caller, .. } => {
+
+        let answer = match &self.backend {
+            RunnerBackend::Local(executor) => run_locally(executor, &request).await?,
+            RunnerBackend::Fleet { caller, .. } => {
                 let _permit = self.in_flight.acquire().await;
                 call(caller, &request).await?
             }
         };
+
         match answer {
             None => Ok(Err(NotRun::SandboxFailed)),
             Some(answer) if answer.place != self.environment => Err(Failure::Usage(format!(
@@ -280,7 +284,7 @@ fn request(id: &str, function_name: &str, code: &str, work: Work) -> EvaluationR
     EvaluationRequest { function, work, cpu_limit_ms: None }
 }
 
-/// The size of a request as JSON, nearly.
+/// Estimates the size of a request as JSON by adding up its texts.
 fn size_of_texts(request: &EvaluationRequest) -> usize {
     let mut texts = vec![&request.function.code];
     match &request.work {
@@ -302,6 +306,7 @@ fn wrong_reply() -> Failure {
     Failure::Other(anyhow::anyhow!(message))
 }
 
+/// Has the workers run a trivial program, to learn their sandbox and limits from the reply.
 async fn environment_of_workers(caller: &Caller) -> Result<ExecutionEnvironment, Failure> {
     let calls = Calls { examples: "examples = [{'n': 1}]\n".into(), ..Calls::default() };
     let test = request("test", "test", "def test(n):\n    return n\n", Work::Once(calls));
@@ -322,7 +327,9 @@ async fn call(caller: &Caller, request: &EvaluationRequest) -> Result<Option<Eva
 /// Runs a program in a sandbox of this process. Tries again if the sandbox breaks, and waits if there is none. Returns
 /// `None` if every attempt failed.
 async fn run_locally(executor: &Executor, request: &EvaluationRequest) -> Result<Option<EvaluationAnswer>, Failure> {
-    let (mut failed_attempts, mut outage_start) = (0, None);
+    let mut failed_attempts = 0;
+    let mut outage_start = None;
+
     while failed_attempts < MAX_ATTEMPTS {
         match executor.evaluate(request).await {
             Ok(answer) => return Ok(Some(answer)),

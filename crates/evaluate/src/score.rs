@@ -58,10 +58,15 @@ impl fmt::Display for Score {
 
 /// Computes pass@k. `items` has the id of each item, and says which of its answers are right.
 pub fn pass_at_k(items: &[(&str, Vec<bool>)], k: usize) -> Score {
-    let of_item = |correct: &[bool]| unbiased(correct.len(), correct.iter().filter(|c| **c).count(), k);
-    let estimate = mean_of(&by_function(items.iter().map(|(id, correct)| (*id, of_item(correct)))));
+    let estimate_for_item = |correct: &[bool]| {
+        let right = correct.iter().filter(|is_correct| **is_correct).count();
+        unbiased(correct.len(), right, k)
+    };
+    let estimate = mean_of(&by_function(items.iter().map(|(id, correct)| (*id, estimate_for_item(correct)))));
+    let unbiased = estimate.map(|estimate| estimate.mean);
+    let ci95 = estimate.map(|estimate| [estimate.low, estimate.high]);
+
     let passed = items.iter().filter(|(_, correct)| correct.iter().take(k).any(|is_correct| *is_correct)).count();
-    let (unbiased, ci95) = estimate.map(|it| (it.mean, [it.low, it.high])).unzip();
     Score { unbiased, ci95, passed, items: items.len() }
 }
 

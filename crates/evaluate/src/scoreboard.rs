@@ -12,7 +12,7 @@ use crate::{outcome::Outcome, statistics};
 pub struct Scoreboard {
     tasks: u64,
     attempts: BTreeMap<Outcome, u64>,
-    /// By split, and by the id of the function.
+    /// The tallies by the name of the split, and then by the id of the function.
     functions: BTreeMap<String, BTreeMap<String, Tally>>,
 }
 
@@ -20,6 +20,7 @@ pub struct Scoreboard {
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Tally {
     right: u32,
+    /// The attempts that are right, wrong or cut off.
     scored: u32,
     all: u32,
 }
@@ -36,11 +37,13 @@ impl Scoreboard {
     /// Adds a task with all its attempts.
     pub fn add_task(&mut self, split: &str, id: &str, outcomes: impl IntoIterator<Item = Outcome>) {
         self.tasks += 1;
-        let of_split = self.functions.entry(split.to_owned()).or_default();
-        let tally = of_split.entry(Sample::function_id_of(id).to_owned()).or_default();
+        let functions = self.functions.entry(split.to_owned()).or_default();
+        let tally = functions.entry(Sample::function_id_of(id).to_owned()).or_default();
+
         for outcome in outcomes {
             *self.attempts.entry(outcome).or_default() += 1;
-            let (is_right, is_scored) = (outcome == Outcome::Right, outcome.is_right().is_some());
+            let is_right = outcome == Outcome::Right;
+            let is_scored = outcome.is_right().is_some();
             tally.add(Tally { right: is_right.into(), scored: is_scored.into(), all: 1 });
         }
     }
@@ -52,31 +55,32 @@ impl Scoreboard {
             *self.attempts.entry(outcome).or_default() += count;
         }
         for (split, functions) in other.functions {
-            let own = self.functions.entry(split).or_default();
+            let tallies = self.functions.entry(split).or_default();
             for (id, tally) in functions {
-                own.entry(id).or_default().add(tally);
+                tallies.entry(id).or_default().add(tally);
             }
         }
     }
 
-    /// The summary. So many of the answers were stored ones.
+    /// Sums up all attempts. `old_answers` is the number of answers that were stored already.
     pub fn totals(&self, old_answers: u64) -> Totals {
         let mut functions = BTreeMap::<&str, Tally>::new();
         let mut by_split = BTreeMap::new();
-        for (split, own) in &self.functions {
-            by_split.insert(split.clone(), Score::of(own.values(), |it| it.scored));
-            for (id, tally) in own {
+        for (split, tallies) in &self.functions {
+            by_split.insert(split.clone(), MeanScore::of(tallies.values(), |tally| tally.scored));
+            for (id, tally) in tallies {
                 functions.entry(id).or_default().add(*tally);
             }
         }
+
         let count = |(outcome, _)| (outcome, self.attempts.get(&outcome).copied().unwrap_or(0));
         Totals {
             split: Vec::from_iter(by_split.keys().cloned()).join(" and "),
             tasks: self.tasks,
             attempts: Outcome::ALL.map(count).into(),
             old_answers,
-            scored: Score::of(functions.values(), |it| it.scored),
-            all: Score::of(functions.values(), |it| it.all),
+            scored: MeanScore::of(functions.values(), |tally| tally.scored),
+            all: MeanScore::of(functions.values(), |tally| tally.all),
             by_split,
         }
     }
@@ -84,7 +88,7 @@ impl Scoreboard {
 
 /// The share of right answers, in which each function counts once, with a 95% interval.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Score {
+pub struct MeanScore {
     functions: usize,
     answers: u64,
     /// Null without any answer.
@@ -93,20 +97,23 @@ pub struct Score {
     high: f64,
 }
 
-impl Score {
+impl MeanScore {
+    /// `counted` gives the number of a function's attempts by which its right answers are divided.
     fn of<'a>(functions: impl Iterator<Item = &'a Tally>, counted: fn(&Tally) -> u32) -> Self {
-        let (mut means, mut answers) = (Vec::new(), 0);
-        for tally in functions.filter(|it| counted(it) > 0) {
+        let mut means = Vec::new();
+        let mut answers = 0;
+        for tally in functions.filter(|tally| counted(tally) > 0) {
             means.push(f64::from(tally.right) / f64::from(counted(tally)));
             answers += u64::from(counted(tally));
         }
+
         let estimate = statistics::mean_of(&means);
-        let (low, high) = estimate.map_or((0.0, 1.0), |it| (it.low, it.high));
-        Self { functions: means.len(), answers, score: estimate.map(|it| it.mean), low, high }
+        let (low, high) = estimate.map_or((0.0, 1.0), |estimate| (estimate.low, estimate.high));
+        Self { functions: means.len(), answers, score: estimate.map(|estimate| estimate.mean), low, high }
     }
 }
 
-impl fmt::Display for Score {
+impl fmt::Display for MeanScore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { functions, answers, score, low, high } = self;
         let Some(score) = score else { return write!(f, "unknown") };
@@ -126,12 +133,12 @@ pub struct Totals {
     pub attempts: BTreeMap<Outcome, u64>,
     /// Answers that came from the output folder or from the cache, and not from the server.
     pub old_answers: u64,
-    /// Of the attempts that are right, wrong or cut off.
-    pub scored: Score,
-    /// Of all attempts, as if the others had failed.
-    pub all: Score,
+    /// The score over the attempts that are right, wrong or cut off.
+    pub scored: MeanScore,
+    /// The score over all attempts, as if those without a verdict had failed.
+    pub all: MeanScore,
     /// Like `scored`, for each split.
-    pub by_split: BTreeMap<String, Score>,
+    pub by_split: BTreeMap<String, MeanScore>,
 }
 
 impl fmt::Display for Totals {

@@ -9,22 +9,37 @@ const SHINGLE_TOKENS: usize = 8;
 /// A shingle that occurs in more functions than this is boilerplate and is ignored.
 const MAX_FUNCTIONS_PER_SHINGLE: usize = 200;
 
-/// Compares a few functions with all others by shingles: all runs of a few consecutive tokens. It holds only the shingles
-/// of the few, so the others can be read one at a time.
+/// Compares a few *candidate* functions with all others by their *shingles*, which are all runs of a few consecutive tokens.
+/// It holds only the shingles of the candidates, so the other functions can be read one at a time.
 pub(super) struct SimilarityIndex {
-    /// The few functions that contain a shingle, and how many of all functions do.
-    shingles: HashMap<u64, (Vec<usize>, usize)>,
-    /// For each of the few, the largest number of shingles that it shares with another function.
-    shared: Vec<usize>,
+    /// The shingles of the candidates, by their hash.
+    shingles: HashMap<u64, ShingleUse>,
+    /// For each candidate, the largest number of shingles that it shares with another function.
+    most_shared: Vec<usize>,
+}
+
+/// Where a shingle occurs.
+#[derive(Default)]
+struct ShingleUse {
+    /// The indices of the candidates that contain the shingle.
+    candidates: Vec<usize>,
+    /// How many of all functions contain it.
+    functions: usize,
+}
+
+impl ShingleUse {
+    fn is_boilerplate(&self) -> bool {
+        self.functions > MAX_FUNCTIONS_PER_SHINGLE
+    }
 }
 
 impl SimilarityIndex {
-    /// Indexes a few functions by one sample of each.
-    pub(super) fn new<'a>(few: impl ExactSizeIterator<Item = &'a Sample>) -> Self {
-        let mut index = Self { shingles: HashMap::new(), shared: vec![0; few.len()] };
-        for (at, sample) in few.enumerate() {
+    /// Indexes the candidates, given one sample of each.
+    pub(super) fn new<'a>(candidates: impl ExactSizeIterator<Item = &'a Sample>) -> Self {
+        let mut index = Self { shingles: HashMap::new(), most_shared: vec![0; candidates.len()] };
+        for (candidate, sample) in candidates.enumerate() {
             for shingle in shingles(sample) {
-                index.shingles.entry(shingle).or_default().0.push(at);
+                index.shingles.entry(shingle).or_default().candidates.push(candidate);
             }
         }
         index
@@ -33,28 +48,34 @@ impl SimilarityIndex {
     /// Counts the shingles of one function. Must be called for all functions before the first [`Self::compare`].
     pub(super) fn count(&mut self, sample: &Sample) {
         for shingle in shingles(sample) {
-            if let Some((_, functions)) = self.shingles.get_mut(&shingle) {
-                *functions += 1;
+            if let Some(usage) = self.shingles.get_mut(&shingle) {
+                usage.functions += 1;
             }
         }
     }
 
-    /// Compares the few functions with another one. `is_itself` says which of the few are the same function.
+    /// Compares the candidates with one function. `is_itself` says whether a candidate is that same function.
     pub(super) fn compare(&mut self, sample: &Sample, is_itself: impl Fn(usize) -> bool) {
         let mut shared = HashMap::<usize, usize>::new();
-        for (few, functions) in shingles(sample).iter().filter_map(|shingle| self.shingles.get(shingle)) {
-            if *functions <= MAX_FUNCTIONS_PER_SHINGLE {
-                few.iter().filter(|at| !is_itself(**at)).for_each(|at| *shared.entry(*at).or_default() += 1);
+        for usage in shingles(sample).iter().filter_map(|shingle| self.shingles.get(shingle)) {
+            if usage.is_boilerplate() {
+                continue;
+            }
+            for candidate in usage.candidates.iter().filter(|candidate| !is_itself(**candidate)) {
+                *shared.entry(*candidate).or_default() += 1;
             }
         }
-        shared.into_iter().for_each(|(at, shared)| self.shared[at] = self.shared[at].max(shared));
+
+        for (candidate, count) in shared {
+            self.most_shared[candidate] = self.most_shared[candidate].max(count);
+        }
     }
 
-    /// Whether one of the few functions has at least half of its shingles in common with another function.
-    pub(super) fn has_similar(&self, at: usize, sample: &Sample) -> bool {
-        let is_counted = |shingle: &u64| self.shingles[shingle].1 <= MAX_FUNCTIONS_PER_SHINGLE;
+    /// Whether a candidate has at least half of its shingles in common with another function. `sample` is its sample.
+    pub(super) fn has_similar(&self, candidate: usize, sample: &Sample) -> bool {
+        let counted = shingles(sample).iter().filter(|shingle| !self.shingles[*shingle].is_boilerplate()).count();
         // If nothing is counted, the function is all boilerplate, and many others are like it.
-        2 * self.shared[at] >= shingles(sample).iter().filter(|shingle| is_counted(shingle)).count()
+        2 * self.most_shared[candidate] >= counted
     }
 }
 
@@ -67,6 +88,7 @@ fn shingles(sample: &Sample) -> HashSet<u64> {
         [word, other.trim()]
     });
     let tokens: Vec<&str> = tokens.filter(|token| !token.is_empty() && *token != sample.function_name).collect();
+
     let hash = |shingle: &[&str]| {
         let digest = blake3::hash(shingle.join("\0").as_bytes());
         digest.as_bytes().iter().take(8).fold(0, |hash, byte| hash << 8 | u64::from(*byte))

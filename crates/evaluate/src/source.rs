@@ -33,7 +33,7 @@ impl Source {
 
     /// How many answers were stored ones, so that the model was not asked.
     pub fn old_answers(&self) -> u64 {
-        self.model().map_or(0, |it| it.model.old_answers())
+        self.model().map_or(0, |asked| asked.model.old_answers())
     }
 
     /// Makes `count` attempts at a prompt. A file may have fewer. Each `round` has its own seeds.
@@ -50,14 +50,14 @@ impl Source {
             Self::Model(model) => {
                 let round = round.map(|round| format!("{round}/")).unwrap_or_default();
                 let ask = async |number| model.ask(&model.request(sample, &format!("{round}{number}"))?, store).await;
-                // After a failure, the answers that are on their way still have to be saved.
+                // Waits for all requests even if one fails, so that the answers on their way are still saved.
                 join_all((0..count).map(ask)).await.into_iter().collect::<Result<_, Failure>>()?
             }
         };
         judged(judge, sample, answers).await
     }
 
-    /// Plays an episode `count` times. A file has only last answers, and may have fewer.
+    /// Plays an episode `count` times. A file holds only final answers, and may have fewer than `count`.
     pub async fn play(&self, game: &Game<'_>, count: u32, store: &AnswerStore) -> Result<Vec<Attempt>, Failure> {
         let attempts = match self {
             Self::Model(model) => join_all((0..count).map(|number| game.play(model, number, store))).await,
@@ -79,7 +79,10 @@ pub(crate) async fn judged(
     sample: &Sample,
     answers: Vec<Result<Answer, Outcome>>,
 ) -> Result<Vec<Attempt>, Failure> {
-    let mut findings = judge.judge_all(sample, &Vec::from_iter(answers.iter().flatten())).await?.into_iter();
+    let present_answers: Vec<&Answer> = answers.iter().flatten().collect();
+    let mut findings = judge.judge_all(sample, &present_answers).await?.into_iter();
+
+    // There is one finding for each answer that is present, in the same order.
     let attempt = |answer: Result<Answer, Outcome>| {
         let answer = answer?;
         let finding = findings.next().flatten().ok_or(Outcome::NotScoreable)?;

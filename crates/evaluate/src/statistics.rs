@@ -42,6 +42,7 @@ pub fn mean_of(scores: &[f64]) -> Option<Estimate> {
     if scores.is_empty() {
         return None;
     }
+
     let count = scores.len() as f64;
     let wins: f64 = scores.iter().sum();
     let lower_end = |wins: f64| if wins > 0.0 { inv_beta_reg(wins, count - wins + 1.0, TAIL) } else { 0.0 };
@@ -56,6 +57,7 @@ pub fn mean_difference(differences: &[f64]) -> Option<Estimate> {
     }
     let count = differences.len() as f64;
     let sum: f64 = differences.iter().sum();
+
     let centre = sum / (count + 2.0);
     let variance = (sum_of_squares(differences) + 2.0) / (count + 2.0) - centre * centre;
     let margin = Z * (variance / (count + 2.0)).sqrt();
@@ -64,18 +66,21 @@ pub fn mean_difference(differences: &[f64]) -> Option<Estimate> {
 
 /// The two-sided p-value of McNemar's exact test.
 ///
-/// Differences of several sizes count as so many equal ones as have the same sum and the same sum of squares.
+/// That test counts differences of one size. Differences of several sizes are treated like a set of equally large ones
+/// with the same sum and the same sum of squares.
 pub fn p_value(differences: &[f64]) -> f64 {
-    let gains: f64 = differences.iter().map(|it| it.max(0.0)).sum();
-    let losses: f64 = differences.iter().map(|it| (-it).max(0.0)).sum();
+    let gains: f64 = differences.iter().map(|difference| difference.max(0.0)).sum();
+    let losses: f64 = differences.iter().map(|difference| (-difference).max(0.0)).sum();
     if gains == losses {
         return 1.0;
     }
+
     let size = sum_of_squares(differences) / (gains + losses);
-    let (more, fewer) = (gains.max(losses) / size, gains.min(losses) / size);
+    let more = gains.max(losses) / size;
+    let fewer = gains.min(losses) / size;
     (2.0 * beta_reg(more, fewer + 1.0, 0.5)).min(1.0)
 }
 
 fn sum_of_squares(values: &[f64]) -> f64 {
-    values.iter().map(|it| it * it).sum()
+    values.iter().map(|value| value * value).sum()
 }

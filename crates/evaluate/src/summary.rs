@@ -15,6 +15,10 @@ use super::{
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
 
+const RAW_VERDICTS: [RawVerdict; 5] =
+    [RawVerdict::Correct, RawVerdict::Wrong, RawVerdict::NoOutput, RawVerdict::Truncated, RawVerdict::Missing];
+const CLEAN_VERDICTS: [CleanVerdict; 3] = [CleanVerdict::Correct, CleanVerdict::Wrong, CleanVerdict::Unscoreable];
+
 /// The kinds of verdicts, each with a function that says whether the answer is correct. It returns `None` if the item has
 /// no input by which this can be judged.
 #[expect(clippy::type_complexity, reason = "it is used only here")]
@@ -105,28 +109,8 @@ impl Summary {
     ) -> Self {
         let verdicts = || items.iter().flat_map(|item| &item.verdicts);
         let per_item = items.iter().map(|item| item.verdicts.len()).max().unwrap_or(0);
-        let (mut inputs, mut set_aside) = (InputCounts::default(), BTreeMap::new());
-        for JudgedItem { excluded, .. } in items {
-            inputs.all += excluded.inputs;
-            inputs.shown += excluded.shown;
-            inputs.held_out += excluded.held_out;
-            inputs.set_aside += excluded.reasons.len();
-            excluded.reasons.values().for_each(|reason| *set_aside.entry(*reason).or_default() += 1);
-        }
-        inputs.repeats = inputs.all - inputs.shown - inputs.held_out;
-        let scores = |k: usize| {
-            // Items on which the verdict cannot be given are left out.
-            let score = |is_correct: fn(&Verdict) -> Option<bool>| {
-                let judged = items.iter().filter(|item| !item.is_void).filter_map(|item| {
-                    let correct: Option<Vec<bool>> = item.verdicts.iter().map(is_correct).collect();
-                    Some((item.excluded.id.as_str(), correct?))
-                });
-                pass_at_k(&Vec::from_iter(judged), k)
-            };
-            let [raw, clean, shown, held_out] = VERDICT_KINDS.map(|(_, is_correct)| score(is_correct));
-            (k, Scores { raw, clean, shown, held_out })
-        };
-        let mut summary = Self {
+
+        Self {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             model,
@@ -137,26 +121,54 @@ impl Summary {
             completions: verdicts().filter(|verdict| verdict.raw != RawVerdict::Missing).count(),
             unknown,
             completions_per_item: per_item,
-            raw: {
-                use RawVerdict::{Correct, Missing, NoOutput, Truncated, Wrong};
-                [Correct, Wrong, NoOutput, Truncated, Missing].map(|verdict| (verdict, 0)).into()
-            },
-            clean: {
-                use CleanVerdict::{Correct, Unscoreable, Wrong};
-                [Correct, Wrong, Unscoreable].map(|verdict| (verdict, 0)).into()
-            },
-            pass_at: scoring.ks(per_item).into_iter().map(scores).collect(),
-            inputs,
-            set_aside,
-            items_set_aside: items.iter().filter(|item| item.excluded.has_all_inputs()).count(),
+            raw: count_each(&RAW_VERDICTS, verdicts().map(|verdict| verdict.raw)),
+            clean: count_each(&CLEAN_VERDICTS, verdicts().map(|verdict| verdict.clean)),
+            pass_at: scoring.ks(per_item).into_iter().map(|k| (k, Scores::of(items, k))).collect(),
+            inputs: InputCounts::of(items),
+            set_aside: count_each(&[], items.iter().flat_map(|item| item.excluded.reasons.values().copied())),
+            items_set_aside: items.iter().filter(|item| item.excluded.excludes_all_inputs()).count(),
             aside: items.iter().map(|item| item.excluded.clone()).filter(|item| !item.reasons.is_empty()).collect(),
-        };
-        for verdict in verdicts() {
-            *summary.raw.entry(verdict.raw).or_default() += 1;
-            *summary.clean.entry(verdict.clean).or_default() += 1;
         }
-        summary
     }
+}
+
+impl Scores {
+    /// Computes pass@k by each kind of verdict. Items on which a verdict cannot be given are left out of its score.
+    fn of(items: &[&JudgedItem], k: usize) -> Self {
+        let score = |is_correct: fn(&Verdict) -> Option<bool>| {
+            let judged = items.iter().filter(|item| !item.is_void).filter_map(|item| {
+                let correct: Option<Vec<bool>> = item.verdicts.iter().map(is_correct).collect();
+                Some((item.excluded.id.as_str(), correct?))
+            });
+            pass_at_k(&Vec::from_iter(judged), k)
+        };
+
+        let [raw, clean, shown, held_out] = VERDICT_KINDS.map(|(_, is_correct)| score(is_correct));
+        Self { raw, clean, shown, held_out }
+    }
+}
+
+impl InputCounts {
+    fn of(items: &[&JudgedItem]) -> Self {
+        let mut inputs = Self::default();
+        for JudgedItem { excluded, .. } in items {
+            inputs.all += excluded.inputs;
+            inputs.shown += excluded.shown;
+            inputs.held_out += excluded.held_out;
+            inputs.set_aside += excluded.reasons.len();
+        }
+        inputs.repeats = inputs.all - inputs.shown - inputs.held_out;
+        inputs
+    }
+}
+
+/// Counts how often each value occurs. The values in `always_listed` appear even if their count is 0.
+fn count_each<T: Copy + Ord>(always_listed: &[T], values: impl Iterator<Item = T>) -> BTreeMap<T, usize> {
+    let mut counts: BTreeMap<T, usize> = always_listed.iter().map(|value| (*value, 0)).collect();
+    for value in values {
+        *counts.entry(value).or_default() += 1;
+    }
+    counts
 }
 
 /// Renders the summary as a few short tables.
@@ -166,16 +178,19 @@ impl fmt::Display for Summary {
         writeln!(f, "{}", self.result)?;
         writeln!(f, "{items} items, {completions} completions, up to {completions_per_item} per item")?;
         writeln!(f, "Python {} ({})", sandbox.python, sandbox.backend)?;
+
         writeln!(f, "\n{:9}{:>23}{:>23}{:>23}{:>23}", "", "raw", "clean", "shown inputs", "held-out inputs")?;
         for (k, Scores { raw, clean, shown, held_out }) in &self.pass_at {
             writeln!(f, "{:9}{raw:>23}{clean:>23}{shown:>23}{held_out:>23}", format!("pass@{k}"))?;
         }
+
         if self.result.all != self.result.scored {
             writeln!(
                 f,
                 "As published, pass@k and the verdicts below count unanswered attempts as wrong. They leave out refused items."
             )?;
         }
+
         writeln!(f, "\nraw verdicts    {}", counts(&self.raw))?;
         writeln!(f, "clean verdicts  {}", counts(&self.clean))?;
         let InputCounts { all, shown, repeats, held_out, set_aside } = inputs;

@@ -28,18 +28,30 @@ pub struct RowKind<'a> {
 
 /// Reads all rows of a file, of the tables in a folder, or of stdin for `-`. Also returns the BLAKE3 hash of the bytes.
 pub(crate) fn read<T: DeserializeOwned>(path: &Path, kind: &RowKind) -> Result<(Vec<T>, String), Failure> {
-    let tables = match path.is_dir().then(|| SampleFiles::find(path)) {
-        Some(Ok(found)) => found.files.into_iter().map(|file| file.path).collect(),
-        _ => vec![path.to_owned()],
+    let tables = if path.is_dir()
+        && let Ok(found) = SampleFiles::find(path)
+    {
+        found.files.into_iter().map(|file| file.path).collect()
+    } else {
+        vec![path.to_owned()]
     };
-    let (mut all, mut hashes) = (Vec::new(), Vec::new());
+
+    let mut all = Vec::new();
+    let mut hashes = Vec::new();
     for table in tables {
         let (rows, hash) = rows(&table, kind)?;
         all.extend(rows.collect::<Result<Vec<T>, _>>()?);
         hashes.push(hash);
     }
-    let hash = if hashes.len() == 1 { hashes.concat() } else { blake3::hash(hashes.concat().as_bytes()).to_string() };
-    Ok((all, hash))
+    Ok((all, combined_hash(&hashes)))
+}
+
+/// Returns one hash for the hashes of several files. A single file keeps its own.
+pub(crate) fn combined_hash(hashes: &[String]) -> String {
+    match hashes {
+        [only] => only.clone(),
+        _ => blake3::hash(hashes.concat().as_bytes()).to_string(),
+    }
 }
 
 /// The file itself, or the files of a folder in the order of their names. Hidden ones are left out.
@@ -49,8 +61,9 @@ pub(crate) fn files(path: &Path, kind: &RowKind) -> Result<Vec<PathBuf>, Failure
     }
     let invalid = |problem: &dyn Display| Failure::Usage(format!("{} {}: {problem}", kind.flag, path.display()));
     let entries = path.read_dir().and_then(Iterator::collect::<io::Result<Vec<_>>>).map_err(|error| invalid(&error))?;
-    let shown = entries.iter().filter(|it| !it.file_name().to_string_lossy().starts_with('.'));
-    let mut files: Vec<PathBuf> = shown.map(|it| it.path()).collect();
+
+    let visible = entries.iter().filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
+    let mut files: Vec<PathBuf> = visible.map(|entry| entry.path()).collect();
     files.sort();
     if files.is_empty() { Err(invalid(&"the folder is empty")) } else { Ok(files) }
 }
@@ -65,13 +78,16 @@ pub fn rows<T: DeserializeOwned>(
     let options = Options { list_columns: kind.list_columns, ..Options::new(kind.columns) };
     let opened = hashed(path).and_then(|(file, hash)| Ok((tables::open(file, &options)?, hash)));
     let (table, hash) = opened.map_err(|error| usage_error("", &error))?;
+
     let nullable: Vec<&str> = kind.nullable.iter().copied().filter(|name| table.lists(name)).collect();
     let rows = table.map(move |row| {
         let Row { number, columns, .. } = row.map_err(|error| usage_error("", &error))?;
         let invalid =
             |error: &dyn Display| usage_error(&format!(":{number}"), &format!("not a {}: {error}", kind.name));
         let mut columns = columns.map_err(|error| invalid(&error))?;
-        nullable.iter().for_each(|name| _ = columns.entry(*name).or_insert(Value::Null));
+        for name in &nullable {
+            columns.entry(*name).or_insert(Value::Null);
+        }
         serde_path_to_error::deserialize(Value::Object(columns)).map_err(|error| invalid(&error))
     });
     Ok((rows, hash))
@@ -81,14 +97,21 @@ pub fn rows<T: DeserializeOwned>(
 fn hashed(path: &Path) -> io::Result<(File, String)> {
     let copy = |from: &mut dyn Read| {
         let mut file = tempfile::tempfile()?;
-        io::copy(from, &mut file).and_then(|_| file.rewind()).map(|()| file)
+        io::copy(from, &mut file)?;
+        file.rewind()?;
+        io::Result::Ok(file)
     };
-    let mut file = match path {
-        _ if path == Path::new("-") => copy(&mut io::stdin())?,
-        _ if path.is_dir() => return Err(io::Error::other("it is a folder; name the table in it")),
-        _ if path.is_file() => File::open(path)?,
-        _ => copy(&mut File::open(path)?)?,
+
+    let mut file = if path == Path::new("-") {
+        copy(&mut io::stdin())?
+    } else if path.is_dir() {
+        return Err(io::Error::other("it is a folder; name the table in it"));
+    } else if path.is_file() {
+        File::open(path)?
+    } else {
+        copy(&mut File::open(path)?)?
     };
+
     let hash = blake3::Hasher::new().update_reader(&file)?.finalize().to_hex().to_string();
     file.rewind()?;
     Ok((file, hash))

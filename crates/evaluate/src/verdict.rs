@@ -1,4 +1,6 @@
-//! Runs the answers to an item and gives each a raw and a clean verdict.
+//! Runs the answers to an item and gives each two verdicts. The *raw* verdict compares printed text, as the published
+//! evaluation does. The *clean* verdict compares values, and only on the *scoreable* inputs: those on which the reference
+//! solution reliably gives the output of the test set.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -21,6 +23,9 @@ use super::{
     reference::{ExcludedInputs, Input, ReferenceOutcomes},
     runner::ProgramRunner,
 };
+
+/// From this length on, the text of an error message is not exact.
+const LONG_MESSAGE_BYTES: usize = 4096;
 
 /// The clean verdict on an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -73,13 +78,13 @@ pub struct Verdict {
     pub first_difference: Option<Difference>,
     /// Why the program did not run to its end, if it did not.
     pub problem: Option<String>,
-    /// Whether the sandboxes failed on it.
+    /// Whether the sandboxes failed on the answer, so that the verdict says nothing about it.
     #[serde(skip)]
     pub is_void: bool,
 }
 
 impl Verdict {
-    /// Stands for an answer to an item that the model has not seen.
+    /// Returns a placeholder for an answer to an item that the model has not seen.
     pub(crate) fn unasked(id: &str, index: usize) -> Self {
         Self {
             gen_answer_id: id.to_owned(),
@@ -121,30 +126,34 @@ pub async fn judge(
     tolerance: f64,
 ) -> Result<JudgedItem, Failure> {
     let reference = &ReferenceOutcomes::compute(item, runner, tolerance).await?;
-    let programs: Vec<Option<Programs>> =
-        answers.iter().map(|answer| answer.map(|it| Programs::of(item, it))).collect();
+    let programs: Vec<Option<AnswerPrograms>> =
+        answers.iter().map(|answer| answer.map(|text| AnswerPrograms::of(item, text))).collect();
+
     // Answers with the same programs are run only once.
-    let distinct: BTreeSet<Option<&Programs>> = programs.iter().map(Option::as_ref).collect();
-    let judged = distinct.into_iter().map(async |program| {
-        Ok::<_, Failure>((program, judge_program(item, program, reference, runner, tolerance).await?))
-    });
-    let judged: HashMap<_, _> = future::try_join_all(judged).await?.into_iter().collect();
-    let verdict = |(index, program): (usize, &Option<Programs>)| Verdict { index, ..judged[&program.as_ref()].clone() };
+    let item_judge = ItemJudge { item, reference, runner, tolerance };
+    let distinct: BTreeSet<Option<&AnswerPrograms>> = programs.iter().map(Option::as_ref).collect();
+    let judging =
+        distinct.into_iter().map(async |program| Ok::<_, Failure>((program, item_judge.judge(program).await?)));
+    let judged: HashMap<_, _> = future::try_join_all(judging).await?.into_iter().collect();
+
+    let verdicts =
+        programs.iter().enumerate().map(|(index, program)| Verdict { index, ..judged[&program.as_ref()].clone() });
     Ok(JudgedItem {
         excluded: ExcludedInputs::new(item, reference),
         is_void: reference.is_void || judged.values().any(|verdict| verdict.is_void),
-        verdicts: programs.iter().enumerate().map(verdict).collect(),
+        verdicts: verdicts.collect(),
     })
 }
 
-/// What runs of an answer, for each kind of verdict.
+/// The programs that are extracted from one answer, one for each kind of verdict.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
-struct Programs {
+struct AnswerPrograms {
     raw: String,
+    /// `None` if the answer is too long, or does not define the function.
     clean: Option<Program>,
 }
 
-impl Programs {
+impl AnswerPrograms {
     fn of(item: &Item, answer: &str) -> Self {
         let read = |text: &str| Program::defining(&item.func_name, text, &item.given, &item.example_str);
         let clean = if answer.len() > MAX_ANSWER_BYTES {
@@ -158,108 +167,162 @@ impl Programs {
         Self { raw: extract_program(answer), clean }
     }
 
+    /// Whether both programs have the same lines, apart from blank ones.
     fn are_same(&self) -> bool {
+        let Some(clean) = &self.clean else { return false };
         let is_code = |line: &&str| !line.trim().is_empty();
-        self.clean.as_ref().is_some_and(|it| it.statements.lines().filter(is_code).eq(self.raw.lines().filter(is_code)))
+        clean.statements.lines().filter(is_code).eq(self.raw.lines().filter(is_code))
     }
 }
 
-/// Runs a program and judges what it does.
-async fn judge_program(
-    item: &Item,
-    program: Option<&Programs>,
-    reference: &ReferenceOutcomes,
-    runner: &ProgramRunner,
+/// Judges the answers to one item.
+struct ItemJudge<'a> {
+    item: &'a Item,
+    reference: &'a ReferenceOutcomes,
+    runner: &'a ProgramRunner,
     tolerance: f64,
-) -> Result<Verdict, Failure> {
-    let Some(program) = program else { return Ok(verdict(item, reference, RawVerdict::Missing, |_| false)) };
-    let calls = |style| Calls { examples: item.example_str.clone(), style, ..Calls::default() };
-    let is_truncated = program.raw.contains(TRUNCATED_MARK);
-    let raw_run = if is_truncated {
-        SingleRun::default()
-    } else {
-        runner.run_once(item, &program.raw, calls(CallStyle::Published), reference.cpu_limit_ms).await?
-    };
-    let code = format!("{}\n{}", item.given, item.code);
-    let results = reference.inputs.iter().filter_map(|input| input.expected.as_ref().ok()?.repr());
-    let equality = Equality::new(&code, &item.func_name, results, tolerance);
-    let passes = |run: &SingleRun, at: usize| {
-        let Input { expected, arguments, .. } = &reference.inputs[at];
-        run.call(at).zip(expected.as_ref().ok()).is_some_and(|(call, it)| it.matches(call, arguments, &code, &equality))
-    };
-    // A second run of the same code would not change these results. Only it can recognise a wrong signature.
-    let is_settled = |at: usize| match raw_run.call(at).map(|call| &call.outcome) {
+}
+
+impl ItemJudge<'_> {
+    /// Runs the programs of one answer and judges what they do. `None` stands for a missing answer.
+    async fn judge(&self, programs: Option<&AnswerPrograms>) -> Result<Verdict, Failure> {
+        let Self { item, reference, tolerance, .. } = *self;
+        let Some(programs) = programs else { return Ok(self.bare_verdict(RawVerdict::Missing, |_| false)) };
+        let is_truncated = programs.raw.contains(TRUNCATED_MARK);
+        let raw_run = if is_truncated { SingleRun::default() } else { self.run_raw(programs).await? };
+
+        let code = format!("{}\n{}", item.given, item.code);
+        let results = reference.inputs.iter().filter_map(|input| input.expected.as_ref().ok()?.repr());
+        let equality = Equality::new(&code, &item.func_name, results, tolerance);
+        let passes = |run: &SingleRun, index: usize| {
+            let Input { expected, arguments, .. } = &reference.inputs[index];
+            let (Some(call), Ok(expected)) = (run.call(index), expected) else { return false };
+            expected.matches(call, arguments, &code, &equality)
+        };
+
+        let can_reuse_raw_run = reference.call_style == CallStyle::Published
+            && programs.are_same()
+            && reference.scoreable().all(|index| is_settled(&raw_run, index, passes));
+        let mut clean_run = if can_reuse_raw_run { raw_run.clone() } else { self.run_clean(programs, None).await? };
+        if is_truncated && (programs.clean.is_none() || clean_run.calls.is_empty()) {
+            return Ok(self.bare_verdict(RawVerdict::Truncated, |_| false));
+        }
+        self.resume_after_excluded_input(programs, &mut clean_run).await?;
+
+        let raw = if is_truncated { RawVerdict::Truncated } else { raw_verdict(item, &raw_run) };
+        let is_right = |index: usize| passes(&clean_run, index);
+        let verdict = self.bare_verdict(raw, is_right);
+        let first_wrong = self.first_wrong_example(&verdict, &raw_run, is_right);
+        Ok(self.with_details(verdict, first_wrong, raw_run, &clean_run))
+    }
+
+    fn calls(&self, style: CallStyle) -> Calls {
+        Calls { examples: self.item.example_str.clone(), style, ..Calls::default() }
+    }
+
+    async fn run_raw(&self, programs: &AnswerPrograms) -> Result<SingleRun, Failure> {
+        let calls = self.calls(CallStyle::Published);
+        self.runner.run_once(self.item, &programs.raw, calls, self.reference.cpu_limit_ms).await
+    }
+
+    /// Runs the clean program on the examples with these `indices`, or on all for `None`.
+    async fn run_clean(&self, programs: &AnswerPrograms, indices: Option<Vec<usize>>) -> Result<SingleRun, Failure> {
+        let source = programs.clean.as_ref().map_or("", |clean| &clean.source);
+        let calls = Calls { indices, is_scored: true, ..self.calls(self.reference.call_style) };
+        self.runner.run_once(self.item, source, calls, self.reference.cpu_limit_ms).await
+    }
+
+    /// If an excluded input has ended the process, runs the remaining scoreable inputs in a new one and adds their calls.
+    async fn resume_after_excluded_input(&self, programs: &AnswerPrograms, run: &mut SingleRun) -> Result<(), Failure> {
+        let last_input = run.calls.last().and_then(|call| self.reference.inputs.get(call.index));
+        let is_last_excluded = last_input.is_some_and(|input| input.expected.is_err());
+        if run.problem.is_none() || !is_last_excluded {
+            return Ok(());
+        }
+
+        let remaining: Vec<usize> = self.reference.scoreable().filter(|index| run.call(*index).is_none()).collect();
+        if !remaining.is_empty() {
+            let rest = self.run_clean(programs, Some(remaining)).await?;
+            run.is_void |= rest.is_void;
+            run.calls.extend(rest.calls);
+        }
+        Ok(())
+    }
+
+    /// Returns a verdict without outcomes. `is_right` says whether the answer is right on a scoreable input.
+    fn bare_verdict(&self, raw: RawVerdict, is_right: impl Fn(usize) -> bool) -> Verdict {
+        let Self { item, reference, .. } = *self;
+        let clean = |is_included: fn(&Input) -> bool| {
+            let inputs: Vec<usize> = reference.scoreable().filter(|at| is_included(&reference.inputs[*at])).collect();
+            if inputs.is_empty() {
+                CleanVerdict::Unscoreable
+            } else if inputs.into_iter().all(&is_right) {
+                CleanVerdict::Correct
+            } else {
+                CleanVerdict::Wrong
+            }
+        };
+
+        Verdict {
+            raw,
+            clean: clean(|_| true),
+            shown: clean(|input| input.shown),
+            held_out: clean(|input| input.held_out),
+            ..Verdict::unasked(&item.id, 0)
+        }
+    }
+
+    /// Finds the first example that makes the clean verdict wrong, or else the first that makes the raw one wrong.
+    fn first_wrong_example(
+        &self,
+        verdict: &Verdict,
+        raw_run: &SingleRun,
+        is_right: impl Fn(usize) -> bool,
+    ) -> Option<usize> {
+        if verdict.clean == CleanVerdict::Wrong {
+            return self.reference.scoreable().find(|index| !is_right(*index));
+        }
+        if verdict.raw == RawVerdict::Correct {
+            return None;
+        }
+        first_unexpected_call(self.item, raw_run)
+    }
+
+    /// Adds to a verdict what the answer did on each example, and where it went wrong.
+    fn with_details(
+        &self,
+        verdict: Verdict,
+        first_wrong: Option<usize>,
+        raw_run: SingleRun,
+        clean_run: &SingleRun,
+    ) -> Verdict {
+        let Self { item, reference, .. } = *self;
+        let outcome = |at| clean_run.call(at).map(|call| reproducible_outcome(&call.outcome, reference.inputs.get(at)));
+        let difference = |example| Difference {
+            example,
+            expected: item.expected_lines().nth(example).unwrap_or_default().to_owned(),
+            got: outcome(example),
+        };
+
+        let examples = reference.inputs.len().max(raw_run.examples.unwrap_or(0));
+        Verdict {
+            outcomes: (0..examples).map(outcome).collect(),
+            first_difference: first_wrong.map(difference),
+            is_void: clean_run.is_void || raw_run.is_void,
+            problem: clean_run.problem.clone().or(raw_run.problem),
+            ..verdict
+        }
+    }
+}
+
+/// Whether the raw run decides an example, so that a second run of the same code would give the same verdict on it.
+fn is_settled(raw_run: &SingleRun, example: usize, passes: impl Fn(&SingleRun, usize) -> bool) -> bool {
+    match raw_run.call(example).map(|call| &call.outcome) {
+        // Only the clean run can recognise a wrong signature.
         Some(Outcome::Error(error)) if error.class == "TypeError" => false,
         Some(Outcome::Limit(_)) => true,
-        Some(_) => passes(&raw_run, at),
+        Some(_) => passes(raw_run, example),
         None => !raw_run.calls.is_empty(),
-    };
-    let source = program.clean.as_ref().map_or("", |clean| &clean.source);
-    let scored = |indices| Calls { indices, is_scored: true, ..calls(reference.call_style) };
-    let run = |indices| runner.run_once(item, source, scored(indices), reference.cpu_limit_ms);
-    let is_same_run = reference.call_style == CallStyle::Published && program.are_same();
-    let mut clean_run =
-        if is_same_run && reference.scoreable().all(is_settled) { raw_run.clone() } else { run(None).await? };
-    if is_truncated && (program.clean.is_none() || clean_run.calls.is_empty()) {
-        return Ok(verdict(item, reference, RawVerdict::Truncated, |_| false));
-    }
-    // If an excluded input has ended the process, the remaining scoreable inputs run in a new one.
-    if clean_run.problem.is_some()
-        && let Some(last) = clean_run.calls.last()
-        && reference.inputs.get(last.index).is_some_and(|input| input.expected.is_err())
-    {
-        let remaining: Vec<usize> = reference.scoreable().filter(|at| clean_run.call(*at).is_none()).collect();
-        if !remaining.is_empty() {
-            let rest = run(Some(remaining)).await?;
-            clean_run.is_void |= rest.is_void;
-            clean_run.calls.extend(rest.calls);
-        }
-    }
-
-    let raw = if is_truncated { RawVerdict::Truncated } else { raw_verdict(item, &raw_run) };
-    let is_right = |at: usize| passes(&clean_run, at);
-    let verdict = verdict(item, reference, raw, is_right);
-    let first_wrong = match verdict.clean {
-        CleanVerdict::Wrong => reference.scoreable().find(|at| !is_right(*at)),
-        _ if raw == RawVerdict::Correct => None,
-        _ => {
-            item.expected_lines().enumerate().find(|(at, line)| !call_gives_line(&raw_run, *at, line)).map(|(at, _)| at)
-        }
-    };
-    let outcome = |at| clean_run.call(at).map(|call| reproducible_outcome(&call.outcome, reference.inputs.get(at)));
-    let difference = |example| Difference {
-        example,
-        expected: item.expected_lines().nth(example).unwrap_or_default().to_owned(),
-        got: outcome(example),
-    };
-    let examples = reference.inputs.len().max(raw_run.examples.unwrap_or(0));
-    Ok(Verdict {
-        outcomes: (0..examples).map(outcome).collect(),
-        first_difference: first_wrong.map(difference),
-        is_void: clean_run.is_void || raw_run.is_void,
-        problem: clean_run.problem.clone().or(raw_run.problem),
-        ..verdict
-    })
-}
-
-/// A verdict with nothing but its judgements. `is_right` says whether the answer is right on a scoreable input.
-fn verdict(item: &Item, reference: &ReferenceOutcomes, raw: RawVerdict, is_right: impl Fn(usize) -> bool) -> Verdict {
-    let clean = |is_included: fn(&Input) -> bool| {
-        let inputs: Vec<usize> = reference.scoreable().filter(|at| is_included(&reference.inputs[*at])).collect();
-        if inputs.is_empty() {
-            CleanVerdict::Unscoreable
-        } else if inputs.into_iter().all(&is_right) {
-            CleanVerdict::Correct
-        } else {
-            CleanVerdict::Wrong
-        }
-    };
-    Verdict {
-        raw,
-        clean: clean(|_| true),
-        shown: clean(|input| input.shown),
-        held_out: clean(|input| input.held_out),
-        ..Verdict::unasked(&item.id, 0)
     }
 }
 
@@ -267,11 +330,14 @@ fn verdict(item: &Item, reference: &ReferenceOutcomes, raw: RawVerdict, is_right
 fn raw_verdict(item: &Item, run: &SingleRun) -> RawVerdict {
     let Some(printed) = &run.printed else { return RawVerdict::NoOutput };
     match published::judge_output(printed, item.expected_lines()) {
-        RawVerdict::Correct if !item.expected_lines().enumerate().all(|(at, line)| call_gives_line(run, at, line)) => {
-            RawVerdict::Wrong
-        }
+        RawVerdict::Correct if first_unexpected_call(item, run).is_some() => RawVerdict::Wrong,
         verdict => verdict,
     }
+}
+
+/// Returns the index of the first example whose call does not give the line of the test set.
+fn first_unexpected_call(item: &Item, run: &SingleRun) -> Option<usize> {
+    item.expected_lines().enumerate().position(|(example, line)| !call_gives_line(run, example, line))
 }
 
 /// Whether the outcome of a call, written as the published script would, is the expected line.
@@ -283,7 +349,7 @@ fn call_gives_line(run: &SingleRun, example: usize, line: &str) -> bool {
             let expected = line[mark + EXCEPTION_MARK.len()..].trim_start();
             let whole = json_ascii(&format!("<class '{}'>: {}", error.class, error.message));
             // For long messages and lone surrogates the text is not exact. Then only the class counts.
-            let is_inexact = error.message.len() >= 4096 || expected.contains("\\ud");
+            let is_inexact = error.message.len() >= LONG_MESSAGE_BYTES || expected.contains("\\ud");
             expected == whole || (is_inexact && expected.contains(without_module(&error.class)))
         }
         Some(Outcome::Limit(_)) | None => false,

@@ -12,9 +12,9 @@ pub(crate) const FILE: &str = "verdicts.jsonl";
 /// The kind of verdict that all tasks have.
 pub const REWARD: &str = "reward";
 
-/// The columns that all rows have, and those of one kind of task.
+/// A row of the file: the columns that all rows have, and in `T` those of one kind of task.
 #[derive(Serialize)]
-pub struct Row<'a, T> {
+pub struct VerdictRow<'a, T> {
     /// The id of the task.
     pub id: &'a str,
     /// 1 for a right answer and 0 for a wrong one. Null if that is unknown.
@@ -26,7 +26,7 @@ pub struct Row<'a, T> {
     pub details: T,
 }
 
-impl<'a, T> Row<'a, T> {
+impl<'a, T> VerdictRow<'a, T> {
     pub(crate) fn new(id: &'a str, outcome: Outcome, details: T) -> Self {
         Self { id, reward: outcome.is_right().map(f64::from), outcome, details }
     }
@@ -44,7 +44,7 @@ pub(crate) fn outcome_of(verdict: &Verdict) -> Outcome {
 /// Writes the file into a folder.
 pub fn write<'a, T: Serialize + 'a>(
     folder: &Path,
-    rows: impl IntoIterator<Item = &'a Row<'a, T>>,
+    rows: impl IntoIterator<Item = &'a VerdictRow<'a, T>>,
 ) -> anyhow::Result<()> {
     json_lines::write(&folder.join(FILE), rows)
 }
@@ -52,23 +52,19 @@ pub fn write<'a, T: Serialize + 'a>(
 /// Whether an answer is right, by each kind of verdict. `None` if that is unknown.
 pub type Verdicts = Vec<(&'static str, Option<bool>)>;
 
-/// The verdicts in a folder, by the id of the task and the index of the answer. Rows that name a `player` count only if
-/// that is `model`.
+/// Reads the verdicts in a folder, by the id of the task and the index of the answer.
+///
+/// A row about a sample or an episode names its `player`, which is a model or a baseline. Only those of `model` are read.
 pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Verdicts>, Failure> {
     let path = folder.join(FILE);
     let invalid = |error: &dyn Display| Failure::Usage(format!("{}: {error}", path.display()));
+
     let mut all = BTreeMap::new();
     for line in std::fs::read_to_string(&path).map_err(|error| invalid(&error))?.lines() {
         let row: Value = serde_json::from_str(line).map_err(|error| invalid(&error))?;
         if row.get("player").is_none() {
             let verdict = Verdict::deserialize(&row).map_err(|error| invalid(&error))?;
-            // Rows of 0.6.0 have no outcome.
-            let outcome = Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| outcome_of(&verdict));
-            let is_void = outcome == Outcome::NotScoreable && verdict.clean.is_correct().is_some();
-            let counts = !matches!(outcome, Outcome::Refused | Outcome::Unanswered) && !is_void;
-            let mut kinds =
-                VERDICT_KINDS.map(|(kind, is_correct)| (kind, is_correct(&verdict).filter(|_| counts))).to_vec();
-            kinds.push((REWARD, outcome.is_right()));
+            let kinds = verdicts_on_test_item(&row, &verdict);
             all.insert((verdict.gen_answer_id, verdict.index), kinds);
         } else if row["player"] == *model {
             let id = row["id"].as_str().ok_or_else(|| invalid(&"a row has no `id`"))?;
@@ -78,4 +74,18 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
         }
     }
     Ok(all)
+}
+
+/// Returns all kinds of verdicts in a row about an item of a test set. `verdict` was read from the same row.
+fn verdicts_on_test_item(row: &Value, verdict: &Verdict) -> Verdicts {
+    // Rows of 0.6.0 have no outcome.
+    let outcome = Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| outcome_of(verdict));
+    // If the item has scoreable inputs, only a failure of the sandboxes makes an answer not scoreable.
+    let is_void = outcome == Outcome::NotScoreable && verdict.clean.is_correct().is_some();
+    let is_known = !matches!(outcome, Outcome::Refused | Outcome::Unanswered) && !is_void;
+
+    let mut kinds =
+        VERDICT_KINDS.map(|(kind, is_correct)| (kind, if is_known { is_correct(verdict) } else { None })).to_vec();
+    kinds.push((REWARD, outcome.is_right()));
+    kinds
 }

@@ -21,31 +21,36 @@ pub fn write(
     seed: u64,
 ) -> Result<String, Failure> {
     let model = settings.model.as_deref().ok_or_else(|| Failure::Usage("--requests needs --model NAME".into()))?;
+
     let requests_about = |sample: Result<Sample, Failure>| -> Result<Vec<_>, Failure> {
         let sample = sample?;
         let question = template.render(&sample.prompt, &sample.function_name)?;
         let request = |attempt| {
+            // The key is that of round 0, so the seed is the one that `solve` would send to a server.
             let seed = request_seed(seed, &attempt_key(&sample.id, format!("0/{attempt}")));
             Ok((custom_id(&sample.id, attempt), Request::for_batch(settings, model, &question, seed)?))
         };
         Ok((0..attempts).map(request).collect())
     };
+
     let samples = parts.iter().flat_map(Part::samples);
     let requests = samples
         .flat_map(|sample| requests_about(sample.map_err(Failure::from)).unwrap_or_else(|failure| vec![Err(failure)]));
     let counts = write_request_files(requests, |index| numbered(path, index))?;
+
     let stale = numbered(path, counts.len());
     if stale.exists() {
         tracing::warn!(file = %stale.display(), "this file is from an earlier command; do not send it");
     }
+
     let line = |(index, count)| format!("{}: {count} requests\n", numbered(path, index).display());
     let files: String = counts.into_iter().enumerate().map(line).collect();
     Ok(files + "Nothing was sent. Give the output of the batch to --completions, as one file or as a folder.")
 }
 
-/// `NAME.jsonl`, `NAME-2.jsonl` and so on.
+/// Returns the path of the file with this index: `NAME.jsonl`, `NAME-2.jsonl` and so on.
 fn numbered(first: &Path, index: usize) -> PathBuf {
     let stem = first.file_stem().unwrap_or_default().display();
-    let extension = first.extension().map(|it| format!(".{}", it.display())).unwrap_or_default();
+    let extension = first.extension().map(|extension| format!(".{}", extension.display())).unwrap_or_default();
     if index == 0 { first.to_owned() } else { first.with_file_name(format!("{stem}-{}{extension}", index + 1)) }
 }

@@ -1,4 +1,4 @@
-//! The field `counts` of `run.json`.
+//! Counts what `solve` has done, for the field `counts` of `run.json` and for the summary that is printed.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -10,8 +10,11 @@ use serde::{Deserialize, Serialize};
 
 /// The names of the bins of [`Counts::pass_rates`].
 pub const BINS: [&str; 7] = ["0", "up to 0.25", "up to 0.5", "up to 0.75", "below 1", "1", "none"];
+const NEVER_SOLVED_BIN: usize = 0;
+const ALWAYS_SOLVED_BIN: usize = 5;
+const NO_PASS_RATE_BIN: usize = 6;
 
-/// More than one cut-off answer in so many distorts the pass rates.
+/// The user is warned if more than one in this many answers is cut off, because that distorts the pass rates.
 const CUT_OFF_SHARE: u64 = 10;
 
 /// What has become of some samples.
@@ -20,19 +23,19 @@ const CUT_OFF_SHARE: u64 = 10;
 pub struct Counts {
     /// Samples that were read.
     pub items: u64,
-    /// Those that are kept.
+    /// Samples that are kept.
     pub samples: u64,
-    /// The others.
+    /// Samples that are rejected.
     pub rejected: u64,
     /// Scored answers of all rounds, without revisions.
     pub answers: u64,
-    /// Those that passed the tests of their time.
+    /// Answers that passed the tests which their sample had in that round.
     pub passed: u64,
-    /// Those that passed, but differ from the true function.
+    /// Answers that passed, but differ from the true function.
     pub exposed: u64,
-    /// Those that fit the shown examples, but fail a few tests.
+    /// Answers that fit the shown examples, but fail a few tests.
     pub ambiguous: u64,
-    /// Those that the token limit ended.
+    /// Answers that the token limit ended.
     pub cut_off: u64,
     /// Attempts without a score, because a server or a sandbox failed.
     pub unanswered: u64,
@@ -44,9 +47,9 @@ pub struct Counts {
     pub examples_shown: u64,
     /// The examples that samples have gained, shown or held out.
     pub examples_added: u64,
-    /// Answers in further turns.
+    /// Answers that a model gave after it was told why its first one is wrong.
     pub revisions: u64,
-    /// Those that are right.
+    /// Revisions that are right.
     pub revisions_right: u64,
     /// Rows of `sft/`.
     pub sft_rows: u64,
@@ -58,7 +61,7 @@ pub struct Counts {
     pub episodes: BTreeMap<String, u64>,
     /// For each task, the number of samples in each of the [`BINS`].
     pub pass_rates: BTreeMap<String, [u64; BINS.len()]>,
-    /// The first attempts at the prompts as they came. Missing if an older version has solved some parts.
+    /// The first attempts at the original prompts. Missing if an older version has solved some parts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<Totals>,
 }
@@ -83,19 +86,19 @@ impl Counts {
         self.sft_rows += other.sft_rows;
         self.dpo_rows += other.dpo_rows;
         self.transcripts += other.transcripts;
+
         for (ending, count) in &other.episodes {
             *self.episodes.entry(ending.clone()).or_default() += count;
         }
         for (task, bins) in &other.pass_rates {
-            self.pass_rates
-                .entry(task.clone())
-                .or_default()
-                .iter_mut()
-                .zip(bins)
-                .for_each(|(own, count)| *own += count);
+            let totals = self.pass_rates.entry(task.clone()).or_default();
+            for (total, count) in totals.iter_mut().zip(bins) {
+                *total += count;
+            }
         }
     }
 
+    /// Counts an answer. Turn 0 is a first answer, and later turns are revisions.
     pub(crate) fn add_answer(&mut self, turn: u32, answer: &Answer, finding: &Finding) {
         let has = |verdict| u64::from(finding.verdict == verdict);
         if turn > 0 {
@@ -110,36 +113,50 @@ impl Counts {
         }
     }
 
+    /// Counts how a sample has changed, and its pass rate.
     pub(crate) fn add_changes(&mut self, original: &Sample, solved: &Sample) {
         self.prompts_changed += u64::from(solved.prompt != original.prompt);
         self.examples_shown += (solved.shown.len() - original.shown.len()) as u64;
         self.examples_added += (solved.examples.len() - original.examples.len()) as u64;
-        let bin = match solved.difficulty.as_ref().and_then(|it| it.pass_rate) {
-            None => 6,
-            Some(1.0) => 5,
+
+        let bin = match solved.difficulty.as_ref().and_then(|difficulty| difficulty.pass_rate) {
+            None => NO_PASS_RATE_BIN,
+            Some(1.0) => ALWAYS_SOLVED_BIN,
+            // Each of the bins 1 to 4 covers a quarter.
             Some(rate) => (rate * 4.0).ceil() as usize,
         };
         self.pass_rates.entry(solved.task.clone()).or_default()[bin] += 1;
     }
-}
 
-impl Counts {
-    /// What stands in the way of training, each with the next step.
+    /// Describes what stands in the way of training on the output, and what to do about it.
     pub fn warnings(&self) -> Vec<String> {
-        let Self { items, answers, cut_off, .. } = self;
-        let (never, unknown) =
-            self.pass_rates.values().fold((0, 0), |(never, unknown), bins| (never + bins[0], unknown + bins[6]));
-        let step = match (2 * unknown > *items, 2 * never > *items) {
-            (true, _) => "most samples have no pass rate; add --no-improve, or give more answers",
-            (_, true) => "the model solves too few; take a stronger one, or raise --attempts",
-            _ => "widen --pass-rate, or raise --attempts",
-        };
-        let warnings = [
-            (CUT_OFF_SHARE * cut_off > *answers, format!("{cut_off} of {answers} answers are cut off and count as failed: raise --max-tokens, or the limit of the program that wrote them")),
-            (self.samples == 0, format!("no sample is kept, so there is nothing for reinforcement learning: {step}")),
-            (self.sft_rows == 0 && self.episodes.is_empty(), "no answer is right, so there is no `sft` or `dpo` to train on: read the failures in report.html, take a stronger model, or fine-tune on the run's own samples".to_owned()),
-        ];
-        warnings.into_iter().filter(|it| it.0).map(|it| it.1).collect()
+        let Self { answers, cut_off, .. } = self;
+        let mut warnings = Vec::new();
+
+        if CUT_OFF_SHARE * cut_off > *answers {
+            warnings.push(format!("{cut_off} of {answers} answers are cut off and count as failed: raise --max-tokens, or the limit of the program that wrote them"));
+        }
+        if self.samples == 0 {
+            let step = self.advice_without_samples();
+            warnings.push(format!("no sample is kept, so there is nothing for reinforcement learning: {step}"));
+        }
+        if self.sft_rows == 0 && self.episodes.is_empty() {
+            warnings.push("no answer is right, so there is no `sft` or `dpo` to train on: read the failures in report.html, take a stronger model, or fine-tune on the run's own samples".to_owned());
+        }
+        warnings
+    }
+
+    fn advice_without_samples(&self) -> &'static str {
+        let holds_most_samples =
+            |bin: usize| 2 * self.pass_rates.values().map(|bins| bins[bin]).sum::<u64>() > self.items;
+
+        if holds_most_samples(NO_PASS_RATE_BIN) {
+            "most samples have no pass rate; add --no-improve, or give more answers"
+        } else if holds_most_samples(NEVER_SOLVED_BIN) {
+            "the model solves too few; take a stronger one, or raise --attempts"
+        } else {
+            "widen --pass-rate, or raise --attempts"
+        }
     }
 }
 
@@ -149,22 +166,26 @@ impl fmt::Display for Counts {
         if let Some(result) = &self.result {
             writeln!(f, "{result}")?;
         }
+
         writeln!(f, "samples: {items} = {samples} kept + {rejected} rejected")?;
         writeln!(f, "answers that passed the tests: {passed} of {answers}")?;
         if exposed + prompts_changed > 0 {
             writeln!(f, "of those, different from the true function: {exposed}")?;
             writeln!(f, "changed prompts: {prompts_changed}; examples added to them: {}", self.examples_shown)?;
         }
+
         writeln!(f, "{:<12}{}", "pass rate", BINS.map(|bin| format!("{bin:>11}")).concat())?;
         for (task, bins) in &self.pass_rates {
             writeln!(f, "{task:<12}{}", bins.map(|count| format!("{count:>11}")).concat())?;
         }
+
         if self.revisions > 0 {
             writeln!(f, "revised answers that are right: {} of {}", self.revisions_right, self.revisions)?;
         }
         if self.cut_off > 0 {
             writeln!(f, "answers cut off at the token limit (--max-tokens): {}", self.cut_off)?;
         }
+        // `result` already accounts for the attempts of the first round, which is the only one if no prompt has changed.
         if self.unanswered > 0 && (self.result.is_none() || self.prompts_changed > 0) {
             writeln!(
                 f,
@@ -172,6 +193,7 @@ impl fmt::Display for Counts {
                 self.unanswered
             )?;
         }
+
         if !self.episodes.is_empty() {
             let endings = Vec::from_iter(self.episodes.iter().map(|(ending, count)| format!("{count} {ending}")));
             return write!(

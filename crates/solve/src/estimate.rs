@@ -18,7 +18,10 @@ pub fn describe(
     settings: &LlmSettings,
     template: &QuestionTemplate,
 ) -> Result<String, Failure> {
-    let (mut text, mut samples, mut prompt_tokens, mut answer_tokens) = (String::new(), 0, 0, 0);
+    let mut text = String::new();
+    let mut samples = 0;
+    let mut prompt_tokens = 0;
+    let mut answer_tokens = 0;
     for sample in parts.iter().flat_map(Part::samples) {
         let sample = sample?;
         let prompt = template.render(&sample.prompt, &sample.function_name)?;
@@ -29,6 +32,7 @@ pub fn describe(
         prompt_tokens += u64::from(attempts) * estimated_tokens(&prompt);
         answer_tokens += u64::from(attempts) * estimated_tokens(&sample.completion);
     }
+
     let calls = samples * u64::from(attempts);
     let max_tokens = (calls * u64::from(settings.sampling.max_tokens)).max(answer_tokens);
     text += &format!("{samples} samples, {calls} calls, about {prompt_tokens} prompt tokens\n");

@@ -12,7 +12,7 @@ use serde::Deserialize;
 /// A file of samples.
 #[derive(Clone, Debug)]
 pub struct Part {
-    /// Its place among all parts of both splits.
+    /// The position of the part among all parts of both splits.
     pub position: u64,
     /// The file.
     pub file: SampleFile,
@@ -43,14 +43,20 @@ pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
         Some(_) => {}
     }
     // Answers are stored by id. Our own commands write distinct ones, but a table may join several runs.
-    let (mut ids, mut count) = (HashSet::new(), 0);
+    let mut ids = HashSet::new();
+    let mut count = 0;
     for id in dataset.ids() {
         let id = id?;
         count += 1;
-        if dataset.folder.is_none() && !ids.insert(hash_of(&id)) {
+        if dataset.folder.is_some() {
+            continue;
+        }
+        let is_new = ids.insert(hash_of(&id));
+        if !is_new {
             return invalid(&format!("two samples have the id `{id}`; `case2code select` makes ids distinct"));
         }
     }
+
     let parts = (0..).zip(&dataset.files).map(|(position, file)| Part {
         position,
         file: file.clone(),
@@ -59,7 +65,7 @@ pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
     Ok((parts.collect(), count))
 }
 
-/// What words prompts as the run with this identity did.
+/// Returns an assembler that words prompts as the run with this identity did.
 ///
 /// # Errors
 /// The run's own file of wording is not valid.
@@ -73,9 +79,11 @@ pub fn assembler(identity: &Identity) -> Result<Assembler, Failure> {
         wording_file: Option<PathBuf>,
         wording_text: Option<String>,
     }
+
     let Wording { profile, answer, max_output_chars, wording_file: wording, wording_text } = identity.read_as()?;
     let mut settings = AssembleSettings { profile, answer, wording, wording_text, ..AssembleSettings::default() };
     settings.max_output_chars = max_output_chars.unwrap_or(settings.max_output_chars);
+
     if let Some(missing) = settings.wording.take_if(|file| !file.exists()) {
         tracing::warn!(file = %missing.display(), "the run's wording is missing; changed prompts get the built-in one");
     }

@@ -18,5 +18,6 @@ pub mod estimate;
 pub mod input;
 pub mod output;
 pub mod pages;
+mod part_files;
 mod revise;
 pub mod solver;

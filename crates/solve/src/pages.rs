@@ -14,10 +14,21 @@ use serde_json::json;
 
 use crate::counts::{BINS, Counts};
 
-/// The sections of answers to read.
+/// The titles of the report's sections with example answers, in the order of [`ReportSection`].
 const SECTIONS: [&str; 4] = ["Ambiguous prompts", "Sometimes solved", "Never solved", "Always solved"];
 const SAMPLES_PER_SECTION: usize = 8;
 const ANSWERS_PER_SAMPLE: usize = 4;
+
+#[derive(Clone, Copy)]
+enum ReportSection {
+    Ambiguous,
+    SometimesSolved,
+    NeverSolved,
+    AlwaysSolved,
+}
+
+/// For each section its samples, and for each sample some of its answers.
+type ExampleAnswers = [Vec<Vec<ScoredAnswer>>; SECTIONS.len()];
 
 const CARD: &str = r#"
 # Case2Code samples with a model's answers
@@ -39,45 +50,12 @@ pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
     card::of_tables(run, layout, out, &credits, "Solved Case2Code samples", &CARD.replace("RECIPE", &recipe("solved")))
 }
 
-/// Returns the page.
+/// Returns the content of `report.html`.
 ///
 /// # Errors
 /// The answers cannot be read.
 pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
-    let mut sections: [Vec<Vec<ScoredAnswer>>; SECTIONS.len()] = Default::default();
-    let mut add = |mut answers: Vec<ScoredAnswer>| {
-        let has = |wanted: &[AnswerQuality]| answers.iter().any(|it| it.turn == 0 && wanted.contains(&it.verdict));
-        let section = match (
-            has(&[AnswerQuality::Exposed, AnswerQuality::Ambiguous]),
-            has(&[AnswerQuality::Right]),
-            has(&[AnswerQuality::Wrong]),
-        ) {
-            (true, ..) => 0,
-            (_, true, true) => 1,
-            (_, false, _) => 2,
-            (_, true, false) => 3,
-        };
-        if !answers.is_empty() && sections[section].len() < SAMPLES_PER_SECTION {
-            // The first answer with each verdict, and then others.
-            let mut seen = Vec::new();
-            answers.sort_by_cached_key(|it| {
-                seen.push(it.verdict);
-                seen.iter().filter(|verdict| **verdict == it.verdict).count()
-            });
-            answers.truncate(ANSWERS_PER_SAMPLE);
-            sections[section].push(answers);
-        }
-    };
-    let mut answers: Vec<ScoredAnswer> = Vec::new();
-    for answer in parts_to_read(read::parts::<ScoredAnswer>(out)?).iter().flat_map(|part| read::rows(part)) {
-        let answer: ScoredAnswer = answer?;
-        if answers.last().is_some_and(|last| last.id != answer.id) {
-            add(std::mem::take(&mut answers));
-        }
-        answers.push(answer);
-    }
-    add(answers);
-    let sections: Vec<_> = SECTIONS.iter().zip(sections).collect();
+    let sections: Vec<_> = SECTIONS.iter().zip(example_answers(out)?).collect();
     let identity = serde_json::to_string_pretty(&run.identity)?;
     let values = json!({
         "run": run,
@@ -89,4 +67,53 @@ pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
         "identity": identity,
     });
     pages::render(include_str!("report.html"), &values)
+}
+
+/// Reads the answers in the output folder, and keeps the first few samples for each section.
+fn example_answers(out: &Path) -> anyhow::Result<ExampleAnswers> {
+    let mut sections = ExampleAnswers::default();
+
+    // The answers to one sample follow each other.
+    let mut answers: Vec<ScoredAnswer> = Vec::new();
+    for answer in parts_to_read(read::parts::<ScoredAnswer>(out)?).iter().flat_map(|part| read::rows(part)) {
+        let answer: ScoredAnswer = answer?;
+        if answers.last().is_some_and(|last| last.id != answer.id) {
+            add_sample(&mut sections, std::mem::take(&mut answers));
+        }
+        answers.push(answer);
+    }
+    add_sample(&mut sections, answers);
+    Ok(sections)
+}
+
+/// Adds some of the answers to one sample to its section, unless that is full.
+fn add_sample(sections: &mut ExampleAnswers, mut answers: Vec<ScoredAnswer>) {
+    let section = &mut sections[section_of(&answers) as usize];
+    if answers.is_empty() || section.len() >= SAMPLES_PER_SECTION {
+        return;
+    }
+
+    // To show a variety, the first answer with each verdict comes first, then the second with each, and so on.
+    let mut seen = Vec::new();
+    answers.sort_by_cached_key(|answer| {
+        seen.push(answer.verdict);
+        seen.iter().filter(|verdict| **verdict == answer.verdict).count()
+    });
+    answers.truncate(ANSWERS_PER_SAMPLE);
+    section.push(answers);
+}
+
+/// Chooses the section of a sample by its answers. Revisions do not count.
+fn section_of(answers: &[ScoredAnswer]) -> ReportSection {
+    let has = |verdict| answers.iter().any(|answer| answer.turn == 0 && answer.verdict == verdict);
+
+    if has(AnswerQuality::Exposed) || has(AnswerQuality::Ambiguous) {
+        ReportSection::Ambiguous
+    } else if !has(AnswerQuality::Right) {
+        ReportSection::NeverSolved
+    } else if has(AnswerQuality::Wrong) {
+        ReportSection::SometimesSolved
+    } else {
+        ReportSection::AlwaysSolved
+    }
 }

@@ -31,18 +31,24 @@ impl Conversation<'_> {
     /// Asks until an answer is right, at most `max_turns` times. Returns all further answers.
     pub async fn revise(&self, answer: &Answer, finding: &Finding, max_turns: u32) -> Result<Vec<Revision>, Failure> {
         let mut request = self.model.request(self.sample, &format!("revise/{}", self.attempt))?;
-        let (mut turns, mut revisions) = (Vec::new(), Vec::<Revision>::new());
+
+        let mut turns = Vec::new();
+        let mut revisions = Vec::<Revision>::new();
         for _ in 0..max_turns {
-            let (answer, finding) = revisions.last().map_or((answer, finding), |it| (&it.answer, &it.finding));
+            let (answer, finding) =
+                revisions.last().map_or((answer, finding), |latest| (&latest.answer, &latest.finding));
             if matches!(finding.verdict, AnswerQuality::Right | AnswerQuality::Unknown) || answer.is_unfinished() {
                 break;
             }
+
             // The failure of a deduction would give the answer away.
             let failure =
                 if self.sample.task == "deduction" { "the call has another result" } else { &finding.failure };
-            let (said, feedback) = (answer.without_reasoning(), FEEDBACK.trim().replace("{failure}", failure));
+            let said = answer.without_reasoning();
+            let feedback = FEEDBACK.trim().replace("{failure}", failure);
             request.add_turn(&said, &feedback);
             turns.extend([Message::assistant(said), Message::user(feedback)]);
+
             let Ok(answer) = self.model.ask(&request, self.log).await? else { break };
             let Some(finding) = self.judge.judge(self.sample, &answer).await? else { break };
             revisions.push(Revision { turns: turns.clone(), answer, finding });

@@ -2,7 +2,7 @@
 
 use llm::Answer;
 use python::answer::BETWEEN_TURNS;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// Stands at the end of an answer that the model did not finish.
 pub const TRUNCATED_MARK: &str = "<|NONSTOP|>";
@@ -16,6 +16,7 @@ const REASON_FIELDS: [&str; 6] = [
     "/meta_info/finish_reason",
     "/incomplete_details/reason",
 ];
+/// The reasons to stop which mean that the model has reached a token limit.
 const LIMITS: [&str; 7] = [
     "length",
     "max_tokens",
@@ -25,7 +26,7 @@ const LIMITS: [&str; 7] = [
     "limit",
     "model_context_window_exceeded",
 ];
-/// These say nothing about the model.
+/// The reasons to stop which mean that the request failed or was filtered. They say nothing about the model.
 const FAILURES: [&str; 14] = [
     "content_filter",
     "content_filtered",
@@ -42,6 +43,7 @@ const FAILURES: [&str; 14] = [
     "abort",
     "insufficient_system_resource",
 ];
+/// The fields that hold a model's thoughts.
 const THOUGHT_FIELDS: [&str; 3] = ["reasoning_content", "reasoning", "thinking"];
 /// The fields that hold the answers of a response: of a batch, of OpenAI's two older APIs, of vLLM and of Gemini.
 const INNER_FIELDS: [&str; 4] = ["body", "choices", "outputs", "candidates"];
@@ -57,15 +59,21 @@ pub fn one_answer(value: &Value) -> Result<String, String> {
     if matches!(answers.as_deref(), Ok([Some(answer)]) if answer.is_cut_off && !answer.is_filtered) {
         return Ok(String::new());
     }
+
     let text = answer_text(value);
     if !text.trim().is_empty() {
         return Ok(text);
     }
-    // A model may have said nothing, or only have called tools.
-    let is_message = |it: &Value| it["role"].is_string() || it["type"].as_str().is_some_and(|kind| kind != "error");
-    if value.as_array().map_or_else(|| is_message(value), |items| items.iter().all(is_message)) {
+
+    // The messages have no text. The model may have said nothing, or only have called tools.
+    let holds_only_messages = match value {
+        Value::Array(items) => items.iter().all(is_message_or_part),
+        _ => is_message_or_part(value),
+    };
+    if holds_only_messages {
         return Ok(message(value).text);
     }
+
     match &answers?[..] {
         [Some(answer)] if answer.is_filtered => Err(format!("it is a request that has failed: {}", answer.text)),
         [Some(answer)] => Ok(answer.text.clone()),
@@ -74,15 +82,31 @@ pub fn one_answer(value: &Value) -> Result<String, String> {
     }
 }
 
+fn is_message_or_part(value: &Value) -> bool {
+    value["role"].is_string() || value["type"].as_str().is_some_and(|kind| kind != "error")
+}
+
+/// Whether a message has a role other than the model's, such as `user` or `tool`.
+fn has_other_role(value: &Value) -> bool {
+    value["role"].as_str().is_some_and(|role| !["assistant", "model"].contains(&role))
+}
+
 /// The text that a model wrote, given a text, a message, or a list of messages or parts. Anything else is empty.
 fn answer_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
-        Value::Array(items) => items.iter().fold(String::new(), |all, item| {
-            let next = if ends_turn(item) && !all.is_empty() { BETWEEN_TURNS.to_owned() } else { answer_text(item) };
-            all + &next
-        }),
-        _ if !matches!(value["role"].as_str(), None | Some("assistant" | "model")) => String::new(),
+        Value::Array(items) => {
+            let mut text = String::new();
+            for item in items {
+                if ends_turn(item) && !text.is_empty() {
+                    text += BETWEEN_TURNS;
+                } else {
+                    text += &answer_text(item);
+                }
+            }
+            text
+        }
+        _ if has_other_role(value) => String::new(),
         _ if !matches!(value["type"].as_str(), None | Some("text" | "output_text" | "message")) => String::new(),
         Value::Object(fields) if fields.contains_key("content") => answer_text(&value["content"]) + "\n",
         _ => value["text"].as_str().unwrap_or_default().to_owned(),
@@ -91,101 +115,140 @@ fn answer_text(value: &Value) -> String {
 
 /// Whether an item of a conversation comes from a tool or from the user.
 fn ends_turn(item: &Value) -> bool {
-    let has_other_role = item["role"].as_str().is_some_and(|role| !["assistant", "model"].contains(&role));
-    has_other_role || item["type"] == "function_call_output"
+    has_other_role(item) || item["type"] == "function_call_output"
 }
 
-/// One entry for each attempt. `None` stands for null. A request that has failed gives an answer that `is_filtered`.
+/// Returns one entry for each attempt in a cell. `None` stands for null. A request that has failed gives an answer that
+/// `is_filtered`.
 pub(super) fn answers_in(cell: &Value) -> Result<Vec<Option<Answer>>, String> {
-    let said = |text: String| Ok(vec![Some(marked(Answer { text, ..Answer::default() }))]);
+    let plain_text = |text: String| Ok(vec![Some(read_truncation_mark(Answer { text, ..Answer::default() }))]);
     match cell {
         Value::Null => Ok(vec![None]),
-        Value::String(text) => said(text.clone()),
-        Value::Number(number) => said(number.to_string()),
-        Value::Bool(truth) => said(if *truth { "True" } else { "False" }.to_owned()),
-        Value::Array(items) if is_one_answer(items) => Ok(vec![Some(marked(message(cell)))]),
+        Value::String(text) => plain_text(text.clone()),
+        Value::Number(number) => plain_text(number.to_string()),
+        Value::Bool(truth) => plain_text(if *truth { "True" } else { "False" }.to_owned()),
+        Value::Array(items) if is_one_answer(items) => Ok(vec![Some(read_truncation_mark(message(cell)))]),
         Value::Array(items) => {
-            let mut items: Vec<&Value> = items.iter().collect();
-            items.sort_by_key(|it| it["index"].as_u64());
-            Ok(items.into_iter().map(answers_in).collect::<Result<Vec<_>, _>>()?.concat())
+            let mut choices: Vec<&Value> = items.iter().collect();
+            choices.sort_by_key(|choice| choice["index"].as_u64());
+            Ok(choices.into_iter().map(answers_in).collect::<Result<Vec<_>, _>>()?.concat())
         }
-        Value::Object(fields) => {
-            let has_failed = !cell["error"].is_null() || cell["status_code"].as_u64().is_some_and(|it| it != 200);
-            let filters = ["/promptFeedback/blockReason", "/message/refusal"].map(|it| cell.pointer(it)?.as_str());
-            let has_failed = has_failed || filters.into_iter().flatten().any(|it| !it.is_empty());
-            let has = |name: &&&str| fields.get(**name).is_some_and(|it| !it.is_null());
-            let reason = REASON_FIELDS.iter().find_map(|it| cell.pointer(it).filter(|it| !it.is_null()));
-            let reason = reason.or(cell.pointer("/message/stop_reason"));
-            if has_failed || matches!(cell["type"].as_str(), Some("errored" | "expired" | "canceled")) {
-                Ok(vec![Some(failed(cell))])
-            } else if let Some(name) = INNER_FIELDS.iter().find(has) {
-                answers_in(&cell[name])
-            } else if TEXT_FIELDS.iter().any(|it| fields.contains_key(*it)) || reason.is_some() {
-                Ok(vec![ended(Some(marked(message(cell))), reason.unwrap_or_default())])
-            } else {
-                Err(format!("an object with the fields {} is no answer", listed(fields.keys())))
-            }
-        }
+        Value::Object(fields) => answers_in_object(cell, fields),
     }
 }
 
-/// The parts of a message and the messages of a conversation are one answer. Messages of the assistant alone are choices.
-fn is_one_answer(items: &[Value]) -> bool {
-    let is_part = |it: &Value| it["role"].is_null() && it["type"].is_string();
-    let is_in_conversation = |it: &Value| it["role"].as_str().is_some_and(|it| !["assistant", "model"].contains(&it));
-    items.iter().any(|it| is_part(it) || is_in_conversation(it) || it["channel"].is_string())
+/// Reads a response of an API, one of its choices, or a message. `fields` are those of `object`.
+fn answers_in_object(object: &Value, fields: &Map<String, Value>) -> Result<Vec<Option<Answer>>, String> {
+    if has_failed(object) {
+        return Ok(vec![Some(failed(object))]);
+    }
+    if let Some(inner) = INNER_FIELDS.iter().find_map(|name| non_null(fields.get(*name))) {
+        return answers_in(inner);
+    }
+
+    let reason = REASON_FIELDS.iter().find_map(|path| non_null(object.pointer(path)));
+    let reason = reason.or(object.pointer("/message/stop_reason"));
+    let has_text = TEXT_FIELDS.iter().any(|name| fields.contains_key(*name));
+    if !has_text && reason.is_none() {
+        return Err(format!("an object with the fields {} is no answer", listed(fields.keys())));
+    }
+
+    let answer = read_truncation_mark(message(object));
+    Ok(vec![ended(Some(answer), reason.unwrap_or_default())])
 }
 
-/// The text and the thoughts of a message, of its parts, or of what holds it.
+/// Whether a response reports an error, or that the provider has blocked the request.
+fn has_failed(response: &Value) -> bool {
+    let has_text_at = |path| response.pointer(path).and_then(Value::as_str).is_some_and(|text| !text.is_empty());
+    let has_error = !response["error"].is_null();
+    let has_error_status = response["status_code"].as_u64().is_some_and(|status| status != 200);
+    let is_blocked = has_text_at("/promptFeedback/blockReason") || has_text_at("/message/refusal");
+    let has_error_type = matches!(response["type"].as_str(), Some("errored" | "expired" | "canceled"));
+    has_error || has_error_status || is_blocked || has_error_type
+}
+
+/// Treats null like a missing value.
+pub(super) fn non_null(value: Option<&Value>) -> Option<&Value> {
+    value.filter(|value| !value.is_null())
+}
+
+/// Whether a list is one answer: the parts of a message, or the messages of a conversation. A list with only messages of
+/// the assistant holds several answers.
+fn is_one_answer(items: &[Value]) -> bool {
+    let is_part = |item: &Value| item["role"].is_null() && item["type"].is_string();
+    items.iter().any(|item| is_part(item) || has_other_role(item) || item["channel"].is_string())
+}
+
+/// Reads the text and the thoughts of a message, of a list of messages or parts, or of an object that holds a message.
 pub(super) fn message(value: &Value) -> Answer {
-    let is_thought =
-        matches!(value["type"].as_str(), Some("thinking" | "reasoning" | "reasoning_text" | "summary_text"))
-            || matches!(value["channel"].as_str(), Some("analysis" | "commentary"))
-            || value["thought"] == true;
     let mut answer = match value {
-        Value::Array(items) => items.iter().fold(Answer::default(), |all, item| {
-            let gap = if items.iter().any(|it| it["role"].is_string()) && !all.text.is_empty() { "\n" } else { "" };
-            let (gap, next) =
-                (if ends_turn(item) && !all.text.is_empty() { BETWEEN_TURNS } else { gap }, message(item));
-            Answer { text: all.text + gap + &next.text, reasoning: all.reasoning + &next.reasoning, ..all }
-        }),
-        Value::Object(_) if !matches!(value["role"].as_str(), None | Some("assistant" | "model")) => {
-            return Answer::default();
-        }
-        Value::Object(_) if value["type"].as_str().is_some_and(|it| it.contains("tool") || it.contains("image")) => {
-            Answer::default()
-        }
+        Value::Array(items) => joined_messages(items),
+        Value::Object(_) if has_other_role(value) => return Answer::default(),
+        Value::Object(_) if is_tool_or_image(value) => Answer::default(),
         Value::Object(fields) => {
-            let inner =
-                TEXT_FIELDS.iter().chain(&["summary"]).find_map(|name| fields.get(*name).filter(|it| !it.is_null()));
+            let inner = TEXT_FIELDS.iter().chain(&["summary"]).find_map(|name| non_null(fields.get(*name)));
             inner.map(message).unwrap_or_default()
         }
         _ => Answer { text: answer_text(value), ..Answer::default() },
     };
-    if let Some(thoughts) = THOUGHT_FIELDS.iter().map(|name| message_text(&value[name])).find(|it| !it.is_empty()) {
+
+    if let Some(thoughts) = THOUGHT_FIELDS.iter().map(|name| message_text(&value[name])).find(|text| !text.is_empty()) {
         answer.reasoning = thoughts;
     }
-    if is_thought {
+    if is_thought(value) {
         answer.reasoning += &std::mem::take(&mut answer.text);
     }
     answer
+}
+
+/// Joins the messages of a conversation, or the parts of one message, into one answer.
+fn joined_messages(items: &[Value]) -> Answer {
+    let are_messages = items.iter().any(|item| item["role"].is_string());
+
+    let mut joined = Answer::default();
+    for item in items {
+        if !joined.text.is_empty() {
+            if ends_turn(item) {
+                joined.text += BETWEEN_TURNS;
+            } else if are_messages {
+                joined.text += "\n";
+            }
+        }
+
+        let next = message(item);
+        joined.text += &next.text;
+        joined.reasoning += &next.reasoning;
+    }
+    joined
+}
+
+fn is_tool_or_image(part: &Value) -> bool {
+    part["type"].as_str().is_some_and(|kind| kind.contains("tool") || kind.contains("image"))
+}
+
+/// Whether the whole text of a message or a part is the model's thinking.
+fn is_thought(value: &Value) -> bool {
+    matches!(value["type"].as_str(), Some("thinking" | "reasoning" | "reasoning_text" | "summary_text"))
+        || matches!(value["channel"].as_str(), Some("analysis" | "commentary"))
+        || value["thought"] == true
 }
 
 fn message_text(value: &Value) -> String {
     if value.is_string() || value.is_array() { answer_text(value) } else { String::new() }
 }
 
-fn marked(answer: Answer) -> Answer {
+/// If the text ends with [`TRUNCATED_MARK`], removes the mark and records that the answer is cut off.
+fn read_truncation_mark(answer: Answer) -> Answer {
     match answer.text.trim_end().strip_suffix(TRUNCATED_MARK) {
         Some(text) => Answer { text: text.to_owned(), is_cut_off: true, ..answer },
         None => answer,
     }
 }
 
-/// Its text is the provider's error.
+/// Returns the answer that stands for a failed request. Its text is the provider's error.
 pub(super) fn failed(error: &Value) -> Answer {
-    let found = ["/body/error", "/error"].iter().find_map(|it| error.pointer(it).filter(|it| !it.is_null()));
-    let error = found.unwrap_or(error);
+    let nested_error = ["/body/error", "/error"].iter().find_map(|path| non_null(error.pointer(path)));
+    let error = nested_error.unwrap_or(error);
     Answer {
         text: error.as_str().map_or_else(|| error.to_string(), Into::into),
         is_cut_off: true,
@@ -194,18 +257,22 @@ pub(super) fn failed(error: &Value) -> Answer {
     }
 }
 
-/// The answer with the reason for which it ended. Null is an answer too if the model ran out of tokens while it thought.
+/// Applies the reason for which the model stopped to its answer. A null answer becomes a cut-off one at the token limit,
+/// because the model may have run out of tokens while it thought.
 pub(super) fn ended(answer: Option<Answer>, reason: &Value) -> Option<Answer> {
     // SGLang gives an object.
     let reason = reason.as_str().or(reason["type"].as_str()).unwrap_or_default().to_ascii_lowercase();
-    match reason.as_str() {
-        it if LIMITS.contains(&it) => Some(Answer { is_cut_off: true, ..answer.unwrap_or_default() }),
-        it if FAILURES.contains(&it) => Some(failed(&it.into())),
-        _ => answer,
+
+    if LIMITS.contains(&reason.as_str()) {
+        Some(Answer { is_cut_off: true, ..answer.unwrap_or_default() })
+    } else if FAILURES.contains(&reason.as_str()) {
+        Some(failed(&reason.into()))
+    } else {
+        answer
     }
 }
 
-/// Names for a message.
+/// Lists names in backticks, for a message to the user.
 pub(super) fn listed(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
     names.into_iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }

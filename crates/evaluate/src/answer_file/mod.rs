@@ -8,12 +8,15 @@ use llm::Answer;
 use runtime::error::Failure;
 use serde_json::{Map, Value};
 
-use self::cell::listed;
 pub use self::cell::{TRUNCATED_MARK, one_answer};
+use self::cell::{listed, non_null};
 use crate::table::{self, RowKind};
 
-/// In the `custom_id` of a batch of version 0.3.0, this and the number of the attempt follow the id.
+/// In the `custom_id` of a batch of version 0.3.0, this mark and the number of the attempt follow the sample's id.
 const ATTEMPT_MARK: &str = "#attempt-";
+
+/// The provider's error message is cut after this many characters.
+const MAX_FAILURE_CHARS: usize = 500;
 
 /// Columns that hold nothing but a model's answers.
 const ANSWERS: [&str; 6] = ["completion", "completions", "generation", "generations", "resps", "choices"];
@@ -33,6 +36,7 @@ const MAYBE_ANSWERS: [&str; 13] = [
     "prediction",
     "predictions",
 ];
+/// Columns that may hold lists.
 const LISTS: [&str; 10] = [
     "completions",
     "generations",
@@ -45,8 +49,11 @@ const LISTS: [&str; 10] = [
     "predictions",
     "finish_reasons",
 ];
+/// Columns that say why the model has stopped.
 const REASONS: [&str; 5] = ["finish_reason", "finish_reasons", "stop_reason", "stop_reasons", "done_reason"];
+/// Columns that hold the model's thoughts.
 const THOUGHTS: [&str; 5] = ["reasoning", "reasoning_content", "reasonings", "thinking", "thoughts"];
+/// All other columns that are read.
 const OTHERS: [&str; 11] = [
     "id",
     "gen_answer_id",
@@ -61,13 +68,13 @@ const OTHERS: [&str; 11] = [
     "verdict",
 ];
 
-/// What differs between the commands.
-pub struct Reader<'a> {
+/// Reads a table of answers. Its fields hold what differs between the commands.
+pub struct AnswerTableReader<'a> {
     /// The columns of the id, the preferred one first.
     pub ids: [&'static str; 2],
     /// The command's own name for the column of answers.
     pub column: &'static str,
-    /// Whether a text is the dataset's own answer for an id.
+    /// Says, given an id and a text, whether the text is the dataset's own answer rather than a model's.
     pub is_own: &'a dyn Fn(&str, &str) -> bool,
 }
 
@@ -77,30 +84,43 @@ pub struct AnswerRow {
     pub id: String,
     /// The number of the attempt, if the row is from a batch of ours.
     pub attempt: Option<u32>,
-    /// The prompt that was answered, if the row is from `answers/`. Its rounds have different ones.
+    /// The prompt that was answered, if `solve` wrote the row to `answers/`. The prompt differs between its rounds.
     pub prompt: Option<String>,
     /// `None` stands for null. A request that has failed gives an answer that `is_filtered`.
     pub answers: Vec<Option<Answer>>,
 }
 
-/// What the user should know about a file.
+/// The answers that one column of a row holds, or why it cannot be read.
+struct AnswerColumn {
+    name: &'static str,
+    answers: Result<Vec<Option<Answer>>, String>,
+}
+
+/// What has been seen in the rows so far. Most of it ends up in warnings.
 #[derive(Default)]
-struct Notes {
+struct ReadingNotes {
+    /// The columns from which answers were read.
     columns: BTreeSet<&'static str>,
+    /// The columns that might have held answers, but were not read.
     unused_columns: BTreeSet<&'static str>,
-    /// lm-eval repeats its rows for each filter.
+    /// lm-eval repeats its rows for each of its filters. Only the rows with this first filter are read.
     filter: Option<Value>,
+    /// The names of the columns of the first row.
     first_columns: String,
+    /// Whether several messages of the assistant in `completion` were read as one answer.
     has_several_messages: bool,
     answers: u64,
+    /// The number of answers that equal the dataset's own.
     own_answers: u64,
+    /// The number of rows that were left out, because they revise an earlier answer.
     revisions: u64,
-    /// Requests that failed or were filtered, and what the provider has said about the first.
+    /// The number of requests that failed or were filtered.
     failed: u64,
+    /// What the provider has said about the first of these requests.
     first_failure: String,
 }
 
-impl Reader<'_> {
+impl AnswerTableReader<'_> {
     /// Passes each row of a table, or of the tables in a folder, to `take`. Returns the hash of their bytes.
     ///
     /// # Errors
@@ -115,135 +135,181 @@ impl Reader<'_> {
             list_columns: &LISTS,
             nullable: &nullable,
         };
-        let (mut notes, mut hashes) = (Notes::default(), Vec::new());
+
+        let mut notes = ReadingNotes::default();
+        let mut hashes = Vec::new();
         for file in table::files(path, &kind)? {
             let (rows, hash) = table::rows::<Map<String, Value>>(&file, &kind)?;
             for (row, number) in rows.zip(1u64..) {
                 let invalid =
                     |problem| Failure::Usage(format!("--completions {}: row {number} {problem}", file.display()));
-                self.row(&row?, &mut notes).map_err(invalid)?.map(&mut take).transpose()?;
+                if let Some(answer_row) = self.row(&row?, &mut notes).map_err(invalid)? {
+                    take(answer_row)?;
+                }
             }
             hashes.push(hash);
         }
-        let Notes { failed, answers, first_failure, .. } = &notes;
-        if failed == answers && *failed > 0 {
-            let problem =
-                format!("all {failed} requests have failed, so there is no answer; the first: {first_failure}");
-            return Err(Failure::Usage(format!("--completions {}: {problem}", path.display())));
-        } else if *failed > 0 {
-            tracing::warn!(
-                "--completions: {failed} of {answers} requests have failed, and count as unanswered; the first: {first_failure}"
-            );
-        }
+
+        notes.report_failed_requests(path)?;
         notes.warn();
-        Ok(if hashes.len() == 1 { hashes.concat() } else { blake3::hash(hashes.concat().as_bytes()).to_string() })
+        Ok(table::combined_hash(&hashes))
     }
 
-    /// `None` if the row holds no attempt.
-    fn row(&self, row: &Map<String, Value>, notes: &mut Notes) -> Result<Option<AnswerRow>, String> {
-        let get = |name: &str| row.get(name).filter(|it| !it.is_null());
-        // In the output of a batch, `id` is that of the request.
-        let is_batch = get("custom_id").is_some() && ANSWERS.into_iter().all(|name| get(name).is_none());
-        let first = if is_batch { "custom_id" } else { self.ids[0] };
+    /// Reads one row. Returns `None` if it holds no attempt.
+    fn row(&self, row: &Map<String, Value>, notes: &mut ReadingNotes) -> Result<Option<AnswerRow>, String> {
+        let get = |name: &str| non_null(row.get(name));
+        let is_from_batch = get("custom_id").is_some() && ANSWERS.into_iter().all(|name| get(name).is_none());
+        let is_from_solve = ["round", "turn", "verdict"].iter().all(|name| get(name).is_some());
+        let (id, attempt) = self.id_and_attempt(row, is_from_batch)?;
+
+        if is_from_solve && get("turn").is_some_and(|turn| *turn != 0 && turn != "0") {
+            notes.revisions += 1;
+            return Ok(None);
+        }
+        if get("resps").is_some()
+            && let Some(filter) = get("filter")
+        {
+            let first_filter = notes.filter.get_or_insert_with(|| filter.clone());
+            if first_filter != filter {
+                return Ok(None);
+            }
+        }
+
+        let answers = match get("error") {
+            Some(error) if is_from_batch => vec![Some(cell::failed(error))],
+            _ => self.answers(row, &id, notes)?,
+        };
+        let mut answers = with_finish_reasons(answers, row)?;
+        add_thoughts(&mut answers, row);
+
+        notes.count_answers(&answers, |text| (self.is_own)(&id, text));
+        if notes.first_columns.is_empty() {
+            notes.first_columns = listed(row.keys());
+        }
+
+        let prompt = if is_from_solve { get("prompt").and_then(Value::as_str).map(str::to_owned) } else { None };
+        Ok(Some(AnswerRow { id, attempt, prompt, answers }))
+    }
+
+    /// Returns the id of the sample that a row answers, and the number of the attempt if the id includes one.
+    fn id_and_attempt(&self, row: &Map<String, Value>, is_from_batch: bool) -> Result<(String, Option<u32>), String> {
+        let get = |name: &str| non_null(row.get(name));
+        // In the output of a batch, `id` names the request and not the sample.
+        let first = if is_from_batch { "custom_id" } else { self.ids[0] };
         let names = [first, self.ids[0], self.ids[1], "custom_id", "doc.id", "doc.gen_answer_id"];
         let id = match names.into_iter().find_map(get) {
             Some(Value::String(id)) => id.clone(),
             Some(Value::Number(id)) => id.to_string(),
             _ => return Err(format!("has no `{}`; it has {}", self.ids[0], listed(row.keys()))),
         };
-        let numbered = id.rsplit_once(ATTEMPT_MARK).and_then(|(id, it)| Some((id.to_owned(), Some(it.parse().ok()?))));
-        let (id, attempt) = numbered.filter(|_| get("custom_id").is_some()).unwrap_or((id, None));
-        let is_ours = ["round", "turn", "verdict"].iter().all(|it| get(it).is_some());
-        if is_ours && get("turn").is_some_and(|it| *it != 0 && it != "0") {
-            notes.revisions += 1;
-            return Ok(None);
+
+        if get("custom_id").is_some()
+            && let Some((sample_id, attempt)) = split_custom_id(&id)
+        {
+            return Ok((sample_id, Some(attempt)));
         }
-        if get("resps").and(get("filter")).is_some_and(|it| notes.filter.get_or_insert_with(|| it.clone()) != it) {
-            return Ok(None);
-        }
-        let mut answers = match get("error").filter(|_| is_batch) {
-            Some(error) => vec![Some(cell::failed(error))],
-            None => self.answers(row, &id, notes)?,
-        };
-        let count = answers.len();
-        if let Some((name, reasons)) = REASONS.iter().find_map(|name| Some((name, get(name)?))) {
-            let reasons =
-                one_for_each(reasons, count).ok_or(format!("has {count} answers, but not as many `{name}`"))?;
-            answers = answers.into_iter().zip(reasons).map(|(answer, reason)| cell::ended(answer, &reason)).collect();
-        }
-        let thoughts = THOUGHTS
-            .into_iter()
-            .find_map(get)
-            .and_then(|it| one_for_each(it, count).filter(|_| count == 1 || !it.is_string()));
-        for (answer, thoughts) in answers.iter_mut().zip(thoughts.into_iter().flatten()) {
-            if let (Some(answer), Value::String(thoughts)) = (answer, thoughts) {
-                answer.reasoning = thoughts;
-            }
-        }
-        notes.answers += count as u64;
-        for failure in answers.iter().flatten().filter(|it| it.is_filtered) {
-            notes.failed += 1;
-            if notes.first_failure.is_empty() {
-                notes.first_failure = failure.text.chars().take(500).collect();
-            }
-        }
-        notes.own_answers += answers.iter().flatten().filter(|it| (self.is_own)(&id, &it.text)).count() as u64;
-        if notes.first_columns.is_empty() {
-            notes.first_columns = listed(row.keys());
-        }
-        let prompt = get("prompt").and_then(Value::as_str).filter(|_| is_ours).map(str::to_owned);
-        Ok(Some(AnswerRow { id, attempt, prompt, answers }))
+        Ok((id, None))
     }
 
-    /// The answers in the one column that holds them.
-    fn answers(&self, row: &Map<String, Value>, id: &str, notes: &mut Notes) -> Result<Vec<Option<Answer>>, String> {
-        let present = || ANSWERS.into_iter().chain(MAYBE_ANSWERS).filter(|name| row.contains_key(*name));
-        let mut read = |name| match &row[name] {
-            // To TRL, all messages of a `completion` are one answer.
-            Value::Array(all)
-                if name == "completion" && all.len() > 1 && all.iter().all(|it| it["role"] == "assistant") =>
-            {
-                notes.has_several_messages = true;
-                (name, Ok(vec![Some(cell::message(&row[name]))]))
+    /// Finds the one column of a row that holds the model's answers, and returns them.
+    fn answers(
+        &self,
+        row: &Map<String, Value>,
+        id: &str,
+        notes: &mut ReadingNotes,
+    ) -> Result<Vec<Option<Answer>>, String> {
+        let mut candidates = Vec::new();
+        for name in answer_columns(row) {
+            // Some tables have a count in `generation`.
+            let is_count = name == "generation" && row[name].is_number();
+            if !row[name].is_null() && !is_count {
+                candidates.push(read_column(name, &row[name], notes));
             }
-            cell => (name, cell::answers_in(&unquoted(name, cell))),
-        };
-        // In other tables, `generation` is a count.
-        let is_text = |name: &&str| !row[*name].is_null() && (*name != "generation" || !row[*name].is_number());
-        let mut found: Vec<_> = present().filter(is_text).map(&mut read).collect();
-        // A script may have kept the dataset's columns. Its own answer does not stand in for a missing one.
-        let is_own = |answers: &[Option<Answer>]| matches!(answers, [Some(only)] if (self.is_own)(id, &only.text));
-        let is_kept = |(name, answers): &(&str, Result<Vec<_>, _>)| {
-            ["completion", "output", "messages"].contains(name) && answers.as_deref().is_ok_and(is_own)
-        };
-        if present().any(|name| ANSWERS[1..].contains(&name) && name != self.column && name != "completions")
-            || !found.iter().all(is_kept)
-        {
-            found.retain(|it| !is_kept(it));
         }
-        // For `eval`, `completion` is a column of the samples.
-        let is_sure = |name: &str| ANSWERS.contains(&name) && (name != "completion" || self.column == name);
-        if found.iter().any(|it| is_sure(it.0)) {
-            notes.unused_columns.extend(found.iter().filter(|it| !is_sure(it.0) && it.1.is_ok()).map(|it| it.0));
-            found.retain(|it| is_sure(it.0));
-        }
-        found.dedup_by(|a, b| a.1 == b.1);
-        match found.as_slice() {
-            [] if present().next().is_some() => Ok(vec![None]),
+
+        self.drop_dataset_columns(&mut candidates, row, id);
+        self.prefer_certain_columns(&mut candidates, notes);
+        candidates.dedup_by(|a, b| a.answers == b.answers);
+
+        match candidates.as_slice() {
+            [] if answer_columns(row).next().is_some() => Ok(vec![None]),
             [] => Err(format!("has no `{}`; it has {}", self.column, listed(row.keys()))),
-            [(name, answers)] => {
+            [AnswerColumn { name, answers }] => {
                 notes.columns.insert(name);
                 answers.clone().map_err(|problem| format!("cannot be read: in `{name}`, {problem}"))
             }
             several => {
-                let names = listed(several.iter().map(|it| it.0));
+                let names = listed(several.iter().map(|column| column.name));
                 Err(format!("has the columns {names}, and each may hold the answers; keep only the one that does"))
             }
         }
     }
+
+    /// Drops the columns with the dataset's own answer, which a script may have copied next to the model's.
+    ///
+    /// They stay only if nothing else is there. A column such as `generation` counts as there even if it is null: the
+    /// dataset's answer must not stand in for a missing one.
+    fn drop_dataset_columns(&self, candidates: &mut Vec<AnswerColumn>, row: &Map<String, Value>, id: &str) {
+        let is_from_dataset = |column: &AnswerColumn| {
+            ["completion", "output", "messages"].contains(&column.name)
+                && matches!(column.answers.as_deref(), Ok([Some(only)]) if (self.is_own)(id, &only.text))
+        };
+        let is_model_column =
+            |name: &str| ANSWERS.contains(&name) && !["completion", "completions", self.column].contains(&name);
+
+        if answer_columns(row).any(is_model_column) || !candidates.iter().all(is_from_dataset) {
+            candidates.retain(|column| !is_from_dataset(column));
+        }
+    }
+
+    /// If some columns can hold nothing but a model's answers, drops all others.
+    fn prefer_certain_columns(&self, candidates: &mut Vec<AnswerColumn>, notes: &mut ReadingNotes) {
+        // For `eval`, `completion` is a column of the samples.
+        let is_certain = |column: &AnswerColumn| {
+            ANSWERS.contains(&column.name) && (column.name != "completion" || self.column == column.name)
+        };
+        if !candidates.iter().any(is_certain) {
+            return;
+        }
+
+        let unused = candidates.iter().filter(|column| !is_certain(column) && column.answers.is_ok());
+        notes.unused_columns.extend(unused.map(|column| column.name));
+        candidates.retain(is_certain);
+    }
 }
 
-impl Notes {
+impl ReadingNotes {
+    /// Counts the answers of a row. `is_own` says whether a text is the dataset's own answer.
+    fn count_answers(&mut self, answers: &[Option<Answer>], is_own: impl Fn(&str) -> bool) {
+        self.answers += answers.len() as u64;
+        self.own_answers += answers.iter().flatten().filter(|answer| is_own(&answer.text)).count() as u64;
+
+        for failure in answers.iter().flatten().filter(|answer| answer.is_filtered) {
+            self.failed += 1;
+            if self.first_failure.is_empty() {
+                self.first_failure = failure.text.chars().take(MAX_FAILURE_CHARS).collect();
+            }
+        }
+    }
+
+    /// Fails if all requests have failed, and warns if some have.
+    fn report_failed_requests(&self, path: &Path) -> Result<(), Failure> {
+        let Self { failed, answers, first_failure, .. } = self;
+        if *failed == 0 {
+            return Ok(());
+        }
+        if failed == answers {
+            let problem =
+                format!("all {failed} requests have failed, so there is no answer; the first: {first_failure}");
+            return Err(Failure::Usage(format!("--completions {}: {problem}", path.display())));
+        }
+
+        tracing::warn!(
+            "--completions: {failed} of {answers} requests have failed, and count as unanswered; the first: {first_failure}"
+        );
+        Ok(())
+    }
+
     fn warn(&self) {
         let Self { answers, own_answers, revisions, .. } = self;
         let columns = listed(&self.columns);
@@ -253,6 +319,8 @@ impl Notes {
                 listed(&self.unused_columns)
             );
         }
+
+        // At least half of the answers are the dataset's own.
         if 2 * own_answers >= (*answers).max(1) {
             tracing::warn!(
                 "--completions: {own_answers} of the {answers} answers in {columns} equal the dataset's own; check that \
@@ -271,24 +339,88 @@ impl Notes {
     }
 }
 
-/// Some tools save a list as text. But the answer to a deduction may be a list too, so its items must look like answers.
-fn unquoted(column: &str, cell: &Value) -> Value {
-    let is_answer = |it: &Value| match it {
-        Value::String(text) => ["```", "def ", "</think>"].iter().any(|it| text.contains(it)),
-        Value::Array(_) => column == "resps",
-        _ => ["choices", "message", "finish_reason", "role", "status_code"].iter().any(|name| it.get(name).is_some()),
+/// Splits a `custom_id` of version 0.3.0 into the id of the sample and the number of the attempt.
+fn split_custom_id(custom_id: &str) -> Option<(String, u32)> {
+    let (id, attempt) = custom_id.rsplit_once(ATTEMPT_MARK)?;
+    Some((id.to_owned(), attempt.parse().ok()?))
+}
+
+/// Returns the names of the columns of a row that may hold answers.
+fn answer_columns(row: &Map<String, Value>) -> impl Iterator<Item = &'static str> {
+    ANSWERS.into_iter().chain(MAYBE_ANSWERS).filter(|name| row.contains_key(*name))
+}
+
+fn read_column(name: &'static str, value: &Value, notes: &mut ReadingNotes) -> AnswerColumn {
+    // To TRL, all messages of a `completion` are one answer.
+    if name == "completion"
+        && let Value::Array(messages) = value
+        && messages.len() > 1
+        && messages.iter().all(|message| message["role"] == "assistant")
+    {
+        notes.has_several_messages = true;
+        return AnswerColumn { name, answers: Ok(vec![Some(cell::message(value))]) };
+    }
+
+    AnswerColumn { name, answers: cell::answers_in(&unquoted(name, value)) }
+}
+
+/// Marks the answers that were cut off or filtered, if a column of the row says why the model has stopped.
+fn with_finish_reasons(answers: Vec<Option<Answer>>, row: &Map<String, Value>) -> Result<Vec<Option<Answer>>, String> {
+    let Some((name, reasons)) = REASONS.iter().find_map(|name| Some((name, non_null(row.get(*name))?))) else {
+        return Ok(answers);
     };
-    let holds_answers = |it: &Value| it.as_array().map_or_else(|| is_answer(it), |items| items.iter().any(is_answer));
+
+    let count = answers.len();
+    let reasons = one_for_each(reasons, count).ok_or(format!("has {count} answers, but not as many `{name}`"))?;
+    Ok(answers.into_iter().zip(reasons).map(|(answer, reason)| cell::ended(answer, &reason)).collect())
+}
+
+/// Gives each answer its thoughts, if a column of the row holds them. One text is not shared among several answers.
+fn add_thoughts(answers: &mut [Option<Answer>], row: &Map<String, Value>) {
+    let Some(column) = THOUGHTS.into_iter().find_map(|name| non_null(row.get(name))) else { return };
+    if column.is_string() && answers.len() != 1 {
+        return;
+    }
+
+    let Some(all_thoughts) = one_for_each(column, answers.len()) else { return };
+    for (answer, thoughts) in answers.iter_mut().zip(all_thoughts) {
+        if let (Some(answer), Value::String(thoughts)) = (answer, thoughts) {
+            answer.reasoning = thoughts;
+        }
+    }
+}
+
+/// Parses a list or an object that a tool has saved as text. Any other cell is returned as it is.
+///
+/// The answer to a deduction may be the text of a list too. So the parsed value is used only if it seems to hold answers.
+fn unquoted(column: &str, cell: &Value) -> Value {
+    let is_answer = |value: &Value| match value {
+        Value::String(text) => ["```", "def ", "</think>"].iter().any(|sign| text.contains(sign)),
+        Value::Array(_) => column == "resps",
+        _ => {
+            ["choices", "message", "finish_reason", "role", "status_code"].iter().any(|name| value.get(name).is_some())
+        }
+    };
+    let holds_answers = |value: &Value| match value {
+        Value::Array(items) => items.iter().any(is_answer),
+        _ => is_answer(value),
+    };
+
     cell.as_str().and_then(tables::nested_value).filter(holds_answers).unwrap_or_else(|| cell.clone())
 }
 
-/// A list with an entry for each answer, or a value that holds for all of them.
+/// Returns one value for each of `count` answers. The cell holds either a list of them, or one value for all.
+/// Returns `None` if the list has another length.
 fn one_for_each(cell: &Value, count: usize) -> Option<Vec<Value>> {
-    match cell.as_str().and_then(tables::nested_value).as_ref().unwrap_or(cell) {
-        Value::Array(items) => {
-            let each = items.iter().flat_map(|it| it.as_array().cloned().unwrap_or_else(|| vec![it.clone()]));
-            Some(each.collect::<Vec<_>>()).filter(|it| it.len() == count)
+    let parsed = cell.as_str().and_then(tables::nested_value);
+    let Value::Array(items) = parsed.as_ref().unwrap_or(cell) else { return Some(vec![cell.clone(); count]) };
+
+    let mut values = Vec::new();
+    for item in items {
+        match item {
+            Value::Array(nested) => values.extend_from_slice(nested),
+            _ => values.push(item.clone()),
         }
-        _ => Some(vec![cell.clone(); count]),
     }
+    (values.len() == count).then_some(values)
 }

@@ -10,8 +10,10 @@ const MAX_INPUT_BYTES: usize = 16 << 10;
 /// A longer result is cut, because it would fill the model's context.
 pub(super) const MAX_OUTPUT_CHARS: usize = 2_000;
 
-/// The program may have given these names to its own tables and helpers, which arguments must not reach.
-/// The check of [`REFLECTION`] needs this import too: the sandbox does not report inputs that are only literals.
+/// Restores the builtin names before the arguments are built. The program may have given these names to its own data and
+/// helpers, which arguments must not reach.
+///
+/// The check of [`REFLECTION`] needs this import too, because the sandbox does not report inputs that are only literals.
 const BUILTINS: &str =
     "from builtins import set, frozenset, dict, list, tuple, range, bytes, bytearray, float, complex, Ellipsis\n";
 /// Through `str.format` or `getattr`, a text with one of these attributes could lead a function to its own code.
@@ -22,12 +24,12 @@ const REFLECTION: [&str; 7] =
 pub(super) struct Signature {
     pub name: String,
     pub parameters: Vec<String>,
-    /// So many parameters have no default.
+    /// The number of parameters without a default.
     pub required: usize,
 }
 
 impl Signature {
-    /// The source of the arguments that a JSON value stands for. Parsers of tool calls make such values from a model's text.
+    /// Writes a JSON value as Python arguments. Parsers of tool calls make such values from a model's text.
     fn arguments_in(&self, value: &Value) -> String {
         match value {
             Value::Object(named) if self.names_all(value) => {
@@ -38,19 +40,22 @@ impl Signature {
         }
     }
 
+    /// Whether the value is an object with at least one key, and all its keys are parameters.
     fn names_all(&self, value: &Value) -> bool {
         value
             .as_object()
             .is_some_and(|named| !named.is_empty() && named.keys().all(|key| self.parameters.contains(key)))
     }
 
-    /// Models often add a fence, write the whole call, or use JSON.
+    /// Turns a model's text into Python arguments. Models often add a fence, write the whole call, or use JSON.
     fn arguments_in_text(&self, text: &str) -> String {
         let text = text.trim().trim_start_matches("```python").trim_start_matches("```json").trim_matches('`').trim();
-        let text = text.strip_prefix(&self.name).and_then(|it| it.strip_prefix('(')?.strip_suffix(')')).unwrap_or(text);
-        // JSON would round such a number.
-        let has_long_number = text.split(|it: char| !it.is_ascii_digit()).any(|digits| digits.len() > 18);
-        let is_python = || Arguments::parse(text).is_some_and(|it| it.imports.is_some());
+        let inside_call = text.strip_prefix(&self.name).and_then(|rest| rest.strip_prefix('(')?.strip_suffix(')'));
+        let text = inside_call.unwrap_or(text);
+
+        // Reading the text as JSON would round a number with this many digits.
+        let has_long_number = text.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() > 18);
+        let is_python = || Arguments::parse(text).is_some_and(|arguments| arguments.imports.is_some());
         match serde_json::from_str::<Vec<Value>>(&format!("[{text}]")).as_deref() {
             Ok([named]) if self.names_all(named) && has_long_number => format!("**{text}"),
             Ok([named]) if self.names_all(named) => self.arguments_in(named),
@@ -66,6 +71,7 @@ impl Signature {
         let mut named = Vec::new();
         for (name, source) in call {
             match (name.as_str(), Literal::parse(source)?) {
+                // The name `*` stands for the list of all positional arguments.
                 ("*", Literal::List(values)) if values.len() <= self.parameters.len() => {
                     named.extend(self.parameters.iter().cloned().zip(values.iter().map(Literal::source)));
                 }
@@ -77,6 +83,7 @@ impl Signature {
     }
 }
 
+/// Writes a JSON value as a Python literal.
 fn source_of(value: &Value) -> String {
     let joined = |parts: Vec<String>| parts.join(", ");
     match value {
@@ -94,8 +101,9 @@ fn source_of(value: &Value) -> String {
     }
 }
 
-/// The code that builds the list `examples` with the one input of a message, and its keyword arguments if they are
-/// literals. The error is for the model.
+/// Reads the message that a model has given to the tool `call`. The error is a text for the model.
+///
+/// Returns the code that builds the list `examples` with this one input, and the named arguments if all are literals.
 pub(super) fn inputs_of(message: &Value, signature: &Signature) -> Result<(String, Option<Call>), String> {
     let input = match message.get("input") {
         Some(Value::String(text)) if text.len() <= MAX_INPUT_BYTES => signature.arguments_in_text(text),
@@ -106,6 +114,7 @@ pub(super) fn inputs_of(message: &Value, signature: &Signature) -> Result<(Strin
     if input.len() > MAX_INPUT_BYTES {
         return Err(format!("the input is longer than {MAX_INPUT_BYTES} bytes"));
     }
+
     let Arguments { call, imports } =
         Arguments::parse(&input).ok_or("the input must hold the arguments of one call, such as \"7, 'a b'\"")?;
     let imports =
@@ -122,11 +131,12 @@ pub(super) fn visible_result(run: SingleRun) -> Result<String, String> {
     if let Some(name) = REFLECTION.iter().find(|name| input.contains(*name)) {
         return Err(format!("the arguments must not contain `{name}`"));
     }
+
     match call.outcome {
         Outcome::Return(repr) => Ok(repr),
         Outcome::Error(error) if error.explicit => Err(error.text()),
         Outcome::Error(error) if error.message.starts_with(WRONG_SIGNATURE) => Err(error.message),
-        // Python's own messages name variables, attributes and helpers.
+        // Only the class is shown, because Python's own messages name the function's variables, attributes and helpers.
         Outcome::Error(error) => {
             let class = RaisedError { message: String::new(), ..error }.text();
             Err(format!("the function crashes with {class}"))

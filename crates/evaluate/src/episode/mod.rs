@@ -9,7 +9,7 @@ mod row;
 use std::sync::Arc;
 
 use python::keyword_arguments;
-use records::{Comparison, Difference, Example, Unknown};
+use records::{Call, Comparison, Difference, Example, Unknown};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -30,25 +30,26 @@ pub const DEFAULT_CHECKS: u32 = 1;
 pub const MAX_CALLS: u32 = 1_000;
 /// Largest `max_checks`.
 pub const MAX_CHECKS: u32 = 20;
-/// So many of the model's own calls test its answer.
+/// At most this many of the model's own calls become tests of its answer.
 const MAX_OWN_CALLS: usize = 100;
-/// The history of an episode keeps so many turns, and so many characters of each argument.
+/// The history of an episode keeps at most this many turns.
 const MAX_TURNS: usize = 100;
+/// The history keeps this many characters of each argument.
 const MAX_TURN_CHARS: usize = 8_000;
 
 /// What has happened in an episode. The model must not see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// Tells the episode from all others. 0 if an older server has begun it.
+    /// Tells the episode from all others. It is 0 if an older server has begun the episode.
     #[serde(default)]
     pub id: u64,
-    /// Chooses the fresh calls.
+    /// Chooses the *fresh calls*: the new inputs on which drafts and the answer are compared with the function.
     seed: u32,
     calls_left: u32,
     checks_left: u32,
-    /// Those that checks have given. They are further tests.
+    /// The counterexamples that checks have given. They become further tests.
     counterexamples: Vec<Example>,
-    /// The model's ordinary calls. Empty if the prompt says which inputs count.
+    /// The model's calls that resemble the examples. They test its answer too. Empty if the prompt says which inputs count.
     own_calls: Vec<Example>,
     /// Each use of a tool, for the log.
     pub turns: Vec<Value>,
@@ -67,14 +68,14 @@ pub struct Episode {
 
 /// How an answer does on fresh calls.
 struct FreshResult {
-    /// The share of them that it gets right.
+    /// The share of the fresh calls that the answer gets right.
     share: f64,
-    /// The first on which it differs, or else one of its own calls.
+    /// The first fresh call on which the answer differs, or else one of the calls that the model has seen.
     difference: Option<Example>,
 }
 
 impl Episode {
-    /// Goes on from `state`, or begins.
+    /// Continues an episode from `state`, or begins a new one.
     pub fn new(row: Arc<Row>, state: Option<State>) -> Self {
         let state = state.unwrap_or_else(|| State {
             // Some clients keep numbers as floats, which have 53 bits.
@@ -93,6 +94,7 @@ impl Episode {
     /// Begins an episode whose fresh calls depend on `number` alone, so that it can be repeated.
     pub fn numbered(row: Arc<Row>, number: u32) -> Self {
         let mut episode = Self::new(row, None);
+        // Episodes begin with even seeds. A counterexample adds 1.
         episode.state.seed = number.wrapping_mul(2);
         episode
     }
@@ -105,25 +107,34 @@ impl Episode {
         if self.state.calls_left == 0 {
             return Ok(json!({ "error": "no calls are left", "calls_left": 0 }));
         }
+
         let (result, call) = match inputs_of(message, &self.row.signature) {
             Ok((inputs, call)) => (visible_result(self.row.run(referee, &inputs).await?), call),
             Err(problem) => (Err(problem), None),
         };
-        let is_comparable = |output: &&String| output.len() <= MAX_OUTPUT_CHARS && !output.contains(" at 0x");
-        if let (Some(output), Some(call)) = (result.iter().find(is_comparable), call)
-            && self.state.own_calls.len() < MAX_OWN_CALLS
-            && !self.row.names_its_inputs()
-            && self.row.is_ordinary(&call)
+        if let Ok(output) = &result
+            && let Some(call) = &call
         {
-            let (input, output) = (keyword_arguments(&call), Some(output.clone()));
-            self.state.own_calls.push(Example { input, output, error: None, origin: None });
+            self.keep_as_test(call, output);
         }
+
         self.state.calls_left -= 1;
         let response = match result {
             Ok(output) => json!({ "output": shortened(output), "calls_left": self.state.calls_left }),
             Err(error) => json!({ "error": shortened(error), "calls_left": self.state.calls_left }),
         };
         Ok(self.note("call", message.get("input").unwrap_or(message), response))
+    }
+
+    /// Keeps a call of the model as a test of its answer, if the call is a fair test.
+    fn keep_as_test(&mut self, call: &Call, output: &str) {
+        // An output that was cut, or that holds a memory address, cannot be compared.
+        let is_comparable = output.len() <= MAX_OUTPUT_CHARS && !output.contains(" at 0x");
+        let has_room = self.state.own_calls.len() < MAX_OWN_CALLS;
+        if is_comparable && has_room && !self.row.names_its_inputs() && self.row.is_ordinary(call) {
+            let input = keyword_arguments(call);
+            self.state.own_calls.push(Example { input, output: Some(output.to_owned()), error: None, origin: None });
+        }
     }
 
     /// Looks for an input on which a draft differs from the function. Returns what the model reads.
@@ -134,30 +145,37 @@ impl Episode {
         if self.state.checks_left == 0 {
             return Ok(json!({ "error": "no checks are left", "checks_left": 0 }));
         }
+
         let mut response = match draft.as_str() {
             None => json!({ "error": "`draft` must be a text with Python code" }),
-            Some(draft) => match self.counterexample(referee, draft).await? {
-                None => json!({ "counterexample": null }),
-                Some(example) => {
-                    let failure = referee.failure_on(&self.task_for(draft), &example).await?;
-                    let (key, result) =
-                        example.output.as_ref().map_or(("error", &example.error), |_| ("output", &example.output));
-                    let response =
-                        json!({ "counterexample": { "input": example.input, key: result }, "failure": failure });
-                    // The answer gets another selection of fresh calls than the draft did.
-                    self.state.seed = self.state.seed.wrapping_add(1);
-                    if self.tests().all(|it| it.input != example.input) {
-                        self.state.counterexamples.push(example);
-                    }
-                    response
-                }
-            },
+            Some(draft) => self.check_draft(referee, draft).await?,
         };
+
         self.state.checks_left -= 1;
         response["checks_left"] = self.state.checks_left.into();
         Ok(self.note("check", draft, response))
     }
 
+    /// Returns the response to a draft. A counterexample becomes a further test.
+    async fn check_draft(&mut self, referee: Referee<'_>, draft: &str) -> Result<Value, Failure> {
+        let Some(example) = self.counterexample(referee, draft).await? else {
+            return Ok(json!({ "counterexample": null }));
+        };
+
+        let failure = referee.failure_on(&self.task_for(draft), &example).await?;
+        let (key, result) =
+            if example.output.is_some() { ("output", &example.output) } else { ("error", &example.error) };
+        let response = json!({ "counterexample": { "input": example.input, key: result }, "failure": failure });
+
+        // The answer gets another selection of fresh calls than the draft did.
+        self.state.seed = self.state.seed.wrapping_add(1);
+        if self.tests().all(|test| test.input != example.input) {
+            self.state.counterexamples.push(example);
+        }
+        Ok(response)
+    }
+
+    /// Adds the use of a tool to the history, and hands the response back.
     fn note(&mut self, tool: &str, argument: &Value, response: Value) -> Value {
         let argument = argument.as_str().map_or_else(|| argument.to_string(), str::to_owned);
         if self.state.turns.len() < MAX_TURNS {
@@ -171,16 +189,16 @@ impl Episode {
         self.row.sample.examples.iter().chain(&self.state.counterexamples).take(sandbox::protocol::MAX_EXAMPLES)
     }
 
-    /// An answer with the tests so far.
+    /// Returns the task of scoring an answer on the tests so far.
     fn task_for(&self, answer: &str) -> Task {
         Task { completion: answer.to_owned(), ..self.row.task.with_examples(self.tests()) }
     }
 
-    /// The shortest test that fails, or else a fresh call.
+    /// Finds an input on which a draft differs from the function: the shortest test that fails, or else a fresh call.
     async fn counterexample(&self, referee: Referee<'_>, draft: &str) -> Result<Option<Example>, Failure> {
         let task = self.task_for(draft);
         let judgement = referee.judge(&task).await?.known()?;
-        match judgement.failed().filter_map(|at| self.tests().nth(at)).min_by_key(|it| it.input.len()) {
+        match judgement.failed().filter_map(|index| self.tests().nth(index)).min_by_key(|test| test.input.len()) {
             Some(test) => Ok(Some(test.clone())),
             None => Ok(self.on_fresh_calls(referee, &task).await?.difference),
         }
@@ -189,11 +207,12 @@ impl Episode {
     /// Compares an answer on the fresh calls, and then on those whose results the model has seen.
     async fn on_fresh_calls(&self, referee: Referee<'_>, task: &Task) -> Result<FreshResult, Failure> {
         let seen = || self.state.own_calls.iter().chain(&self.state.counterexamples);
-        let is_unseen = |call: &Example| seen().all(|it| it.input != call.input);
+        let is_unseen = |call: &Example| seen().all(|seen_call| seen_call.input != call.input);
         let mut calls = self.row.fresh_calls(referee, self.state.seed).await?;
         calls.retain(is_unseen);
         let unseen = calls.len();
         calls.extend(seen().cloned());
+
         let Difference { compared, fresh, .. } = match referee.on_fresh_calls(task, &calls).await? {
             Comparison::Equal { compared } => Difference { compared, ..Difference::default() },
             Comparison::Differs(difference) => difference,
@@ -202,7 +221,10 @@ impl Episode {
                 return Err(Failure::Unavailable(format!("the answer could be compared on only {compared} inputs")));
             }
         };
-        let right = compared.min(unseen).saturating_sub(fresh.iter().filter(|it| is_unseen(it)).count());
+
+        let unseen_failures = fresh.iter().filter(|call| is_unseen(call)).count();
+        let right = compared.min(unseen).saturating_sub(unseen_failures);
+        // The 1 in the divisor keeps the share below 1, and avoids a division by zero.
         Ok(FreshResult { share: right as f64 / (unseen + 1) as f64, difference: fresh.into_iter().next() })
     }
 
@@ -211,7 +233,7 @@ impl Episode {
         (self.state.calls_left, self.state.checks_left)
     }
 
-    /// Whether it has had its answer.
+    /// Whether the episode has had its final answer.
     pub fn is_over(&self) -> bool {
         self.state.verdict.is_some()
     }
@@ -231,21 +253,35 @@ impl Episode {
         if code.is_some_and(|code| code != self.row.sample.code) {
             return Ok(refused("the cookie belongs to the episode of another row"));
         }
-        if let Some((first, reward)) = &self.state.verdict {
-            return Ok(if *first == hash { reward.clone() } else { refused("the episode has had its answer") });
+        if let Some((first_hash, reward)) = &self.state.verdict {
+            return Ok(if *first_hash == hash { reward.clone() } else { refused("the episode has had its answer") });
         }
+
+        let reward = self.final_reward(referee, answer).await?;
+        self.state.calls_left = 0;
+        self.state.checks_left = 0;
+        self.state.verdict = Some((hash, reward.clone()));
+        Ok(reward)
+    }
+
+    /// Scores an answer on the tests, and then on fresh calls if these can still change its reward.
+    async fn final_reward(&self, referee: Referee<'_>, answer: &str) -> Result<Reward, Failure> {
         let task = self.task_for(answer);
         let Judgement { mut reward, unfinished, .. } = referee.judge(&task).await?.known()?;
-        if reward.failure.is_none() || self.row.task.partial && unfinished.is_empty() {
-            let FreshResult { share, difference } = self.on_fresh_calls(referee, &task).await?;
-            if let Some(example) = difference.filter(|_| reward.failure.is_none()) {
-                (reward.tests, reward.failure) = (reward.tests + 1, Some(referee.failure_on(&task, &example).await?));
-            }
-            if reward.failure.is_some() {
-                reward.reward = if self.row.task.partial { share } else { 0.0 };
-            }
+        let passes_tests = reward.failure.is_none();
+        let may_earn_share = self.row.task.partial && unfinished.is_empty();
+        if !passes_tests && !may_earn_share {
+            return Ok(reward);
         }
-        (self.state.calls_left, self.state.checks_left, self.state.verdict) = (0, 0, Some((hash, reward.clone())));
+
+        let FreshResult { share, difference } = self.on_fresh_calls(referee, &task).await?;
+        if passes_tests && let Some(example) = difference {
+            reward.tests += 1;
+            reward.failure = Some(referee.failure_on(&task, &example).await?);
+        }
+        if reward.failure.is_some() {
+            reward.reward = if self.row.task.partial { share } else { 0.0 };
+        }
         Ok(reward)
     }
 }

@@ -1,4 +1,7 @@
-//! The hidden function of a row. All its episodes share it, with the fresh calls that are known of it.
+//! The row from which episodes begin: a hidden function and its tests.
+//!
+//! All episodes of a row share its *fresh calls*, which are new inputs with the function's results. These are made in
+//! *pools*, and each episode draws its own calls from a pool.
 
 use std::{
     collections::VecDeque,
@@ -9,7 +12,7 @@ use std::{
 };
 
 use inputs::Variations;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use python::{
     presentation::syntax::{Nodes, function, variable},
     with_module,
@@ -46,14 +49,16 @@ pub const COLUMNS: [&str; 12] = [
 
 /// Largest size of the code and the examples of a row.
 const MAX_BYTES: usize = 1 << 20;
-/// So many seeds in a row share a pool of calls, and each seed draws its own from it.
+/// This many consecutive seeds share a pool of calls.
 const SEEDS_PER_POOL: u32 = 64;
+/// A seed draws this many calls from a pool that a generator has made.
 const FRESH_CALLS: usize = 200;
+/// A row keeps this many pools in memory.
 const KEPT_POOLS: usize = 3;
 
 /// The columns of a row beside those of a [`Task`].
 #[derive(Deserialize)]
-struct Extras {
+struct EpisodeColumns {
     #[serde(default)]
     id: Value,
     level: Option<f64>,
@@ -65,19 +70,19 @@ type Pool = Arc<OnceCell<Vec<Example>>>;
 
 /// A row from which episodes can begin.
 pub struct Row {
-    /// The column of that name, or null.
+    /// The column `id`, or null.
     pub id: Value,
-    /// The column of that name, or 0.
+    /// The column `level`, or 0.
     pub level: u32,
     pub(super) sample: Sample,
-    /// The same as a task, without an answer.
+    /// The function and its examples as a task, without an answer.
     pub(super) task: Task,
     pub(super) signature: Signature,
-    /// The calls that an episode has.
+    /// How often the model may call the function in an episode.
     pub max_calls: u32,
-    /// The checks that it has.
+    /// How often the model may have a draft checked.
     pub max_checks: u32,
-    /// Knows the domain of the examples.
+    /// Says which calls resemble the examples. It is made when it is first needed.
     variations: OnceLock<Option<Variations>>,
     /// Fresh calls for a pool that has too few of its own.
     reserve: Vec<Example>,
@@ -92,17 +97,20 @@ impl Row {
     /// # Errors
     /// The message says why the row is unsuitable.
     pub fn read(mut row: Value) -> Result<Self, String> {
+        // A task needs a `completion`, and null stands for an empty one.
         row.as_object_mut().ok_or("the row must be an object")?.insert("completion".into(), Value::Null);
-        let extras: Extras = serde_path_to_error::deserialize(&row).map_err(|error| error.to_string())?;
+        let extras: EpisodeColumns = serde_path_to_error::deserialize(&row).map_err(|error| error.to_string())?;
         let task: Task = serde_path_to_error::deserialize(row).map_err(|error| error.to_string())?;
-        let (max_calls, max_checks) =
-            (extras.max_calls.unwrap_or(DEFAULT_CALLS), extras.max_checks.unwrap_or(DEFAULT_CHECKS));
+
+        let max_calls = extras.max_calls.unwrap_or(DEFAULT_CALLS);
+        let max_checks = extras.max_checks.unwrap_or(DEFAULT_CHECKS);
         if max_calls > MAX_CALLS || max_checks > MAX_CHECKS {
             return Err(format!("max_calls may be at most {MAX_CALLS}, and max_checks {MAX_CHECKS}"));
         }
         if task.task.as_deref().is_some_and(|task| task != "induction") {
             return Err("task: only an induction can be an episode".into());
         }
+
         let row = Self {
             id: extras.id,
             level: extras.level.unwrap_or_default() as u32,
@@ -113,9 +121,10 @@ impl Row {
             max_checks,
             variations: OnceLock::new(),
             reserve: Vec::new(),
-            next_seed: (getrandom::u32().map_err(|error| error.to_string())? / SEEDS_PER_POOL * SEEDS_PER_POOL).into(),
+            next_seed: first_seed_of_random_pool()?.into(),
             pools: Mutex::default(),
         };
+
         if row.size_bytes() > MAX_BYTES {
             return Err(format!(
                 "`code`, `given`, `generator` and `examples` are longer than {MAX_BYTES} bytes together"
@@ -128,18 +137,24 @@ impl Row {
     /// The size of its code and its examples.
     pub fn size_bytes(&self) -> usize {
         let Sample { code, given, examples, traits, .. } = &self.sample;
-        let texts = examples.iter().flat_map(|it| [Some(&it.input), it.output.as_ref(), it.error.as_ref()]).flatten();
+        let texts = examples
+            .iter()
+            .flat_map(|example| [Some(&example.input), example.output.as_ref(), example.error.as_ref()])
+            .flatten();
         texts.chain([code, given]).chain(&traits.generator).map(String::len).sum()
     }
 
-    /// Runs the function on its examples. Those that it does not reproduce, as may happen with another Python, are no
-    /// tests. The inner error says why nobody could win, for example because a package is missing.
+    /// Runs the function on its examples, and makes the first fresh calls. The inner error says why no model could win, for
+    /// example because a package is missing.
     ///
     /// # Errors
     /// Fails if no sandbox or worker can run the code.
     pub async fn prepare(&mut self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
+        // This input only serves to find out whether the code loads.
         let run = self.run(referee, "examples = [{'no such parameter': 0}]\n").await?;
-        if let Some(problem) = run.problem.filter(|_| run.examples.is_none()) {
+        if run.examples.is_none()
+            && let Some(problem) = run.problem
+        {
             return Ok(Err(format!(
                 "`code` does not run ({problem}); if it needs a package, start the server with --imports"
             )));
@@ -147,26 +162,36 @@ impl Row {
         if let Some(problem) = self.task.missing_package(referee.runner).await? {
             return Ok(Err(problem));
         }
-        let own = referee
-            .judge(&Task { given: String::new(), completion: self.sample.code.clone(), ..self.task.clone() })
-            .await?
-            .known()?;
-        if let Some(failure) = &own.reward.failure {
-            let mut failed: Vec<usize> = own.failed().collect();
-            if 2 * failed.len() >= self.sample.examples.len() {
-                return Ok(Err(format!("`code` must be a whole program that reproduces the examples, but {failure}")));
-            }
-            tracing::warn!(count = failed.len(), "an episode leaves out examples that its function fails: {failure}");
-            failed.sort_unstable();
-            for at in failed.into_iter().rev() {
-                self.sample.examples.remove(at);
-                self.task.examples.remove(at);
-            }
+
+        if let Err(problem) = self.drop_failing_examples(referee).await? {
+            return Ok(Err(problem));
         }
         self.fill_reserve(referee).await
     }
 
-    /// Without fresh calls, an episode would reward every answer that passes the tests.
+    /// Removes the examples that the function does not reproduce, as may happen with another Python. The inner error says
+    /// that at least half of them fail.
+    async fn drop_failing_examples(&mut self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
+        let reference_task = Task { given: String::new(), completion: self.sample.code.clone(), ..self.task.clone() };
+        let judgement = referee.judge(&reference_task).await?.known()?;
+        let Some(failure) = &judgement.reward.failure else { return Ok(Ok(())) };
+
+        let mut failed: Vec<usize> = judgement.failed().collect();
+        if 2 * failed.len() >= self.sample.examples.len() {
+            return Ok(Err(format!("`code` must be a whole program that reproduces the examples, but {failure}")));
+        }
+
+        tracing::warn!(count = failed.len(), "an episode leaves out examples that its function fails: {failure}");
+        failed.sort_unstable();
+        for at in failed.into_iter().rev() {
+            self.sample.examples.remove(at);
+            self.task.examples.remove(at);
+        }
+        Ok(Ok(()))
+    }
+
+    /// Makes the fresh calls of the reserve. The inner error says that there are too few. Without fresh calls, an episode
+    /// would reward every answer that passes the tests.
     async fn fill_reserve(&mut self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
         let FreshCalls { mut calls, broken_generator } =
             fresh_calls(referee.runner, &self.sample, 0).await?.ok_or(NotRun::SandboxFailed)?;
@@ -180,21 +205,24 @@ impl Row {
                 calls.len()
             )));
         }
-        if self.sample.traits.generator.is_some() && calls.iter().any(|it| it.origin != Some(Origin::Generator)) {
+
+        if self.sample.traits.generator.is_some() && calls.iter().any(|call| call.origin != Some(Origin::Generator)) {
             tracing::warn!(id = %self.id, "a generator gives too few usable calls, so episodes also test changed examples");
         }
+
         calls.truncate(4 * MIN_COMPARED);
         self.reserve = calls;
         Ok(Ok(()))
     }
 
+    /// Runs the hidden function on the examples that the code `inputs` builds.
     pub(super) async fn run(&self, referee: Referee<'_>, inputs: &str) -> Result<SingleRun, Failure> {
-        let (Sample { function_name, code, .. }, limit_ms) = (&self.sample, self.task.cpu_limit_ms());
-        let run = referee.runner.run_tests(function_name, code, inputs, limit_ms).await?;
+        let Sample { function_name, code, .. } = &self.sample;
+        let run = referee.runner.run_tests(function_name, code, inputs, self.task.cpu_limit_ms()).await?;
         if run.is_void { Err(NotRun::SandboxFailed.into()) } else { Ok(run) }
     }
 
-    /// The seed of a new episode. The one after it is free for the time after a counterexample.
+    /// Returns the seed of a new episode. The next number is skipped, because the episode moves to it after a counterexample.
     pub(super) fn new_seed(&self) -> u32 {
         self.next_seed.fetch_add(2, Ordering::Relaxed)
     }
@@ -208,6 +236,7 @@ impl Row {
         };
         let pool = self.pool(number);
         let pool = pool.get_or_try_init(fill).await?;
+
         let mut chosen: Vec<usize> = (0..pool.len()).collect();
         Random::new(seed.into(), "fresh calls").shuffle(&mut chosen);
         // Changed copies of the examples say less than the calls of a generator, so it takes more of them.
@@ -216,24 +245,22 @@ impl Row {
         Ok(chosen.into_iter().map(|at| pool[at].clone()).collect())
     }
 
+    /// Returns the pool with this number. A new pool is empty, and may push out the oldest one.
     fn pool(&self, number: u32) -> Pool {
-        let mut pools = self.pools();
+        let mut pools = self.pools.lock();
         if let Some((_, pool)) = pools.iter().find(|(known, _)| *known == number) {
             return Arc::clone(pool);
         }
+
         let pool = Pool::default();
         pools.push_front((number, Arc::clone(&pool)));
         pools.truncate(KEPT_POOLS);
         pool
     }
 
-    fn pools(&self) -> MutexGuard<'_, VecDeque<(u32, Pool)>> {
-        self.pools.lock()
-    }
-
     /// Frees the memory of the fresh calls. They are made again if an episode needs them.
     pub fn forget_fresh_calls(&self) {
-        self.pools().clear();
+        self.pools.lock().clear();
     }
 
     /// Whether the prompt says which inputs count. Nobody knows then whether a model's own call is among them.
@@ -243,10 +270,15 @@ impl Row {
 
     /// Whether a call is like the examples, in its types and its evident properties.
     pub(super) fn is_ordinary(&self, call: &Call) -> bool {
-        let of_examples =
+        let from_examples =
             || Variations::new(&function_of(&self.sample)?, &code_of(&self.sample.examples), Random::of(""));
-        self.variations.get_or_init(of_examples).as_ref().is_some_and(|it| it.admits(call))
+        self.variations.get_or_init(from_examples).as_ref().is_some_and(|variations| variations.admits(call))
     }
+}
+
+fn first_seed_of_random_pool() -> Result<u32, String> {
+    let random = getrandom::u32().map_err(|error| error.to_string())?;
+    Ok(random / SEEDS_PER_POOL * SEEDS_PER_POOL)
 }
 
 /// The signature of the function, if it can stay hidden.
@@ -258,11 +290,12 @@ fn checked_signature(Task { code, function_name, .. }: &Task) -> Result<Signatur
         if let Some(name) = names.find(|name| matches!(*name, "eval" | "exec" | "globals")) {
             return Err(format!("`code` uses `{name}`, through which an argument could read the function"));
         }
+
         let parameters = || def.parameters.iter_non_variadic_params();
         Ok(Signature {
             name: function_name.clone(),
-            parameters: parameters().map(|it| it.name().to_string()).collect(),
-            required: parameters().filter(|it| it.default().is_none()).count(),
+            parameters: parameters().map(|parameter| parameter.name().to_string()).collect(),
+            required: parameters().filter(|parameter| parameter.default().is_none()).count(),
         })
     });
     checked.map_err(|error| format!("code: {error}"))?

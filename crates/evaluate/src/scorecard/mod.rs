@@ -1,4 +1,6 @@
 //! Scores a model on fixed tasks, which are prompts or episodes. `benchmark` and `eval` use it.
+//!
+//! A *player* is the model or a *baseline*, which gives a fixed answer to compare the model with.
 
 mod summary;
 
@@ -19,15 +21,15 @@ use crate::{
     play::Game,
     reward::Task,
     source::{Source, judged},
-    verdict_file::{self, Row},
+    verdict_file::{self, VerdictRow},
 };
 
-/// At least so many tasks are worked on at once.
+/// At least this many tasks are worked on at once.
 const MIN_CONCURRENCY: usize = 16;
 
 /// A hash of the prompts and tests of some tasks. Only scores with the same one can be compared.
 pub fn version_of(tasks: &[Sample]) -> String {
-    let content = |it: &Sample| json!([it.id, it.prompt, it.examples, it.traits.generator, it.published]);
+    let content = |task: &Sample| json!([task.id, task.prompt, task.examples, task.traits.generator, task.published]);
     blake3::hash(tasks.iter().map(content).collect::<Value>().to_string().as_bytes()).to_hex()[..8].to_owned()
 }
 
@@ -43,21 +45,23 @@ pub struct Scorecard<'a> {
     pub referee: Referee<'a>,
     /// The name of the model, and its answers. Without one, only the baselines answer.
     pub model: Option<(&'a str, &'a Source)>,
-    /// The number of its answers to each task.
+    /// The number of the model's answers to each task.
     pub attempts: u32,
     /// Gives the name of each baseline that suits a task, and its answer.
     pub baselines: fn(&Sample) -> Vec<(&'static str, String)>,
 }
 
 /// A row of `verdicts.jsonl`.
-type Scored<'a> = Row<'a, Details<'a>>;
+type ScorecardRow<'a> = VerdictRow<'a, AttemptDetails<'a>>;
 
+/// The columns of a row that belong to samples and episodes.
 #[derive(Default, Serialize)]
-struct Details<'a> {
+struct AttemptDetails<'a> {
     index: usize,
     split: &'static str,
     /// The name of the model or of a baseline.
     player: &'a str,
+    /// The number of rules that are switched on, if the task is a variant.
     rules: Option<u32>,
     finish_reason: Option<&'static str>,
     failure: Option<String>,
@@ -66,16 +70,18 @@ struct Details<'a> {
     messages: Vec<Value>,
 }
 
-fn row<'a>(task: &'a Sample, split: &'static str, player: &'a str, index: usize, attempt: Attempt) -> Scored<'a> {
+fn row<'a>(task: &'a Sample, split: &'static str, player: &'a str, index: usize, attempt: Attempt) -> ScorecardRow<'a> {
     let outcome = outcome_of(&attempt);
-    let mut details = Details { index, split, player, rules: task.traits.rules, ..Details::default() };
+    let mut details = AttemptDetails { index, split, player, rules: task.traits.rules, ..AttemptDetails::default() };
     if let Ok(judged) = attempt {
         details.finish_reason = Some(judged.ending.name());
-        details.failure = (!judged.finding.passes()).then_some(judged.finding.failure);
+        if !judged.finding.passes() {
+            details.failure = Some(judged.finding.failure);
+        }
         details.answer = judged.answer.with_reasoning();
         details.messages = judged.messages;
     }
-    Row::new(&task.id, outcome, details)
+    VerdictRow::new(&task.id, outcome, details)
 }
 
 impl<'a> Scorecard<'a> {
@@ -85,29 +91,14 @@ impl<'a> Scorecard<'a> {
     /// # Errors
     /// The folder has another evaluation, no server or sandbox works, or a limit on the cost is reached.
     pub async fn write(&self, folder: &OutputFolder) -> Result<Summary, Failure> {
-        let mut identity = match self.model {
-            Some((_, Source::Model(model))) => model.identity.clone(),
-            Some((name, Source::File(file))) => json!({ "model": name, "completions": file.hash }),
-            None => json!({}),
-        };
-        let asked = self.model.and_then(|(_, source)| source.model());
-        (identity["data"], identity["n"]) = (version_of(self.tasks).into(), self.attempts.into());
-        let concurrency = 2 * asked.map_or(0, |model| model.max_in_flight) / self.attempts as usize;
+        let mut identity = self.identity();
         format::begin_generation(folder.path(), &identity)?;
         // Stored answers may be scored again with another tolerance.
         identity["float_tolerance"] = self.referee.float_tolerance.into();
+
         let store = AnswerStore::open(&folder.state_file("answers.jsonl"))?;
-        let work = self.tasks.iter().zip(&self.splits).map(|(task, split)| self.score(task, split, &store));
-        let mut results = stream::iter(work).buffered(concurrency.max(MIN_CONCURRENCY));
-        let (mut progress, mut done, mut all) = (Progress::start("tasks"), 0, Vec::new());
-        progress.waits_for(asked.map(|_| "the model"));
-        // After a failure, the answers that are on their way still have to be saved.
-        while let Some(result) = results.next().await {
-            all.push(result);
-            done += 1;
-            progress.update(done, self.tasks.len() as u64, String::new());
-        }
-        let scored: Vec<Scored> = all.into_iter().collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect();
+        let scored = self.score_all(&store).await?;
+
         let old_answers = self.model.map(|(_, source)| source.old_answers());
         let summary = Summary::of(&self.title, identity, &scored, old_answers);
         verdict_file::write(folder.path(), &scored)?;
@@ -116,39 +107,93 @@ impl<'a> Scorecard<'a> {
         Ok(summary)
     }
 
+    /// Returns everything that the model's answers depend on.
+    fn identity(&self) -> Value {
+        let mut identity = match self.model {
+            Some((_, Source::Model(model))) => model.identity.clone(),
+            Some((name, Source::File(file))) => json!({ "model": name, "completions": file.hash }),
+            None => json!({}),
+        };
+        identity["data"] = version_of(self.tasks).into();
+        identity["n"] = self.attempts.into();
+        identity
+    }
+
+    /// Returns the rows of all tasks, in their order.
+    async fn score_all(&self, store: &AnswerStore) -> Result<Vec<ScorecardRow<'a>>, Failure> {
+        let asked = self.model.and_then(|(_, source)| source.model());
+        let concurrency = 2 * asked.map_or(0, |model| model.max_in_flight) / self.attempts as usize;
+        let work = self.tasks.iter().zip(&self.splits).map(|(task, split)| self.score(task, split, store));
+        let mut results = stream::iter(work).buffered(concurrency.max(MIN_CONCURRENCY));
+
+        let mut progress = Progress::start("tasks");
+        progress.waits_for(asked.map(|_| "the model"));
+        let mut finished = Vec::new();
+        // The loop goes on after a failure, so that the answers on their way are still saved.
+        while let Some(result) = results.next().await {
+            finished.push(result);
+            progress.update(finished.len() as u64, self.tasks.len() as u64, String::new());
+        }
+
+        let mut scored = Vec::new();
+        for rows in finished {
+            scored.extend(rows?);
+        }
+        Ok(scored)
+    }
+
+    /// Returns the rows of one task: first the model's attempts, and then one row for each baseline.
     async fn score(
         &self,
         task: &'a Sample,
         split: &'static str,
         store: &AnswerStore,
-    ) -> Result<Vec<Scored<'a>>, Failure> {
-        let game = match task.is_episode() {
-            true => Game::prepare(self.referee, task).await?.map(Some),
-            false => Task::of(task, "").check().map(|_| None),
-        };
+    ) -> Result<Vec<ScorecardRow<'a>>, Failure> {
+        let prepared = self.prepare(task).await?;
         let judge = Judge { referee: self.referee, original: None, fresh: Default::default() };
         let mut scored = Vec::new();
+
         if let Some((name, source)) = self.model {
-            let mut attempts = match &game {
-                Ok(Some(game)) => source.play(game, self.attempts, store).await?,
-                Ok(None) => source.attempt(&judge, task, self.attempts, None, store).await?,
-                Err(problem) => {
+            let mut attempts = match &prepared {
+                PreparedTask::Episode(game) => source.play(game, self.attempts, store).await?,
+                PreparedTask::Prompt => source.attempt(&judge, task, self.attempts, None, store).await?,
+                PreparedTask::Invalid(problem) => {
                     tracing::warn!(id = task.id, "a task cannot be scored: {problem}");
                     (0..self.attempts).map(|_| Err(Outcome::NotScoreable)).collect()
                 }
             };
             attempts.resize_with(self.attempts as usize, || Err(Outcome::Unanswered));
-            scored.extend(attempts.into_iter().enumerate().map(|(index, it)| row(task, split, name, index, it)));
+            scored.extend(
+                attempts.into_iter().enumerate().map(|(index, attempt)| row(task, split, name, index, attempt)),
+            );
         }
+
         for (name, text) in (self.baselines)(task) {
             let answer = Answer { text, ..Answer::default() };
-            let attempt = match &game {
-                Ok(Some(game)) => Ok(game.score(answer).await?),
-                Ok(None) => judged(&judge, task, vec![Ok(answer)]).await?.remove(0),
-                Err(_) => continue,
+            let attempt = match &prepared {
+                PreparedTask::Episode(game) => Ok(game.score(answer).await?),
+                PreparedTask::Prompt => judged(&judge, task, vec![Ok(answer)]).await?.remove(0),
+                PreparedTask::Invalid(_) => continue,
             };
             scored.push(row(task, split, name, 0, attempt));
         }
         Ok(scored)
     }
+
+    async fn prepare(&self, task: &'a Sample) -> Result<PreparedTask<'a>, Failure> {
+        let prepared = if task.is_episode() {
+            Game::prepare(self.referee, task).await?.map(PreparedTask::Episode)
+        } else {
+            Task::of(task, "").check().map(|_| PreparedTask::Prompt)
+        };
+        Ok(prepared.unwrap_or_else(PreparedTask::Invalid))
+    }
+}
+
+/// How the answers to a task are scored.
+enum PreparedTask<'a> {
+    Prompt,
+    Episode(Game<'a>),
+    /// No answer can be scored, for this reason.
+    Invalid(String),
 }

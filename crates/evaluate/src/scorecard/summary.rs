@@ -1,4 +1,4 @@
-//! The scores by the number of rules, with intervals that count functions.
+//! Sums up a scorecard: the score of each player, overall and by the number of rules that a variant has switched on.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -6,8 +6,8 @@ use dataset::output::pages;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::Scored;
-use crate::scoreboard::{Score, Scoreboard, Totals};
+use super::ScorecardRow;
+use crate::scoreboard::{MeanScore, Scoreboard, Totals};
 
 /// The content of `summary.json`.
 #[derive(Serialize)]
@@ -21,49 +21,56 @@ pub struct Summary {
     players: Vec<Player>,
 }
 
+/// The scores of the model or of one baseline.
 #[derive(Serialize)]
 struct Player {
     name: String,
-    all: Score,
-    by_rules: BTreeMap<u32, Score>,
-    /// The numbers of its answers, by how they ended. Those that are `unknown` do not count.
+    all: MeanScore,
+    by_rules: BTreeMap<u32, MeanScore>,
+    /// The number of answers for each way of ending. Those that are `unknown` do not count in the scores.
     finish_reasons: BTreeMap<&'static str, u64>,
 }
 
+impl Player {
+    fn of(name: &str, scored: &[ScorecardRow]) -> Self {
+        let rows = || scored.iter().filter(|row| row.details.player == name);
+        let score_with = |rules| totals(rows().filter(|row| row.details.rules == Some(rules)), 0).scored;
+
+        let mut by_rules = BTreeMap::new();
+        let mut finish_reasons = BTreeMap::new();
+        for answer in rows().map(|row| &row.details) {
+            *finish_reasons.entry(answer.finish_reason.unwrap_or("unknown")).or_default() += 1;
+            if let Some(rules) = answer.rules {
+                by_rules.entry(rules).or_insert_with(|| score_with(rules));
+            }
+        }
+        Self { name: name.to_owned(), all: totals(rows(), 0).scored, by_rules, finish_reasons }
+    }
+}
+
 /// Adds up rows of one player.
-fn totals<'a>(rows: impl Iterator<Item = &'a Scored<'a>>, old_answers: u64) -> Totals {
+fn totals<'a>(rows: impl Iterator<Item = &'a ScorecardRow<'a>>, old_answers: u64) -> Totals {
     let mut board = Scoreboard::default();
-    for of_task in Vec::from_iter(rows).chunk_by(|_, next| next.details.index > 0) {
-        board.add_task(of_task[0].details.split, of_task[0].id, of_task.iter().map(|row| row.outcome));
+    // The rows of a task follow each other, and the first has the index 0.
+    for attempts in Vec::from_iter(rows).chunk_by(|_, next| next.details.index > 0) {
+        board.add_task(attempts[0].details.split, attempts[0].id, attempts.iter().map(|row| row.outcome));
     }
     board.totals(old_answers)
 }
 
 impl Summary {
     /// `old_answers` is `None` without a model.
-    pub(super) fn of(title: &str, settings: Value, scored: &[Scored], old_answers: Option<u64>) -> Self {
+    pub(super) fn of(title: &str, settings: Value, scored: &[ScorecardRow], old_answers: Option<u64>) -> Self {
         let mut names = Vec::new();
         for answer in scored.iter().map(|row| &row.details) {
             if !names.contains(&answer.player) {
                 names.push(answer.player);
             }
         }
-        let player = |name: &str| {
-            let own = || scored.iter().filter(|it| it.details.player == name);
-            let (mut by_rules, mut finish_reasons) = (BTreeMap::new(), BTreeMap::new());
-            for answer in own().map(|row| &row.details) {
-                *finish_reasons.entry(answer.finish_reason.unwrap_or("unknown")).or_default() += 1;
-                if let Some(rules) = answer.rules {
-                    by_rules
-                        .entry(rules)
-                        .or_insert_with(|| totals(own().filter(|it| it.details.rules == Some(rules)), 0).scored);
-                }
-            }
-            Player { name: name.to_owned(), all: totals(own(), 0).scored, by_rules, finish_reasons }
-        };
-        let players = names.into_iter().map(player).collect();
-        let of_model = scored.iter().filter(|it| settings["model"] == it.details.player);
-        let result = old_answers.map(|count| totals(of_model, count));
+        let players = names.into_iter().map(|name| Player::of(name, scored)).collect();
+
+        let model_rows = scored.iter().filter(|row| settings["model"] == row.details.player);
+        let result = old_answers.map(|count| totals(model_rows, count));
         Self { format: crate::format::FORMAT, title: title.to_owned(), settings, result, players }
     }
 
@@ -82,16 +89,20 @@ impl fmt::Display for Summary {
         if let Some(result) = &self.result {
             write!(f, "{result}")?;
         }
+
         for Player { name, all, by_rules, finish_reasons } in &self.players {
             let role = if self.settings["model"] == *name { "model" } else { "baseline" };
             writeln!(f, "\n{role}: {name}\n  score       {all}")?;
-            for (rules, score) in by_rules.iter().filter(|_| all.score > Some(0.0)) {
-                writeln!(f, "  rules on: {rules} {score}")?;
+            if all.score > Some(0.0) {
+                for (rules, score) in by_rules {
+                    writeln!(f, "  rules on: {rules} {score}")?;
+                }
             }
-            for (reason, count) in
-                finish_reasons.iter().filter(|(reason, _)| !["stop", "length", "unknown"].contains(reason))
-            {
-                writeln!(f, "  {reason}: {count} answers")?;
+            for (reason, count) in finish_reasons {
+                let is_ordinary = ["stop", "length", "unknown"].contains(reason);
+                if !is_ordinary {
+                    writeln!(f, "  {reason}: {count} answers")?;
+                }
             }
         }
         Ok(())

@@ -1,0 +1,95 @@
+//! Writes the files that belong to one part of the input: its samples, rejections, answers and rows for training.
+
+use std::path::Path;
+
+use dataset::output::{
+    Format, Layout, PartWriter,
+    answers::{Demonstration, Preference, ScoredAnswer, Transcript},
+    rows::Row,
+};
+use evaluate::scoreboard::Scoreboard;
+use records::{Rejection, Sample};
+use serde::{Deserialize, Serialize};
+
+use crate::{counts::Counts, input::Part, solver::Solved};
+
+/// A line of `parts.jsonl`.
+#[derive(Default, Serialize, Deserialize)]
+pub struct FinishedPart {
+    #[serde(flatten)]
+    pub counts: Counts,
+    /// Empty in lines of version 0.6.0 and earlier.
+    #[serde(default)]
+    pub scoreboard: Scoreboard,
+}
+
+/// The open files of one part, and what has been written to them.
+pub struct PartFiles {
+    samples: PartWriter<Sample>,
+    rejections: PartWriter<Rejection>,
+    answers: PartWriter<ScoredAnswer>,
+    demonstrations: PartWriter<Demonstration>,
+    preferences: PartWriter<Preference>,
+    transcripts: PartWriter<Transcript>,
+    pub counts: Counts,
+    pub scoreboard: Scoreboard,
+}
+
+/// Opens the file of a part for one kind of row. If that kind has no splits, the parts of both splits are numbered through.
+fn writer<R: Row>(folder: &Path, part: &Part, layout: Layout) -> std::io::Result<PartWriter<R>> {
+    match R::FOLDERS {
+        [only] => PartWriter::new(&folder.join(only), part.position, layout),
+        splits => {
+            PartWriter::new(&folder.join(splits[usize::from(part.file.is_for_validation)]), part.file.number, layout)
+        }
+    }
+}
+
+impl PartFiles {
+    pub fn new(folder: &Path, layout: Layout, part: &Part) -> std::io::Result<Self> {
+        // Only the samples have the layout that the user chose. All other rows are plain Parquet or JSON Lines.
+        let plain = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl }.into();
+
+        Ok(Self {
+            samples: writer(folder, part, layout)?,
+            rejections: writer(folder, part, plain)?,
+            answers: writer(folder, part, plain)?,
+            demonstrations: writer(folder, part, plain)?,
+            preferences: writer(folder, part, plain)?,
+            transcripts: writer(folder, part, plain)?,
+            counts: Counts::default(),
+            scoreboard: Scoreboard::default(),
+        })
+    }
+
+    /// Writes all rows of a solved sample. With a `rejection`, that is written instead of the sample itself.
+    pub fn add(&mut self, solved: Solved, rejection: Option<Rejection>) -> anyhow::Result<()> {
+        let Solved { sample, answers, demonstrations, preferences, transcripts, mut counts, .. } = solved;
+        counts.transcripts = transcripts.len() as u64;
+        counts.sft_rows = demonstrations.len() as u64;
+        counts.dpo_rows = preferences.len() as u64;
+        counts.items = 1;
+        counts.samples = u64::from(rejection.is_none());
+        counts.rejected = u64::from(rejection.is_some());
+        self.counts.add(&counts);
+
+        answers.into_iter().try_for_each(|row| self.answers.add(row))?;
+        demonstrations.into_iter().try_for_each(|row| self.demonstrations.add(row))?;
+        preferences.into_iter().try_for_each(|row| self.preferences.add(row))?;
+        transcripts.into_iter().try_for_each(|row| self.transcripts.add(row))?;
+        match rejection {
+            Some(rejection) => self.rejections.add(rejection),
+            None => self.samples.add(sample),
+        }
+    }
+
+    pub fn finish(self) -> anyhow::Result<FinishedPart> {
+        self.samples.finish()?;
+        self.rejections.finish()?;
+        self.answers.finish()?;
+        self.demonstrations.finish()?;
+        self.preferences.finish()?;
+        self.transcripts.finish()?;
+        Ok(FinishedPart { counts: self.counts, scoreboard: self.scoreboard })
+    }
+}
