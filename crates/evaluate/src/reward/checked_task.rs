@@ -1,8 +1,4 @@
-//! Scores an answer with the tests that come with it: examples of a sample that the prompt did not show. An answer that
-//! contradicts the shown examples fails as well, even if it passes all tests.
-//!
-//! There are three kinds of question. An *induction* asks for the function, a *deduction* for the result of a call, and an
-//! *abduction* for arguments that give a certain result.
+//! Checks that the tests of a task are valid, and runs its answer on them.
 
 use std::collections::HashSet;
 
@@ -14,145 +10,32 @@ use python::{
     literals::is_literal,
     with_module,
 };
-use records::{Difference, Example, Outcome, Sample, SingleRun, Traits};
+use records::{Outcome, SingleRun};
 use runtime::error::Failure;
 use sandbox::protocol::MAX_EXAMPLES;
-use serde::{Deserialize, Serialize};
 
 use super::{
-    completion::{MAX_ANSWER_BYTES, deserialize_answer, with_given},
+    judgement::{Judgement, Reward},
+    task::{Task, TestCase},
+};
+use crate::{
+    completion::{MAX_ANSWER_BYTES, with_given},
     expected::{Expected, has_own_classes},
-    reference::MIN_ANSWER_TIME_MS,
-    runner::{NotRun, ProgramRunner},
-    table::null_as_default,
+    runner::ProgramRunner,
 };
 
 /// Longest text of a value in the explanation of a failure, in characters.
 const MAX_SHOWN_CHARS: usize = 200;
 /// Longest CPU time that a task can allow for each call.
 const MAX_TIMEOUT_S: f64 = 60.0;
-/// CPU time for the program that checks whether a task's imports work.
-const MAX_IMPORT_MS: u64 = 30_000;
-
-/// Whether the text of a failure says that something cannot be imported.
-pub fn is_about_import(failure: &str) -> bool {
-    ["ModuleNotFoundError", "ImportError"].iter().any(|class| failure.contains(class))
-}
-
-/// An answer and its tests. The fields are columns of a sample, so a row of the dataset can be sent as it is, with the
-/// model's answer in place of `completion`.
-#[derive(Clone, Debug, Deserialize)]
-pub struct Task {
-    /// The model's answer: a text, or a list of messages or parts.
-    #[serde(deserialize_with = "deserialize_answer")]
-    pub completion: String,
-    /// The function that the answer must define.
-    pub function_name: String,
-    /// Inputs with their expected results.
-    pub examples: Vec<TestCase>,
-    /// Indices of the examples that the prompt showed. The others are the tests. If there are no others, all are. A shown
-    /// example counts as a test only if the answer fails it.
-    #[serde(default, deserialize_with = "null_as_default")]
-    pub shown: Vec<usize>,
-    /// The sample's own code. An abduction runs it. Inputs such as `datetime.date(2024, 2, 29)` use its imports.
-    #[serde(default, deserialize_with = "null_as_default")]
-    pub code: String,
-    /// The code that the prompt gives. It runs before the answer, and inputs can use it.
-    #[serde(default, deserialize_with = "null_as_default")]
-    pub given: String,
-    /// The column `generator`. Only an episode uses it.
-    #[serde(default)]
-    pub generator: Option<String>,
-    /// The kind of question: `induction`, which is the default, `deduction` or `abduction`.
-    #[serde(default)]
-    pub task: Option<String>,
-    /// CPU seconds that each call may take. The default is 1.
-    #[serde(default)]
-    pub timeout: Option<f64>,
-    /// The column `level`, for metrics.
-    #[serde(default)]
-    pub level: serde_json::Value,
-    /// Whether the reward is the share of the tests that pass. Otherwise it is 1 if all pass, and 0 if not.
-    #[serde(default, deserialize_with = "null_as_default")]
-    pub partial: bool,
-}
-
-/// The fields of a [`records::Example`] that scoring needs. Others, such as `origin`, may have any value.
-#[derive(Clone, Debug, Deserialize)]
-pub struct TestCase {
-    input: String,
-    output: Option<String>,
-    error: Option<String>,
-}
-
-/// The reward for an answer.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Reward {
-    /// From 0 to 1. If the sample's own code fails too, it is NaN, which is null in JSON.
-    pub reward: f64,
-    /// Number of tests that passed.
-    pub passed: usize,
-    /// Number of tests.
-    pub tests: usize,
-    /// What went wrong first. Null if all tests passed.
-    pub failure: Option<String>,
-}
-
-/// A reward, and the examples that decide it.
-#[derive(Clone, Debug)]
-pub struct Judgement {
-    /// The reward.
-    pub reward: Reward,
-    /// The indices of the examples on which the answer has another result.
-    pub wrong: Vec<usize>,
-    /// The indices of the examples on which the answer hit a limit or was not called, in the order of the calls.
-    pub unfinished: Vec<usize>,
-    /// What goes wrong on a shown example, if anything. It gives away no test.
-    pub shown_failure: Option<String>,
-    /// Whether the answer hit a limit on time, memory or output.
-    pub hit_limit: bool,
-    /// Whether the sandboxes failed, so that nothing is known about the answer.
-    pub is_void: bool,
-}
-
-impl Judgement {
-    /// Returns the judgement, or fails if the sandboxes failed so that nothing is known.
-    pub(crate) fn known(self) -> Result<Self, Failure> {
-        if self.is_void { Err(NotRun::SandboxFailed.into()) } else { Ok(self) }
-    }
-
-    /// The indices of the examples that are known to fail. After the first unfinished one, the answer was not called.
-    pub fn failed(&self) -> impl Iterator<Item = usize> {
-        self.wrong.iter().chain(self.unfinished.first()).copied()
-    }
-
-    /// Returns the reward, and how the answer fails the examples if it does. The prompt shows the examples in `shown`.
-    pub fn difference(self, shown: &[usize]) -> (Reward, Option<Difference>) {
-        let Some(failure) = self.shown_failure.as_ref().or(self.reward.failure.as_ref()) else {
-            return (self.reward, None);
-        };
-
-        let fails_shown_example = self.wrong.iter().any(|index| shown.contains(index));
-        let difference = Difference {
-            fits_prompt: self.unfinished.is_empty() && !fails_shown_example,
-            failure: failure.clone(),
-            failed: self.failed().collect(),
-            ..Difference::default()
-        };
-        (self.reward, Some(difference))
-    }
-}
-
-impl From<&Example> for TestCase {
-    fn from(Example { input, output, error, .. }: &Example) -> Self {
-        Self { input: input.clone(), output: output.clone(), error: error.clone() }
-    }
-}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Question {
+    /// Asks for the function.
     Induction,
+    /// Asks for the result of a call.
     Deduction,
+    /// Asks for arguments that give a certain result.
     Abduction,
 }
 
@@ -186,72 +69,6 @@ pub struct CheckedTask<'a> {
 }
 
 impl Task {
-    /// Returns the task of scoring an answer to a sample.
-    pub fn of(sample: &Sample, completion: &str) -> Self {
-        Self {
-            completion: completion.to_owned(),
-            function_name: sample.function_name.clone(),
-            examples: sample.examples.iter().map(TestCase::from).collect(),
-            shown: sample.shown.clone(),
-            code: sample.code.clone(),
-            given: sample.given.clone(),
-            generator: None,
-            task: Some(sample.task.clone()),
-            timeout: None,
-            level: sample.traits.level.into(),
-            partial: false,
-        }
-    }
-
-    /// The same answer with other tests.
-    pub fn with_examples<'e>(&self, examples: impl IntoIterator<Item = &'e Example>) -> Self {
-        let examples = examples.into_iter().take(MAX_EXAMPLES).map(Into::into).collect();
-        Self { examples, shown: Vec::new(), partial: false, ..self.clone() }
-    }
-
-    /// The function and its examples, without a prompt.
-    pub fn to_sample(&self) -> Sample {
-        let example = |TestCase { input, output, error }| Example { input, output, error, origin: None };
-        Sample {
-            function_name: self.function_name.clone(),
-            code: self.code.clone(),
-            given: self.given.clone(),
-            examples: self.examples.iter().cloned().map(example).collect(),
-            traits: Traits {
-                generator: self.generator.clone().filter(|source| !source.trim().is_empty()),
-                ..Traits::default()
-            },
-            ..Sample::default()
-        }
-    }
-
-    /// The CPU time of each call.
-    pub fn cpu_limit_ms(&self) -> u64 {
-        self.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64)
-    }
-
-    /// Returns a message if the task's own code, or its inputs, need a package that the sandbox lacks. No answer is to blame
-    /// for that.
-    ///
-    /// # Errors
-    /// Fails if no sandbox or worker can run the code.
-    pub async fn missing_package(&self, runner: &ProgramRunner) -> Result<Option<String>, Failure> {
-        let imports = [&self.given, &self.code]
-            .map(|code| with_module(code, |module| module.imports()).unwrap_or_default())
-            .concat();
-        if imports.is_empty() {
-            return Ok(None);
-        }
-
-        let program = imports.lines().filter(|line| !line.contains("__future__")).collect::<Vec<_>>().join("\n");
-        let run =
-            runner.run_tests("f", &format!("{program}\ndef f(): pass\n"), "examples = [{}]\n", MAX_IMPORT_MS).await?;
-
-        let problem = run.problem.filter(|problem| is_about_import(problem));
-        Ok(problem
-            .map(|problem| format!("the row's own code does not run ({problem}); start the server with --imports")))
-    }
-
     /// Checks the tests.
     ///
     /// # Errors
