@@ -4,33 +4,47 @@ use std::collections::HashMap;
 
 use records::Sample;
 
-use crate::{counts::Step, hashes::hash};
+use crate::{counts::Removal, hashes::hash};
 
-/// Further samples with the same id and code are meant, as from another seed, and stay. So do variants and other kinds of task.
+/// Recognises a function that an earlier input has under another id, or with other code.
+///
+/// Further samples with the same id and code are intended, such as those from another seed, and stay. So do variants,
+/// and samples with another kind of task.
 #[derive(Default)]
 pub(crate) struct Copies {
-    /// For each function and task, its first input and the hash of its id and code there.
-    first: HashMap<u64, (usize, u64)>,
+    /// By the hash of a function and a kind of task.
+    first: HashMap<u64, FirstOccurrence>,
     removed: u64,
 }
 
+struct FirstOccurrence {
+    /// The position of the input.
+    input: usize,
+    id_and_code: u64,
+}
+
 impl Copies {
-    /// Whether an earlier input has the sample's function under another id, or written otherwise. `key` identifies the function.
-    pub fn removes(&mut self, key: u64, input: usize, sample: &Sample) -> bool {
-        let first = self.first.get(&with_task(key, sample));
-        let is_copy = first.is_some_and(|(first_input, id)| *first_input != input && *id != id_of(sample));
-        self.removed += u64::from(is_copy);
-        is_copy
+    /// Whether the sample is a copy of a function that another input has. `key` identifies the function.
+    pub fn is_copy(&self, key: u64, input: usize, sample: &Sample) -> bool {
+        let Some(first) = self.first.get(&with_task(key, sample)) else { return false };
+        first.input != input && first.id_and_code != id_and_code_hash(sample)
     }
 
+    pub fn count_removed(&mut self) {
+        self.removed += 1;
+    }
+
+    /// Notes that a sample is kept, so that later copies of its function are recognised.
     pub fn keep(&mut self, key: u64, input: usize, sample: &Sample) {
         if sample.traits.switched_code.is_none() {
-            self.first.entry(with_task(key, sample)).or_insert((input, id_of(sample)));
+            self.first
+                .entry(with_task(key, sample))
+                .or_insert(FirstOccurrence { input, id_and_code: id_and_code_hash(sample) });
         }
     }
 
-    pub fn step(&self) -> Step {
-        Step { rows: self.removed, ..Step::new("an earlier input has a copy of the function") }
+    pub fn step(&self) -> Removal {
+        Removal { rows: self.removed, ..Removal::new("an earlier input has a copy of the function") }
     }
 }
 
@@ -38,8 +52,8 @@ fn with_task(key: u64, sample: &Sample) -> u64 {
     key ^ hash(&[&format!("{:?}", sample.task)])
 }
 
-fn id_of(sample: &Sample) -> u64 {
-    // One of two samples may have a masked name.
+fn id_and_code_hash(sample: &Sample) -> u64 {
+    // The hash leaves out the function's name, which may be masked, and the `@2` that a merge adds to an id.
     let code = sample.code.replace(&format!("{}(", sample.function_name), "(");
     hash(&[sample.function_id().split('@').next().unwrap_or_default(), &code])
 }

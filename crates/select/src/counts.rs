@@ -17,26 +17,27 @@ pub struct Counts {
     /// Each input with the number of its samples.
     pub inputs: Vec<(String, u64)>,
     /// The conditions in their order. A sample counts for the first one that it fails.
-    pub removed: Vec<Step>,
+    pub removed: Vec<Removal>,
     /// Repeated samples that were removed with their pass rate and their answers.
     pub repeated_with_answers: u64,
     /// Samples that are kept.
     pub samples: u64,
-    /// Those in the validation split.
+    /// Kept samples in the validation split.
     pub validation: u64,
-    /// Those that got another id.
+    /// Kept samples that got another id.
     pub renamed: u64,
-    /// Those that a model has reviewed.
+    /// Kept samples that a model has reviewed.
     pub reviewed: u64,
-    /// Their numbers by the model that has written their inputs.
+    /// The number of kept samples by the model that has written their inputs.
     pub by_model: BTreeMap<String, u64>,
-    /// Those whose file or model has an absolute path as its name.
+    /// Kept samples whose file or model has an absolute path as its name.
     #[serde(skip)]
     pub with_local_path: u64,
-    /// Those that are variants.
+    /// Kept samples that are variants.
     pub variants: u64,
-    /// The functions with switches that these belong to.
+    /// The number of functions with switches that the variants belong to.
     pub functions_with_switches: u64,
+    /// The hashes of the functions with switches that have been counted.
     #[serde(skip)]
     switched: HashSet<u64>,
     /// Rows of `sft/`.
@@ -51,17 +52,17 @@ pub struct Counts {
 
 /// What one condition has removed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Step {
+pub struct Removal {
     /// The condition, in words or as its flag.
     pub condition: String,
     /// Number of samples that it has removed.
     pub rows: u64,
-    /// Those of them that have no value in a column that it names.
+    /// The number of removed samples that have no value in a column that the condition names.
     pub without_value: u64,
 }
 
-impl Step {
-    /// One that has removed nothing yet.
+impl Removal {
+    /// Begins to count for a condition.
     pub fn new(condition: impl Into<String>) -> Self {
         Self { condition: condition.into(), ..Self::default() }
     }
@@ -80,7 +81,8 @@ impl Counts {
         self.renamed += u64::from(sample.id != id);
         if sample.traits.switched_code.is_some() {
             self.variants += 1;
-            self.functions_with_switches += u64::from(self.switched.insert(crate::hashes::function_of(sample)));
+            let is_new_function = self.switched.insert(crate::hashes::function_of(sample));
+            self.functions_with_switches += u64::from(is_new_function);
         }
         let model =
             sample.provenance.get("model").and_then(|model| model.as_str()).or(model_of_run).unwrap_or("unknown");
@@ -94,7 +96,7 @@ impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, validation, renamed, sft_rows, dpo_rows, answers, .. } = self;
         write!(f, "{items} samples = {samples} kept ({validation} for validation) + {} removed", items - samples)?;
-        for Step { condition, rows, without_value } in &self.removed {
+        for Removal { condition, rows, without_value } in &self.removed {
             write!(f, "\n  {rows:>7}  {condition}")?;
             if *without_value > 0 {
                 write!(f, " ({without_value} have no value in a column that it names)")?;

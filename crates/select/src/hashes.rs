@@ -6,7 +6,10 @@ use records::Sample;
 /// A hash of some texts.
 pub(crate) fn hash(texts: &[&str]) -> u64 {
     let mut hasher = blake3::Hasher::new();
-    texts.iter().for_each(|text| _ = hasher.update(text.as_bytes()).update(&[0xff]));
+    for text in texts {
+        // The byte 0xff separates the texts. It never occurs in UTF-8.
+        hasher.update(text.as_bytes()).update(&[0xff]);
+    }
     u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }
 
@@ -19,13 +22,16 @@ pub(crate) fn function_of(sample: &Sample) -> u64 {
 /// that of its original.
 pub(crate) fn duplicate_keys(sample: &Sample) -> Vec<u64> {
     let key_of = |program: &str| Some(short(CanonicalFunction::of_program(program)?.duplicate_key()));
-    let own = sample.traits.switched_code.is_none().then(|| key_of(&sample.code)).flatten();
-    let mut keys = vec![own.unwrap_or_else(|| function_of(sample))];
+    let is_variant = sample.traits.switched_code.is_some();
+    let canonical_key = if is_variant { None } else { key_of(&sample.code) };
+
+    let mut keys = vec![canonical_key.unwrap_or_else(|| function_of(sample))];
     keys.extend(sample.traits.original_code.as_deref().and_then(key_of));
     keys.dedup();
     keys
 }
 
+/// Returns the lower half of a fingerprint.
 pub(crate) fn short(fingerprint: Fingerprint) -> u64 {
     u128::from_le_bytes(fingerprint.0) as u64
 }

@@ -6,45 +6,69 @@ use records::Sample;
 
 use crate::hashes::{function_of, hash};
 
-/// For the hash of each id that is taken, a hash of its content. A function with several samples has an entry of its own.
+/// The ids of the samples that have been kept, and of their functions.
 #[derive(Default)]
-pub(crate) struct Ids(HashMap<u64, u64>);
+pub(crate) struct TakenIds {
+    /// For the hash of each id, a hash of what it names. Each sample's [`hash_without_numbers`] is a key too.
+    contents: HashMap<u64, u64>,
+}
 
-impl Ids {
-    /// The id for a sample: its own, or with `@2`, `@3` and so on after the function's id. `None` if the same sample is
-    /// there already.
+/// The hash of an id, and the hash of what the id names.
+struct IdClaim {
+    id: u64,
+    content: u64,
+}
+
+impl TakenIds {
+    /// Returns the id for a sample: its own, or one with `@2`, `@3` and so on after the function's id. Returns `None` if
+    /// the same sample has been kept already.
     pub fn free_id(&self, sample: &Sample) -> Option<String> {
-        let function = sample.function_id();
-        if self.0.contains_key(&whatever_number(sample)) {
+        let function_id = sample.function_id();
+        if self.contents.contains_key(&hash_without_numbers(sample)) {
             return None;
         }
+
         let mut id = sample.id.clone();
         for number in 2.. {
-            let [(of_function, code), (of_sample, content)] = entries(&id, sample);
-            match (self.0.get(&of_function), self.0.get(&of_sample)) {
-                (_, Some(known)) if *known == content => return None,
-                (known, None) if known.is_none_or(|known| *known == code) => break,
-                _ => id = format!("{function}@{number}{}", &sample.id[function.len()..]),
+            let [function_claim, sample_claim] = claims(&id, sample);
+            let known_sample = self.contents.get(&sample_claim.id);
+            if known_sample == Some(&sample_claim.content) {
+                return None;
             }
+
+            let known_function = self.contents.get(&function_claim.id);
+            let names_other_function = known_function.is_some_and(|known| *known != function_claim.content);
+            if known_sample.is_none() && !names_other_function {
+                break;
+            }
+            id = format!("{function_id}@{number}{}", &sample.id[function_id.len()..]);
         }
         Some(id)
     }
 
     pub fn take(&mut self, id: &str, sample: &Sample) {
-        self.0.extend(entries(id, sample).into_iter().chain([(whatever_number(sample), 0)]));
+        for claim in claims(id, sample) {
+            self.contents.insert(claim.id, claim.content);
+        }
+        self.contents.insert(hash_without_numbers(sample), 0);
     }
 }
 
-/// The entries of the function and of the sample. They have the same key if the function has only this sample.
-fn entries(id: &str, sample: &Sample) -> [(u64, u64); 2] {
+/// Returns the claims of the function and of the sample. They have the same id if the function has only this sample.
+fn claims(id: &str, sample: &Sample) -> [IdClaim; 2] {
     let content = hash(&[&sample.code, sample.prompt.trim_end(), sample.completion.trim_end()]);
-    [(hash(&[Sample::function_id_of(id)]), function_of(sample)), (hash(&[id]), content)]
+    [
+        IdClaim { id: hash(&[Sample::function_id_of(id)]), content: function_of(sample) },
+        IdClaim { id: hash(&[id]), content },
+    ]
 }
 
-/// A hash that stays the same if a merge changes the id.
-fn whatever_number(sample: &Sample) -> u64 {
+/// Hashes a sample with its id, but without any `@2` that earlier merges have added to the id.
+fn hash_without_numbers(sample: &Sample) -> u64 {
     let (mut function, rest) = sample.id.split_at(sample.function_id().len());
-    while let Some((start, _)) = function.rsplit_once('@').filter(|(_, number)| number.parse::<u32>().is_ok()) {
+    while let Some((start, number)) = function.rsplit_once('@')
+        && number.parse::<u32>().is_ok()
+    {
         function = start;
     }
     hash(&[function, rest, &sample.code, sample.prompt.trim_end(), sample.completion.trim_end()])

@@ -21,19 +21,19 @@ use runtime::output_folder::numbered_files;
 
 use crate::{Counts, hashes::hash};
 
-/// So a folder of 10,000 files holds 100 million samples.
+/// The number of rows in a file. With it, a folder of 10,000 files holds 100 million samples.
 const PART_ROWS: u64 = 10_000;
 
-/// The parts in one folder.
-struct Parts<R> {
+/// Writes the rows of one split to the numbered files of its folder.
+struct SplitWriter<R> {
     folder: PathBuf,
     layout: Layout,
     writer: Option<PartWriter<R>>,
     rows: u64,
 }
 
-impl<R: Row> Parts<R> {
-    /// One for each split of the table.
+impl<R: Row> SplitWriter<R> {
+    /// Returns a writer for each split of the table.
     fn of_splits(out: &Path, layout: Layout) -> Vec<Self> {
         R::FOLDERS.iter().map(|folder| Self { folder: out.join(folder), layout, writer: None, rows: 0 }).collect()
     }
@@ -57,31 +57,34 @@ impl<R: Row> Parts<R> {
 type KeptIds = HashMap<u64, Option<Box<str>>>;
 
 /// All tables of the output.
-pub struct Output {
+pub struct SelectionWriter {
     layout: Layout,
-    samples: Vec<Parts<Sample>>,
-    demonstrations: Vec<Parts<Demonstration>>,
-    preferences: Vec<Parts<Preference>>,
-    transcripts: Vec<Parts<Transcript>>,
-    answers: Vec<Parts<ScoredAnswer>>,
+    samples: Vec<SplitWriter<Sample>>,
+    demonstrations: Vec<SplitWriter<Demonstration>>,
+    preferences: Vec<SplitWriter<Preference>>,
+    transcripts: Vec<SplitWriter<Transcript>>,
+    answers: Vec<SplitWriter<ScoredAnswer>>,
     /// The rows of episodes go into one file, in place of `samples`.
     episodes: Option<BufWriter<File>>,
-    /// The folder of the current input, if it has answers.
+    /// If the current input has answers of `solve`: its folder, and the ids that have been kept of it.
     solved: Option<(PathBuf, KeptIds)>,
 }
 
-impl Output {
+impl SelectionWriter {
     /// Begins the tables in the folder `out`.
     pub fn new(out: &Path, layout: Layout, has_episodes: bool) -> anyhow::Result<Self> {
-        let plain = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl }.into();
+        let answer_format = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl };
+        let answer_layout = answer_format.into();
+        let episodes = if has_episodes { Some(BufWriter::new(File::create(out.join(episodes::FILE))?)) } else { None };
+
         Ok(Self {
             layout,
-            episodes: has_episodes.then(|| File::create(out.join(episodes::FILE))).transpose()?.map(BufWriter::new),
-            samples: Parts::of_splits(out, layout),
-            demonstrations: Parts::of_splits(out, plain),
-            preferences: Parts::of_splits(out, plain),
-            transcripts: Parts::of_splits(out, plain),
-            answers: Parts::of_splits(out, plain),
+            episodes,
+            samples: SplitWriter::of_splits(out, layout),
+            demonstrations: SplitWriter::of_splits(out, answer_layout),
+            preferences: SplitWriter::of_splits(out, answer_layout),
+            transcripts: SplitWriter::of_splits(out, answer_layout),
+            answers: SplitWriter::of_splits(out, answer_layout),
             solved: None,
         })
     }
@@ -94,7 +97,8 @@ impl Output {
     /// Writes a sample under this id.
     pub fn add(&mut self, mut sample: Sample, id: String, is_for_validation: bool) -> anyhow::Result<()> {
         if let Some((_, kept)) = &mut self.solved {
-            kept.insert(hash(&[&sample.id]), (sample.id != id).then(|| id.as_str().into()));
+            let new_id = if sample.id == id { None } else { Some(id.as_str().into()) };
+            kept.insert(hash(&[&sample.id]), new_id);
         }
         sample.id = id;
         if self.layout.has_difficulty {
@@ -102,10 +106,11 @@ impl Output {
         } else {
             sample.difficulty = None;
         }
+
         if let Some(file) = &mut self.episodes {
             return Ok(writeln!(file, "{}", episodes::episode_row(&sample))?);
         }
-        // Messages have lost their last line break, and a plain prompt needs it before the completion.
+        // A prompt that was read from chat messages has lost its last line break, which a plain prompt needs.
         if self.layout.format != Format::Reference && !sample.prompt.ends_with('\n') {
             sample.prompt.push('\n');
         }
@@ -124,19 +129,22 @@ impl Output {
 
     /// Completes the last files.
     pub fn finish(mut self) -> anyhow::Result<()> {
-        self.episodes.take().map(|file| file.into_inner()?.sync_all()).transpose()?;
-        self.samples.iter_mut().try_for_each(Parts::finish)?;
-        self.demonstrations.iter_mut().try_for_each(Parts::finish)?;
-        self.preferences.iter_mut().try_for_each(Parts::finish)?;
-        self.transcripts.iter_mut().try_for_each(Parts::finish)?;
-        self.answers.iter_mut().try_for_each(Parts::finish)
+        if let Some(file) = self.episodes.take() {
+            file.into_inner().map_err(std::io::Error::from)?.sync_all()?;
+        }
+        self.samples.iter_mut().try_for_each(SplitWriter::finish)?;
+        self.demonstrations.iter_mut().try_for_each(SplitWriter::finish)?;
+        self.preferences.iter_mut().try_for_each(SplitWriter::finish)?;
+        self.transcripts.iter_mut().try_for_each(SplitWriter::finish)?;
+        self.answers.iter_mut().try_for_each(SplitWriter::finish)
     }
 }
 
+/// Copies the rows of one table that belong to kept samples, with their new ids. Returns the number of these rows.
 fn copy<R: Row + 'static>(
     from: &Path,
     kept: &KeptIds,
-    splits: &mut [Parts<R>],
+    splits: &mut [SplitWriter<R>],
     id_of: fn(&mut R) -> &mut String,
 ) -> anyhow::Result<u64> {
     let mut count = 0;
@@ -146,7 +154,9 @@ fn copy<R: Row + 'static>(
                 let mut row = row?;
                 let id = id_of(&mut row);
                 let Some(new_id) = kept.get(&hash(&[id])) else { continue };
-                new_id.iter().for_each(|new_id| *id = new_id.to_string());
+                if let Some(new_id) = new_id {
+                    *id = new_id.to_string();
+                }
                 parts.add(row)?;
                 count += 1;
             }

@@ -36,10 +36,12 @@ pub fn card(
         ),
     };
     let writers = run.counts.by_model.iter().map(|(model, count)| format!("`{model}` ({count} samples)"));
-    let training = match inputs.iter().any(Dataset::has_episodes) {
-        true => "`episodes.jsonl` has the rows for `case2code.episodes`.\n".to_owned(),
-        false => card::for_trl(layout),
+    let training = if inputs.iter().any(Dataset::has_episodes) {
+        "`episodes.jsonl` has the rows for `case2code.episodes`.\n".to_owned()
+    } else {
+        card::for_trl(layout)
     };
+
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
          outputs were recorded by\nrunning the function in a sandbox. A model has reviewed {reviewed} of the {samples} \
@@ -50,25 +52,33 @@ pub fn card(
         crate::sources::list(&run.identity),
         run.counts,
     );
+
+    let mut text = text.trim_end().to_owned();
+    if inputs.iter().any(|input| is_snapshot(&input.identity)) {
+        text += card::ABOUT_SNAPSHOT;
+    }
+    text += &card::about_variants(run.counts.functions_with_switches, run.counts.variants);
+    text += "\n";
+    text += &benchmarks::section(&benchmark_rows(run, inputs));
+    card::of_tables(run, layout, out, credits, "Case2Code samples", &text)
+}
+
+/// Returns the rows that say how much was removed for each benchmark, by this selection and by the runs that it reads.
+fn benchmark_rows(run: &Manifest<Counts>, inputs: &[Dataset]) -> String {
     let removed_by =
         |flag: &str| run.counts.removed.iter().filter(|step| step.condition == flag).map(|step| step.rows).sum();
     let mut rows = benchmarks::rows(&run.identity, "all inputs", |name| removed_by(&format!("--decontaminate {name}")));
-    // Only runs since 0.8.0 have this check, and its counts.
+
+    // Only runs since release 0.8.0, which wrote format 9, check for benchmarks and count what they reject.
     let has_counts = |input: &&Dataset| !input.identity.is_selection() && input.identity.first_format >= 9;
     for input in inputs.iter().filter(has_counts) {
-        let Ok(own) = read_manifest::<RunCounts>(&input.path) else { continue };
+        let Ok(input_run) = read_manifest::<RunCounts>(&input.path) else { continue };
         let source = format!("`{}`", input.path.file_name().unwrap_or_default().display());
-        rows += &benchmarks::rows(&own.identity, &source, |name| {
-            own.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0)
+        rows += &benchmarks::rows(&input_run.identity, &source, |name| {
+            input_run.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0)
         });
     }
-    let has_snapshot = inputs.iter().any(|input| is_snapshot(&input.identity));
-    let text = text.trim_end().to_owned()
-        + if has_snapshot { card::ABOUT_SNAPSHOT } else { "" }
-        + &card::about_variants(run.counts.functions_with_switches, run.counts.variants)
-        + "\n"
-        + &benchmarks::section(&rows);
-    card::of_tables(run, layout, out, credits, "Case2Code samples", &text)
+    rows
 }
 
 /// Returns the page.

@@ -2,7 +2,7 @@
 
 use std::{
     collections::{HashMap, HashSet},
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
 
 use dataset::input::{self, Dataset};
@@ -11,48 +11,80 @@ use runtime::error::Failure;
 
 use crate::hashes::hash;
 
-/// For the hash of each id, the numbers of its episodes and of those that were won.
-pub(crate) struct PassRates(HashMap<u64, (u32, u32)>);
+/// The attempts at each sample, by the hash of its id.
+#[derive(Default)]
+pub(crate) struct PassRates {
+    by_id: HashMap<u64, AttemptTally>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct AttemptTally {
+    attempts: u32,
+    won: u32,
+}
 
 impl PassRates {
-    /// `None` without a log.
-    pub fn read(logs: &[PathBuf]) -> Result<Option<Self>, Failure> {
-        let mut counts = HashMap::<u64, (u32, u32)>::new();
-        let mut seen = HashSet::new();
-        for solved in logs.iter().filter(|it| it.is_dir()) {
-            for sample in Dataset::open_finished(solved)?.samples() {
-                let Sample { id, difficulty, .. } = sample?.0;
-                let no_rates =
-                    || Failure::Usage(format!("--pass-rates {}: it is no output of `solve`", solved.display()));
-                let Difficulty { attempts, pass_rate, .. } = difficulty.ok_or_else(no_rates)?;
-                let (episodes, won) = counts.entry(hash(&[&id])).or_default();
-                *episodes += attempts;
-                *won += (pass_rate.unwrap_or_default() * f64::from(attempts)).round() as u32;
-            }
+    /// Reads episode logs and output folders of `solve`. Returns `None` if there are no paths.
+    pub fn read(paths: &[PathBuf]) -> Result<Option<Self>, Failure> {
+        if paths.is_empty() {
+            return Ok(None);
         }
-        for log in logs.iter().filter(|it| !it.is_dir()) {
-            for (number, row) in input::episode_log(log)? {
-                // A request that was sent again may have reached two servers.
-                if row.get("episode").and_then(|it| it.as_str()).is_some_and(|it| !seen.insert(hash(&[it]))) {
+
+        let mut rates = Self::default();
+        for folder in paths.iter().filter(|path| path.is_dir()) {
+            rates.add_solved(folder)?;
+        }
+        let mut seen_episodes = HashSet::new();
+        for log in paths.iter().filter(|path| !path.is_dir()) {
+            rates.add_log(log, &mut seen_episodes)?;
+        }
+        Ok(Some(rates))
+    }
+
+    fn add_solved(&mut self, folder: &Path) -> Result<(), Failure> {
+        for row in Dataset::open_finished(folder)?.samples() {
+            let (sample, _) = row?;
+            let Some(Difficulty { attempts, pass_rate, .. }) = sample.difficulty else {
+                return Err(Failure::Usage(format!("--pass-rates {}: it is no output of `solve`", folder.display())));
+            };
+            let won = (pass_rate.unwrap_or_default() * f64::from(attempts)).round() as u32;
+            self.add(&sample.id, attempts, won);
+        }
+        Ok(())
+    }
+
+    fn add_log(&mut self, log: &Path, seen_episodes: &mut HashSet<u64>) -> Result<(), Failure> {
+        for (number, row) in input::episode_log(log)? {
+            // A request that was sent again may have reached two servers. Its episode counts only once.
+            if let Some(episode) = row.get("episode").and_then(|episode| episode.as_str()) {
+                let is_new = seen_episodes.insert(hash(&[episode]));
+                if !is_new {
                     continue;
                 }
-                let (Some(id), Some(reward)) = (row.get("id"), row.get("reward").and_then(|it| it.as_f64())) else {
-                    return Err(Failure::Usage(format!(
-                        "--pass-rates {}:{number}: the row has no `id` or no `reward`",
-                        log.display()
-                    )));
-                };
-                let (episodes, won) =
-                    counts.entry(hash(&[&id.as_str().map_or_else(|| id.to_string(), Into::into)])).or_default();
-                (*episodes, *won) = (*episodes + 1, *won + u32::from(reward == 1.0));
             }
+
+            let reward = row.get("reward").and_then(|reward| reward.as_f64());
+            let (Some(id), Some(reward)) = (row.get("id"), reward) else {
+                return Err(Failure::Usage(format!(
+                    "--pass-rates {}:{number}: the row has no `id` or no `reward`",
+                    log.display()
+                )));
+            };
+            let id = id.as_str().map_or_else(|| id.to_string(), str::to_owned);
+            self.add(&id, 1, u32::from(reward == 1.0));
         }
-        Ok((!logs.is_empty()).then_some(Self(counts)))
+        Ok(())
+    }
+
+    fn add(&mut self, id: &str, attempts: u32, won: u32) {
+        let tally = self.by_id.entry(hash(&[id])).or_default();
+        tally.attempts += attempts;
+        tally.won += won;
     }
 
     /// Replaces what the sample says about its difficulty.
     pub fn apply(&self, sample: &mut Sample) {
-        let (attempts, won) = self.0.get(&hash(&[&sample.id])).copied().unwrap_or_default();
+        let AttemptTally { attempts, won } = self.by_id.get(&hash(&[&sample.id])).copied().unwrap_or_default();
         let pass_rate = (attempts > 0).then(|| f64::from(won) / f64::from(attempts));
         sample.difficulty = Some(Difficulty { attempts, pass_rate, model: "episodes".into() });
     }

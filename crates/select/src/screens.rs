@@ -1,4 +1,6 @@
-//! The conditions that look at one sample alone, so that all cores can check them.
+//! The *screens*: conditions that look at one sample alone, so that all cores can check them.
+//!
+//! Each screen has one or more *steps*, which are the lines of the summary that count removed samples.
 
 use std::cell::LazyCell;
 
@@ -12,28 +14,39 @@ use runtime::{error::Failure, output_folder::SampleFiles, random::Random};
 
 use crate::{
     SelectSettings,
-    counts::Step,
+    counts::Removal,
     sources::public_name,
-    twins::{Keys, SampleSet},
+    twins::{SampleKeys, SampleSet},
 };
 
 /// All conditions, in the order in which they are checked.
-pub(crate) struct Screens(Vec<Screen>);
+pub(crate) struct Screens {
+    screens: Vec<Screen>,
+}
 
 enum Screen {
+    /// Keeps this share of the functions.
     Sample(f64),
     Where(Condition),
-    /// It has two steps: the samples, and their twins.
+    /// An excluded dataset with its name. It has two steps: one for its samples, and one for their twins.
     Exclude(String, SampleSet),
     Benchmarks(Benchmarks),
-    /// The validation split of each input, with the positions of the inputs that belong to the same dataset.
-    OtherValidation(Vec<(Vec<usize>, SampleSet)>),
+    /// Removes training samples that another input has in its validation split.
+    OtherValidation(Vec<ValidationSplit>),
+}
+
+/// The validation split of one input.
+struct ValidationSplit {
+    /// The positions of all inputs that belong to the same dataset. Their samples are not checked against this split.
+    same_dataset: Vec<usize>,
+    samples: SampleSet,
 }
 
 /// Why a sample is removed.
 pub(crate) struct Objection {
     /// The position of the condition among the steps.
     pub step: usize,
+    /// Whether the condition could not be decided, because a column that it names has no value.
     pub is_for_empty_value: bool,
 }
 
@@ -43,9 +56,11 @@ impl Screens {
         settings: &SelectSettings,
         Layout { has_difficulty, .. }: Layout,
     ) -> Result<Self, Failure> {
-        let own = Sample::columns(Layout { has_difficulty, ..Layout::default() }).into_iter().map(|it| it.name);
+        let standard =
+            Sample::columns(Layout { has_difficulty, ..Layout::default() }).into_iter().map(|column| column.name);
         let added = inputs.iter().flat_map(|input| &input.columns).map(String::as_str);
-        let columns: Vec<&str> = own.chain(added).chain([SPLIT]).collect();
+        let columns: Vec<&str> = standard.chain(added).chain([SPLIT]).collect();
+
         let mut screens = Vec::from_iter(settings.sample.map(Screen::Sample));
         for text in &settings.conditions {
             screens.push(Screen::Where(Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?));
@@ -60,32 +75,24 @@ impl Screens {
         if !settings.decontaminate.is_empty() {
             screens.push(Screen::Benchmarks(Benchmarks::read(&settings.decontaminate, &Default::default())?));
         }
-        let origins: Vec<_> =
-            inputs.iter().map(|it| it.folder.as_ref().unwrap_or(&it.path).canonicalize().ok()).collect();
-        let mut splits = Vec::new();
-        for (input, origin) in inputs.iter().zip(&origins) {
-            let same: Vec<usize> = (0..inputs.len()).filter(|at| origins[*at] == *origin).collect();
-            let files: Vec<_> = input.files.iter().filter(|file| file.is_for_validation).collect();
-            if same.len() < inputs.len() && !files.is_empty() {
-                splits.push((same, SampleSet::read(files)?));
-            }
-        }
+
+        let splits = validation_splits(inputs)?;
         if !splits.is_empty() {
             screens.push(Screen::OtherValidation(splits));
         }
-        Ok(Self(screens))
+        Ok(Self { screens })
     }
 
     /// The steps of the summary, without counts.
-    pub fn steps(&self) -> Vec<Step> {
-        let names = self.0.iter().flat_map(|screen| match screen {
+    pub fn steps(&self) -> Vec<Removal> {
+        let names = self.screens.iter().flat_map(|screen| match screen {
             Screen::Sample(share) => vec![format!("--sample {share}")],
             Screen::Where(condition) => vec![format!("--where {}", condition.text)],
             Screen::Exclude(name, _) => vec![format!("--exclude {name}"), format!("--exclude {name}: twins")],
             Screen::Benchmarks(all) => all.names().iter().map(|name| format!("--decontaminate {name}")).collect(),
             Screen::OtherValidation(_) => vec!["the validation split of another input has it, or a twin".to_owned()],
         });
-        names.map(Step::new).collect()
+        names.map(Removal::new).collect()
     }
 
     /// The first condition that a sample of the input at this position fails.
@@ -96,10 +103,12 @@ impl Screens {
         input: usize,
     ) -> Result<Option<Objection>, Failure> {
         let row = LazyCell::new(|| input::as_row(sample, is_for_validation));
-        let keys = LazyCell::new(|| Keys::of(sample));
+        let keys = LazyCell::new(|| SampleKeys::of(sample));
         let failed_if = |has_failed| if has_failed { ConditionResult::Failed } else { ConditionResult::Met };
+
+        // There is one verdict for each step, in the order of `steps`.
         let mut verdicts = Vec::new();
-        for screen in &self.0 {
+        for screen in &self.screens {
             match screen {
                 Screen::Sample(share) => {
                     // The choice must not follow that of `run --sample`, or that of the wording.
@@ -116,8 +125,10 @@ impl Screens {
                     verdicts.extend((0..benchmarks.names().len()).map(|position| failed_if(found == Some(position))));
                 }
                 Screen::OtherValidation(splits) => {
-                    let mut others = splits.iter().filter(|(same, _)| !is_for_validation && !same.contains(&input));
-                    verdicts.push(failed_if(others.any(|(_, set)| set.has(&keys) || set.has_twin(&keys))));
+                    let mut others = splits.iter().filter(|split| !split.same_dataset.contains(&input));
+                    let would_leak = !is_for_validation
+                        && others.any(|split| split.samples.has(&keys) || split.samples.has_twin(&keys));
+                    verdicts.push(failed_if(would_leak));
                 }
             }
             if let Some(step) = verdicts.iter().position(|verdict| *verdict != ConditionResult::Met) {
@@ -126,6 +137,22 @@ impl Screens {
         }
         Ok(None)
     }
+}
+
+/// Reads the validation split of each input, unless all inputs belong to the same dataset.
+fn validation_splits(inputs: &[Dataset]) -> Result<Vec<ValidationSplit>, Failure> {
+    let origin_of = |input: &Dataset| input.folder.as_ref().unwrap_or(&input.path).canonicalize().ok();
+    let origins: Vec<_> = inputs.iter().map(origin_of).collect();
+
+    let mut splits = Vec::new();
+    for (input, origin) in inputs.iter().zip(&origins) {
+        let same_dataset: Vec<usize> = (0..inputs.len()).filter(|position| origins[*position] == *origin).collect();
+        let files: Vec<_> = input.files.iter().filter(|file| file.is_for_validation).collect();
+        if same_dataset.len() < inputs.len() && !files.is_empty() {
+            splits.push(ValidationSplit { same_dataset, samples: SampleSet::read(files)? });
+        }
+    }
+    Ok(splits)
 }
 
 fn invalid(condition: &str, problem: &str) -> Failure {
@@ -138,12 +165,23 @@ fn benchmark_with(sample: &Sample, benchmarks: &Benchmarks) -> Result<Option<usi
     let mut programs = python::closed_python_blocks(&sample.completion);
     programs.extend([&sample.code, &sample.completion].map(String::clone));
     programs.extend(sample.traits.original_code.clone());
-    let overlaps = |module: &python::Module<'_>| {
-        let functions = module.canonical_functions();
-        functions.first()?;
-        Some(benchmarks.overlap(&module.similarity_hashes_of_all(), || functions).map(|overlap| overlap.benchmark))
-    };
-    let verdicts = programs.iter().filter_map(|program| python::with_module(program, overlaps).ok().flatten());
-    let unreadable = || Failure::Usage(format!("--decontaminate: the sample {} has no function to compare", sample.id));
-    verdicts.reduce(Option::or).ok_or_else(unreadable)
+
+    let mut has_function = false;
+    let mut first_benchmark = None;
+    // A text that is not valid Python is skipped.
+    for program in &programs {
+        _ = python::with_module(program, |module| {
+            let functions = module.canonical_functions();
+            if !functions.is_empty() {
+                has_function = true;
+                let overlap = benchmarks.overlap(&module.similarity_hashes_of_all(), || functions);
+                first_benchmark = first_benchmark.or(overlap.map(|overlap| overlap.benchmark));
+            }
+        });
+    }
+
+    if !has_function {
+        return Err(Failure::Usage(format!("--decontaminate: the sample {} has no function to compare", sample.id)));
+    }
+    Ok(first_benchmark)
 }

@@ -72,6 +72,7 @@ impl SelectSettings {
                 "some inputs hold episodes and others samples; select from each kind alone".into(),
             ));
         }
+
         let first = inputs.iter().find(|input| !input.files.is_empty()).map(|input| input.layout).unwrap_or_default();
         Ok(Layout {
             chat: has_columns && self.chat.unwrap_or(first.chat),
@@ -81,16 +82,19 @@ impl SelectSettings {
         })
     }
 
+    /// Returns all that decides the output. A folder can only be continued with the same identity.
     pub(crate) fn identity(&self, inputs: &[Dataset], layout: Layout) -> Result<Identity, Failure> {
         if let Some(path) = self.exclude.iter().find(|path| !path.exists()) {
             return Err(Failure::Unavailable(format!("--exclude {}: no such file or folder", path.display())));
         }
+
         let files = inputs.iter().flat_map(|input| &input.files).map(|file| file.path.clone());
         let arguments = inputs.iter().map(|input| input.path.display().to_string()).collect();
         let imports: BTreeSet<&String> = inputs.iter().flat_map(|input| &input.identity.imports).collect();
         let first = inputs.iter().find(|input| input.folder.is_some()).map(|input| input.identity.settings());
         let inherited = first.into_iter().flatten().filter(|(name, _)| INHERITED.contains(&name.as_str()));
         let inherited: Map<_, _> = inherited.map(|(name, value)| (name.clone(), value.clone())).collect();
+
         let identity = Identity::new(json!({
             "command": "select",
             "inputs": InputIdentity { arguments, ..InputIdentity::of_files(&files.collect::<Vec<_>>())? },

@@ -62,7 +62,7 @@ pub(crate) fn public_name(path: &Path) -> String {
     path.file_name().map_or_else(|| ".".to_owned(), |name| name.to_string_lossy().into_owned())
 }
 
-/// A server may name its model by a path.
+/// Returns the name of a model without local folders, because a server may name its model by a path.
 pub(crate) fn model_name(name: &str) -> String {
     if name.starts_with(['/', '.', '~']) { public_name(name.as_ref()) } else { name.to_owned() }
 }
@@ -72,27 +72,42 @@ pub fn of(inputs: &[Dataset]) -> Vec<Value> {
     let mut sources = Vec::new();
     for input in inputs {
         let settings = input.identity.settings();
-        let mut own = Map::new();
-        let is_unreviewed = settings.get("review").is_some_and(|review| review == "off");
-        for name in MODELS.into_iter().filter(|name| *name == "model" || !is_unreviewed) {
-            let model = settings.get(name).and_then(Value::as_str);
-            own.extend(model.map(|model| (name.to_owned(), model_name(model).into())));
-        }
-        let is_set = |value: &&Value| !value.is_null() && **value != json!([]);
-        for name in SETTINGS {
-            own.extend(settings.get(*name).filter(is_set).map(|value| ((*name).to_owned(), value.clone())));
-        }
-        for (name, label) in [("prompts_dir", "own_prompts"), ("wording_file", "own_wording")] {
-            own.extend(settings.get(name).filter(is_set).map(|_| (label.to_owned(), true.into())));
-        }
         let earlier = settings.get(KEY).and_then(Value::as_array).cloned().unwrap_or_default();
-        for source in earlier.into_iter().chain([own.into()]) {
+        for source in earlier.into_iter().chain([public_settings(settings).into()]) {
             if !sources.contains(&source) {
                 sources.push(source);
             }
         }
     }
     sources
+}
+
+/// Returns the models and settings of one command that may be published.
+fn public_settings(settings: &Map<String, Value>) -> Map<String, Value> {
+    let mut public = Map::new();
+
+    // Without a review, the models of the reviewer and the reader were never asked.
+    let is_unreviewed = settings.get("review").is_some_and(|review| review == "off");
+    for name in MODELS.into_iter().filter(|name| *name == "model" || !is_unreviewed) {
+        if let Some(model) = settings.get(name).and_then(Value::as_str) {
+            public.insert(name.to_owned(), model_name(model).into());
+        }
+    }
+
+    let value_if_set = |name: &str| settings.get(name).filter(|value| !value.is_null() && **value != json!([]));
+    for name in SETTINGS {
+        if let Some(value) = value_if_set(name) {
+            public.insert((*name).to_owned(), value.clone());
+        }
+    }
+
+    // These settings are paths, so only the fact that they were set is published.
+    for (name, label) in [("prompts_dir", "own_prompts"), ("wording_file", "own_wording")] {
+        if value_if_set(name).is_some() {
+            public.insert(label.to_owned(), true.into());
+        }
+    }
+    public
 }
 
 /// The identity of a selection with its sources, and without local paths. Hashes still identify its files.
@@ -105,7 +120,12 @@ pub(crate) fn publishable(identity: &Identity, inputs: &[Dataset]) -> anyhow::Re
             _ => paths.iter().map(|path| public_name(path)).collect(),
         };
     }
-    if let Some(text) = stored["wording_file"].take().as_str().and_then(|file| fs::read_to_string(file).ok()) {
+
+    // The text of a wording file takes the place of its path.
+    let wording_file = stored["wording_file"].take();
+    if let Some(path) = wording_file.as_str()
+        && let Ok(text) = fs::read_to_string(path)
+    {
         stored["wording_text"] = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into();
     }
     stored[KEY] = of(inputs).into();
@@ -120,10 +140,11 @@ pub(crate) fn list(identity: &Identity) -> String {
         let command = source.get("command").and_then(Value::as_str).unwrap_or("run");
         let settings = source.iter().filter(|(name, _)| *name != "command");
         let settings = Vec::from_iter(settings.map(|(name, value)| format!("`{name} = {value}`"))).join(", ");
-        _ = match source.contains_key("profile") || source.contains_key("command") {
-            true => writeln!(text, "- `case2code {command}`: {settings}"),
-            false => writeln!(text, "- a table whose settings are unknown"),
-        };
+        if source.contains_key("profile") || source.contains_key("command") {
+            _ = writeln!(text, "- `case2code {command}`: {settings}");
+        } else {
+            _ = writeln!(text, "- a table whose settings are unknown");
+        }
     }
     text
 }

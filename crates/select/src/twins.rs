@@ -1,4 +1,7 @@
-//! Recognises the same function, and its twins, in another dataset. Ids say nothing, because two runs may share them.
+//! Recognises the same function, and its twins, in another dataset. Ids are no help, because two runs may share them.
+//!
+//! *Twins* are functions with the same `behaviour`, which is a hash of their results. A *family* is a collected function
+//! with all functions that are derived from it.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -11,31 +14,32 @@ use runtime::{error::Failure, output_folder::SampleFile};
 use serde_json::Value;
 
 use crate::{
-    counts::Step,
+    counts::Removal,
     hashes::{hash, short},
 };
 
 /// What a sample is recognised by. A row may lack any of them.
-pub(crate) struct Keys {
+pub(crate) struct SampleKeys {
     /// The fingerprint of its function.
     code: Option<u64>,
     prompt: Option<u64>,
     behaviour: Option<u64>,
-    /// The collected function that it is, or is derived from.
+    /// Identifies the collected function: the sample's own, or the one that it is derived from.
     family: Option<u64>,
     is_derived: bool,
     /// The fingerprint of each function of the program. The last one is that of the sample, and the others are its helpers.
     functions: Vec<u64>,
-    /// For a mended function, the keys of the collected one. Another dataset may have that, or another fix of it.
+    /// For a mended function, the keys of the collected one. Another dataset may have that function, or another fix of it.
     original: Option<Box<Self>>,
 }
 
 const COLUMNS: [&str; 5] = ["code", "prompt", "behaviour", "family", "original_code"];
 
-impl Keys {
+impl SampleKeys {
     fn new([code, prompt, behaviour, family, original_code]: [&str; 5]) -> Self {
         let functions = python::with_module(code, |module| module.canonical_functions()).unwrap_or_default();
         let functions = Vec::from_iter(functions.iter().map(|function| short(function.fingerprint())));
+        // A missing text gives no key.
         let key = |kind, text: &str| (!text.is_empty()).then(|| hash(&[kind, text]));
         Self {
             code: functions.last().copied().or(key("code", code)),
@@ -64,7 +68,7 @@ impl Keys {
 #[derive(Default)]
 pub(crate) struct SampleSet {
     keys: HashSet<u64>,
-    /// The families of all samples, and whether a derived one is among them.
+    /// For the family of each sample, whether the set has a derived function of that family.
     families: HashMap<u64, bool>,
     /// Whether some row does not say its behaviour.
     pub lacks_behaviours: bool,
@@ -76,7 +80,7 @@ impl SampleSet {
         for file in files {
             for row in input::rows_of(file, Some(&COLUMNS)) {
                 let (number, row) = row?;
-                let keys @ Keys { code, prompt, behaviour, .. } = Keys::of_row(&row);
+                let keys @ SampleKeys { code, prompt, behaviour, .. } = SampleKeys::of_row(&row);
                 set.add_relatives(&keys);
                 if code.or(prompt).is_none() {
                     let place = file.path.display();
@@ -89,10 +93,11 @@ impl SampleSet {
         Ok(set)
     }
 
-    /// Takes the behaviours of its samples from a dataset that has them too.
+    /// Fills in the behaviours and families of the set's samples from other files that have the same samples.
     pub fn learn_behaviours<'a>(&mut self, files: impl IntoIterator<Item = &'a SampleFile>) -> Result<(), Failure> {
         for row in files.into_iter().flat_map(|file| input::rows_of(file, Some(&COLUMNS))) {
-            let keys = Keys::of_row(&row?.1);
+            let (_, row) = row?;
+            let keys = SampleKeys::of_row(&row);
             if self.has(&keys) {
                 self.keys.extend(keys.behaviour);
                 self.add_relatives(&keys);
@@ -101,35 +106,49 @@ impl SampleSet {
         Ok(())
     }
 
-    fn add_relatives(&mut self, keys: &Keys) {
-        keys.family.into_iter().for_each(|family| *self.families.entry(family).or_default() |= keys.is_derived);
+    /// Adds the family of a sample, and the original of a mended function.
+    fn add_relatives(&mut self, keys: &SampleKeys) {
+        if let Some(family) = keys.family {
+            *self.families.entry(family).or_default() |= keys.is_derived;
+        }
         if let Some(original) = &keys.original {
             self.keys.extend(original.code);
             self.add_relatives(original);
         }
     }
 
-    pub fn has(&self, keys: &Keys) -> bool {
+    /// Whether the set has the same code or the same prompt, or the original of a mended function.
+    pub fn has(&self, keys: &SampleKeys) -> bool {
         [keys.code, keys.prompt].iter().flatten().any(|key| self.keys.contains(key))
             || keys.original.as_ref().is_some_and(|original| self.has(original))
     }
 
-    /// A member of the same family counts too, unless both are collected functions. So does a function that has one of
-    /// the set as its helper.
-    pub fn has_twin(&self, keys: &Keys) -> bool {
-        let family = keys.family.and_then(|family| self.families.get(&family));
+    /// Whether the set has a twin of the function, one of its helpers, or a relative. Two members of a family are
+    /// relatives if at least one of them is derived.
+    pub fn has_twin(&self, keys: &SampleKeys) -> bool {
         let helpers = keys.functions.iter().rev().skip(1);
-        keys.behaviour.iter().chain(helpers).any(|key| self.keys.contains(key))
-            || family.is_some_and(|it| *it || keys.is_derived)
-            || keys.original.as_ref().is_some_and(|original| self.has_twin(original))
+        if keys.behaviour.iter().chain(helpers).any(|key| self.keys.contains(key)) {
+            return true;
+        }
+
+        let has_derived_member = keys.family.and_then(|family| self.families.get(&family));
+        if let Some(&has_derived_member) = has_derived_member
+            && (has_derived_member || keys.is_derived)
+        {
+            return true;
+        }
+
+        keys.original.as_ref().is_some_and(|original| self.has_twin(original))
     }
 }
 
-/// `--max-per-behaviour`.
+/// Applies `--max-per-behaviour`.
 pub(crate) struct TwinLimit {
     limit: Option<NonZeroU32>,
+    /// The number of kept samples, by the hash of their behaviour.
     kept: HashMap<u64, u32>,
     removed: u64,
+    /// The number of samples without a behaviour. They are all kept.
     unmeasured: u64,
 }
 
@@ -139,7 +158,7 @@ impl TwinLimit {
     }
 
     /// Whether there is room for the sample. If so, it counts as kept.
-    pub fn admits(&mut self, sample: &Sample) -> bool {
+    pub fn try_admit(&mut self, sample: &Sample) -> bool {
         let Some(limit) = self.limit else { return true };
         if sample.traits.behaviour.is_empty() {
             self.unmeasured += 1;
@@ -147,16 +166,19 @@ impl TwinLimit {
         }
         let kept = self.kept.entry(hash(&[&sample.traits.behaviour])).or_default();
         let has_room = *kept < limit.get();
-        *kept += u32::from(has_room);
-        self.removed += u64::from(!has_room);
+        if has_room {
+            *kept += 1;
+        } else {
+            self.removed += 1;
+        }
         has_room
     }
 
-    pub fn step(&self) -> Option<Step> {
+    pub fn step(&self) -> Option<Removal> {
         let mut condition = format!("--max-per-behaviour {}", self.limit?);
         if self.unmeasured > 0 {
             condition += &format!(" ({} samples have no `behaviour` and are kept)", self.unmeasured);
         }
-        Some(Step { rows: self.removed, ..Step::new(condition) })
+        Some(Removal { rows: self.removed, ..Removal::new(condition) })
     }
 }

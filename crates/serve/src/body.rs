@@ -6,45 +6,54 @@
 use axum::body::Bytes;
 use serde_json::Value;
 
-/// The ends of the names of such lists.
+/// A list of numbers is not parsed if the name of its field ends with one of these.
 const UNPARSED: [&str; 4] = ["token_ids", "log_probs", "logprobs", "routed_experts"];
-/// What a value and a byte of text take, with the copies that are made while a request is answered.
+/// The memory for one parsed value, with the copies that are made while a request is answered.
 const BYTES_PER_VALUE: usize = 300;
+/// The memory for one byte of text, with its copies.
 const BYTES_PER_BYTE: usize = 3;
 
 /// The body of a request.
-pub(crate) struct Body {
+pub(crate) struct RequestBody {
     /// The JSON with placeholders.
     text: Vec<u8>,
+    /// An upper bound for the number of values in `text`.
     values: usize,
-    pub lists: Lists,
+    pub lists: UnparsedLists,
 }
 
 /// The lists that are not parsed.
 #[derive(Default)]
-pub(crate) struct Lists {
+pub(crate) struct UnparsedLists {
     /// A placeholder is this text and the index of its list. No client can guess it.
-    mark: String,
+    prefix: String,
     texts: Vec<Bytes>,
 }
 
-impl Body {
+impl RequestBody {
+    /// Copies the JSON with a placeholder for each unparsed list, and counts its values.
     pub fn of(bytes: &Bytes) -> Self {
-        let mark = format!("list-{:016x}-", getrandom::u64().unwrap_or_default());
-        let (mut text, mut values, mut lists, mut at) = (Vec::new(), 1, Lists { mark, texts: Vec::new() }, 0);
-        while let Some(&first) = bytes.get(at) {
-            let length = if first == b'"' { string_length(&bytes[at..]) } else { 1 };
-            let token = &bytes[at..at + length];
+        let prefix = format!("list-{:016x}-", getrandom::u64().unwrap_or_default());
+        let mut lists = UnparsedLists { prefix, texts: Vec::new() };
+        let mut text = Vec::new();
+        let mut values = 1;
+
+        // A token is a whole string, or any other single byte.
+        let mut offset = 0;
+        while let Some(&first) = bytes.get(offset) {
+            let length = if first == b'"' { string_length(&bytes[offset..]) } else { 1 };
+            let token = &bytes[offset..offset + length];
             text.extend_from_slice(token);
             values += usize::from(matches!(first, b',' | b':' | b'[' | b'{'));
-            at += length;
+            offset += length;
+
             let name = token.strip_suffix(b"\"").unwrap_or_default();
-            if UNPARSED.iter().any(|it| name.ends_with(it.as_bytes()))
-                && let Some((start, end)) = numbers_after_colon(&bytes[at..])
+            if UNPARSED.iter().any(|ending| name.ends_with(ending.as_bytes()))
+                && let Some((start, end)) = numbers_after_colon(&bytes[offset..])
             {
-                text.extend_from_slice(format!(":\"{}{}\"", lists.mark, lists.texts.len()).as_bytes());
-                lists.texts.push(bytes.slice(at + start..at + end));
-                at += end;
+                text.extend_from_slice(format!(":\"{}{}\"", lists.prefix, lists.texts.len()).as_bytes());
+                lists.texts.push(bytes.slice(offset + start..offset + end));
+                offset += end;
             }
         }
         Self { text, values, lists }
@@ -55,36 +64,46 @@ impl Body {
         self.values * BYTES_PER_VALUE + self.text.len() * BYTES_PER_BYTE
     }
 
-    pub fn parse(self) -> serde_json::Result<(Value, Lists)> {
+    pub fn parse(self) -> serde_json::Result<(Value, UnparsedLists)> {
         let value = serde_json::from_slice(&self.text)
             .or_else(|error| serde_json::from_slice(&tables::replace_lone_surrogates(&self.text).ok_or(error)?))?;
         Ok((value, self.lists))
     }
 }
 
-impl Lists {
+impl UnparsedLists {
+    /// Reads the index and the quote that end a placeholder. Returns the list with that index, and the text that follows.
+    fn list_named_by<'a>(&self, text: &'a str) -> Option<(&Bytes, &'a str)> {
+        let (index, rest) = text.split_once('"')?;
+        Some((self.texts.get(index.parse::<usize>().ok()?)?, rest))
+    }
+
     /// The pieces of a response, with the lists in the places of their placeholders.
     pub fn restore(&self, response: String) -> Vec<Bytes> {
         if self.texts.is_empty() {
             return vec![response.into()];
         }
-        let (start, mut pieces, mut rest) = (format!("\"{}", self.mark), Vec::new(), response.as_str());
-        while let Some((before, after)) = rest.split_once(&start) {
-            let list = after
-                .split_once('"')
-                .and_then(|(index, after)| Some((self.texts.get(index.parse::<usize>().ok()?)?, after)));
+
+        let opening = format!("\"{}", self.prefix);
+        let mut pieces = Vec::new();
+        let mut rest = response.as_str();
+        while let Some((before, after_opening)) = rest.split_once(&opening) {
             pieces.push(Bytes::copy_from_slice(before.as_bytes()));
-            // Inside a text, such as the message of an error, the placeholder stays.
-            let (piece, after) = list.map_or((start.clone().into(), after), |(list, after)| (list.clone(), after));
-            pieces.push(piece);
-            rest = after;
+            if let Some((list, after_placeholder)) = self.list_named_by(after_opening) {
+                pieces.push(list.clone());
+                rest = after_placeholder;
+            } else {
+                // Inside a text, such as the message of an error, the placeholder stays.
+                pieces.push(opening.clone().into());
+                rest = after_opening;
+            }
         }
         pieces.push(Bytes::copy_from_slice(rest.as_bytes()));
         pieces
     }
 }
 
-/// The length of the string at the start of `text`, with its quotes. One that is not closed takes all.
+/// The length of the string at the start of `text`, with its quotes. An unclosed string takes the whole text.
 fn string_length(text: &[u8]) -> usize {
     let mut at = 1;
     while let Some(&byte) = text.get(at) {
@@ -99,7 +118,9 @@ fn string_length(text: &[u8]) -> usize {
 /// The start and the end of a list of numbers, or of such lists, that follows a colon.
 fn numbers_after_colon(text: &[u8]) -> Option<(usize, usize)> {
     let list = text.trim_ascii_start().strip_prefix(b":")?.trim_ascii_start();
-    let (start, mut depth) = (text.len() - list.len(), 0_usize);
+    let start = text.len() - list.len();
+
+    let mut depth = 0_usize;
     for (at, byte) in list.iter().enumerate() {
         match byte {
             b'[' => depth += 1,
@@ -124,14 +145,14 @@ mod tests {
         let turn = json!({ "prompt_token_ids": ids, "generation_log_probs": [-1.5e-7], "routed_experts": [[1], [2]] });
         let others = json!({ "text": "\"token_ids\": [1]", "token_ids": ["a"], "x_token_ids": null, "shown": [0] });
         let request = json!({ "output": [turn, others] });
-        let body = Body::of(&format!("{request:#}").into());
-        assert!(body.cost_bytes() < 20_000 && Body::of(&json!(ids).to_string().into()).cost_bytes() > 1_000_000);
+        let body = RequestBody::of(&format!("{request:#}").into());
+        assert!(body.cost_bytes() < 20_000 && RequestBody::of(&json!(ids).to_string().into()).cost_bytes() > 1_000_000);
         let (parsed, lists) = body.parse().expect("JSON");
         assert_eq!((&parsed["output"][1], lists.texts.len()), (&others, 3));
         let response: Value = serde_json::from_slice(&lists.restore(parsed.to_string()).concat()).expect("JSON");
         assert_eq!(response, request);
         for broken in ["{\"token_ids\": [1", "\"a\\", "{\"token_ids\": ]}"] {
-            assert!(Body::of(&Bytes::from_static(broken.as_bytes())).parse().is_err());
+            assert!(RequestBody::of(&Bytes::from_static(broken.as_bytes())).parse().is_err());
         }
     }
 }

@@ -26,16 +26,18 @@ use evaluate::{
     reward::Reward,
 };
 
-const LOST: &str = "no such episode";
+const NO_SUCH_EPISODE: &str = "no such episode";
+/// The field in which NeMo Gym sends its own id of a session.
 const GYM_ID: &str = "resources_session_id";
 
 /// The field `episode` of a request without a cookie.
 #[derive(Deserialize)]
-struct Carried {
+struct CarriedEpisode {
     row: Map<String, Value>,
     state: Option<episode::State>,
 }
 
+/// Whether the message carries its whole episode, in place of a cookie.
 pub(super) fn is_carried(message: &Value) -> bool {
     message["episode"]["row"].is_object()
 }
@@ -44,7 +46,7 @@ pub(super) fn is_carried(message: &Value) -> bool {
 enum Move<'a> {
     Call(&'a Value),
     Check(&'a Value),
-    /// With the code of the row that the request names.
+    /// The final answer, and the column `code` if the request has one.
     Answer(&'a str, Option<&'a str>),
 }
 
@@ -58,31 +60,41 @@ impl Server {
     }
 
     async fn carried_episode(&self, message: &Value) -> Result<Episode, Refusal> {
-        let carried = Carried::deserialize(&message["episode"]);
-        let Carried { row, state } = carried.map_err(|error| Refusal::invalid(format!("episode: {error}")))?;
+        let carried = CarriedEpisode::deserialize(&message["episode"]);
+        let CarriedEpisode { row, state } = carried.map_err(|error| Refusal::invalid(format!("episode: {error}")))?;
         self.episode_of(&row, state).await
     }
 
     /// Makes a move in the episode of the cookie, or else in the one that the message carries.
     async fn play(&self, id: Option<SessionId>, message: &Value, next: Move<'_>) -> Result<Value, Refusal> {
-        let Some(id) = id else {
-            if !is_carried(message) {
-                return Err(Refusal::invalid("send the cookie that /seed_session sets for a row"));
-            }
-            let mut episode = self.carried_episode(message).await?;
-            let mut response = self.make(&mut episode, next).await?;
-            response["state"] = json!(episode.state);
-            return Ok(response);
-        };
+        match id {
+            Some(id) => self.play_in_session(id, next).await,
+            None => self.play_carried(message, next).await,
+        }
+    }
+
+    async fn play_carried(&self, message: &Value, next: Move<'_>) -> Result<Value, Refusal> {
+        if !is_carried(message) {
+            return Err(Refusal::invalid("send the cookie that /seed_session sets for a row"));
+        }
+
+        let mut episode = self.carried_episode(message).await?;
+        let mut response = self.make_move(&mut episode, next).await?;
+        response["state"] = json!(episode.state);
+        Ok(response)
+    }
+
+    async fn play_in_session(&self, id: SessionId, next: Move<'_>) -> Result<Value, Refusal> {
         let episode = self.sessions.get(id, Instant::now()).ok_or_else(|| {
             let hours = MAX_AGE.as_secs() / 3600;
             Refusal::Invalid(
                 StatusCode::GONE,
-                format!("{LOST}: it is closed, older than {hours} hours, or from another server"),
+                format!("{NO_SUCH_EPISODE}: it is closed, older than {hours} hours, or from another server"),
             )
         })?;
+
         let mut episode = episode.lock().await;
-        let response = self.make(&mut episode, next).await;
+        let response = self.make_move(&mut episode, next).await;
         if episode.is_over() {
             episode.state.turns = Vec::new();
             self.sessions.end(id);
@@ -90,7 +102,7 @@ impl Server {
         response
     }
 
-    async fn make(&self, episode: &mut Episode, next: Move<'_>) -> Result<Value, Refusal> {
+    async fn make_move(&self, episode: &mut Episode, next: Move<'_>) -> Result<Value, Refusal> {
         let work = async {
             let (tool, response) = match next {
                 Move::Call(message) => ("call", episode.call(self.referee(), message).await?),
@@ -103,24 +115,36 @@ impl Server {
         self.in_turn(work).await
     }
 
+    /// Scores the final answer of an episode, and counts and logs it once.
     async fn reward(&self, episode: &mut Episode, answer: &str, code: Option<&str>) -> Result<Reward, Refusal> {
-        let (started, was_over) = (Instant::now(), episode.is_over());
-        let reward = episode.verify(self.referee(), answer, code).await;
-        // A client that has got no response sends the same state and the same answer again.
-        if !was_over && (reward.is_err() || self.finished.is_new(episode, answer)) {
-            self.metrics.count_answer(episode.row.level, reward.as_ref().ok().map(|it| it.reward), started.elapsed());
-            self.log.iter().zip(&reward).for_each(|(log, reward)| log.add(episode, answer, reward, started.elapsed()));
+        let started = Instant::now();
+        let was_over = episode.is_over();
+        let result = episode.verify(self.referee(), answer, code).await;
+        if was_over {
+            return Ok(result?);
         }
-        Ok(reward?)
+
+        // A client that has got no response sends the same state and the same answer again. That must not count twice.
+        let is_repeated = result.is_ok() && !self.finished.remember(episode, answer);
+        if !is_repeated {
+            let reward = result.as_ref().ok().map(|scored| scored.reward);
+            self.metrics.count_answer(episode.row.level, reward, started.elapsed());
+            if let Some(log) = &self.log
+                && let Ok(scored) = &result
+            {
+                log.add(episode, answer, scored, started.elapsed());
+            }
+        }
+        Ok(result?)
     }
 
     async fn begin_episode(&self, row: Map<String, Value>) -> Result<SessionId, Refusal> {
         let episode = self.episode_of(&row, None).await?;
         let id = SessionId::random().map_err(|error| Refusal::TryAgain(error.to_string()))?;
-        let is_of_gym = row.contains_key("responses_create_params");
-        let owner = if is_of_gym { Owner::Agent(row.get(GYM_ID).cloned()) } else { Owner::Trainer };
+        let is_from_nemo_gym = row.contains_key("responses_create_params");
+        let owner = if is_from_nemo_gym { Owner::Agent(row.get(GYM_ID).cloned()) } else { Owner::Trainer };
         let fits = self.sessions.insert(id, episode, owner, Instant::now());
-        fits.then_some(id).ok_or_else(|| Refusal::TryAgain("too many episodes are open".into()))
+        if fits { Ok(id) } else { Err(Refusal::TryAgain("too many episodes are open".into())) }
     }
 }
 
@@ -135,14 +159,23 @@ fn wants_episode(row: &Map<String, Value>) -> bool {
     }
 }
 
-/// The fields of a request, and the response to it. That repeats NeMo Gym's own id of the session, if there is one.
-async fn read_session(server: &Server, body: Bytes) -> (Map<String, Value>, Value, Option<SemaphorePermit<'_>>) {
+/// A request that begins or closes a session.
+struct SessionRequest<'a> {
+    fields: Map<String, Value>,
+    /// The body of a successful response. It repeats NeMo Gym's own id of the session, if there is one.
+    confirmation: Value,
+    /// The permit for the memory of `fields`.
+    memory: Option<SemaphorePermit<'a>>,
+}
+
+/// Parses a request about a session. A body that is no JSON object counts as an empty one.
+async fn read_session(server: &Server, body: Bytes) -> SessionRequest<'_> {
     let (fields, memory) = match server.parse(body).await {
         Ok((Value::Object(fields), _, memory)) => (fields, Some(memory)),
         _ => (Map::new(), None),
     };
-    let id = fields.get_key_value(GYM_ID).map(|(name, id)| (name.clone(), id.clone()));
-    (with_metadata(fields), Map::from_iter(id).into(), memory)
+    let gym_id = fields.get_key_value(GYM_ID).map(|(name, id)| (name.clone(), id.clone()));
+    SessionRequest { fields: with_metadata(fields), confirmation: Map::from_iter(gym_id).into(), memory }
 }
 
 /// Begins an episode. The response has its cookie, or its state if the client carries it.
@@ -152,17 +185,20 @@ pub(super) async fn seed_session(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    let (started, (row, confirmation, _memory), mut id) = (Instant::now(), read_session(&server, body).await, None);
+    let started = Instant::now();
+    let SessionRequest { fields: row, confirmation, memory: _memory } = read_session(&server, body).await;
     let message = json!({ "episode": row.get("episode") });
     if !wants_episode(&row) && !is_carried(&message) {
         return respond(StatusCode::OK, confirmation);
     }
+
+    let mut id = None;
     let begun = async {
         server.check_password(&uri, &headers)?;
-        if SessionId::of(&headers).is_some_and(|own| server.sessions.is_guarded(own, None)) {
+        if SessionId::of(&headers).is_some_and(|current| server.sessions.is_guarded(current, None)) {
             return Err(Refusal::no_tool());
         }
-        let _place = server.places.try_acquire().map_err(|_| Refusal::busy())?;
+        let _place = server.queue_slots.try_acquire().map_err(|_| Refusal::busy())?;
         if is_carried(&message) {
             return Ok(json!({ "state": server.carried_episode(&message).await?.state }));
         }
@@ -183,7 +219,9 @@ pub(super) async fn close_session(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    let (started, confirmation) = (Instant::now(), read_session(&server, body).await.1);
+    let started = Instant::now();
+    let confirmation = read_session(&server, body).await.confirmation;
+
     let close = |id| {
         server.check_password(&uri, &headers)?;
         if !server.sessions.is_guarded(id, confirmation.get(GYM_ID)) {
@@ -197,14 +235,18 @@ pub(super) async fn close_session(
 
 /// The tool that calls the hidden function.
 pub(super) async fn call(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let (started, id) = (Instant::now(), SessionId::of(request.headers()));
+    let started = Instant::now();
+    let id = SessionId::of(request.headers());
+
     let result = server.handle(request, async |message| server.play(id, &message, Move::Call(&message)).await);
     server.respond("/call", started, StatusCode::SERVICE_UNAVAILABLE, result.await)
 }
 
 /// The tool that compares a draft with the hidden function.
 pub(super) async fn check(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let (started, id) = (Instant::now(), SessionId::of(request.headers()));
+    let started = Instant::now();
+    let id = SessionId::of(request.headers());
+
     let result =
         server.handle(request, async |message| server.play(id, &message, Move::Check(&message["draft"])).await);
     server.respond("/check", started, StatusCode::SERVICE_UNAVAILABLE, result.await)
@@ -215,25 +257,36 @@ pub(super) async fn verify(server: &Server, id: Option<SessionId>, message: Valu
     let Value::Object(row) = &message else {
         return Err(Refusal::invalid("an episode has one answer; send several without its cookie"));
     };
-    let output = row.get("response").map(|response| response.get("output"));
-    let answer = output.unwrap_or(row.get("completion"));
+    let gym_response = row.get("response");
+    let answer = match gym_response {
+        Some(response) => response.get("output"),
+        None => row.get("completion"),
+    };
     let answer = answer.ok_or_else(|| Refusal::invalid("the answer must be `completion` or `response.output`"))?;
     let answer = one_answer(answer).map_err(|problem| Refusal::invalid(format!("completion: {problem}")))?;
+
     let fields = with_metadata(row.clone());
     let code = fields.get("code").and_then(Value::as_str);
     let reward = match server.play(id, &message, Move::Answer(&answer, code)).await {
-        // NeMo Gym sends the row again, so the answer can be scored. It was not the model's fault if it lost its tools.
-        Err(Refusal::Invalid(StatusCode::GONE, problem)) if output.is_some() && code.is_some() => {
-            let reward = server.make(&mut server.episode_of(&fields, None).await?, Move::Answer(&answer, None)).await?;
-            let outputs = output.flatten().and_then(Value::as_array).into_iter().flatten();
-            let mut results =
-                outputs.filter(|it| it["type"] == "function_call_output").filter_map(|it| it["output"].as_str());
-            if reward["reward"] != 1.0 && results.any(|result| result.contains(LOST)) {
+        // The episode is gone. But NeMo Gym sends the row again, so the answer can be scored in a new episode.
+        Err(Refusal::Invalid(StatusCode::GONE, problem)) if gym_response.is_some() && code.is_some() => {
+            let mut episode = server.episode_of(&fields, None).await?;
+            let reward = server.make_move(&mut episode, Move::Answer(&answer, None)).await?;
+            // A wrong answer is not the model's fault if its tools had stopped working.
+            if reward["reward"] != 1.0 && gym_response.is_some_and(has_lost_its_tools) {
                 return Ok(without_reward(row.clone(), &problem));
             }
             reward
         }
-        reward => reward?,
+        result => result?,
     };
-    Ok(if output.is_some() { with_reward(row.clone(), reward) } else { reward })
+
+    Ok(if gym_response.is_some() { with_reward(row.clone(), reward) } else { reward })
+}
+
+/// Whether a tool has told the model, somewhere in this response of NeMo Gym, that the episode does not exist.
+fn has_lost_its_tools(response: &Value) -> bool {
+    let items = response["output"].as_array().into_iter().flatten();
+    let tool_results = items.filter(|item| item["type"] == "function_call_output");
+    tool_results.filter_map(|item| item["output"].as_str()).any(|text| text.contains(NO_SUCH_EPISODE))
 }

@@ -17,26 +17,45 @@ use super::ServeMetrics;
 use evaluate::{episode::Episode, reward::Reward};
 
 const SUMMARY_INTERVAL: Duration = Duration::from_secs(60);
-/// More of an answer is not logged.
+/// Of a longer answer, only this many bytes at the end are logged.
 const MAX_ANSWER_BYTES: usize = 64 << 10;
 
-/// So many finished episodes are remembered.
+/// The number of finished episodes that are remembered.
 const REMEMBERED: usize = 50_000;
 
 /// The latest episodes that have had an answer.
 #[derive(Default)]
-pub(super) struct Finished(Mutex<(HashSet<u64>, VecDeque<u64>)>);
+pub(super) struct AnsweredEpisodes {
+    latest: Mutex<RecentKeys>,
+}
 
-impl Finished {
-    /// Whether this is the first time that the episode gets this answer.
-    pub fn is_new(&self, episode: &Episode, answer: &str) -> bool {
-        let (key, mut latest) = (key_of(episode, answer), self.0.lock());
-        let (keys, order) = &mut *latest;
-        if episode.state.id != 0 && !keys.insert(key) {
-            return false;
+#[derive(Default)]
+struct RecentKeys {
+    keys: HashSet<u64>,
+    /// The keys by age, the oldest first.
+    order: VecDeque<u64>,
+}
+
+impl AnsweredEpisodes {
+    /// Remembers that the episode has got this answer. Returns whether that is new, which it always is for an episode
+    /// without an id.
+    pub fn remember(&self, episode: &Episode, answer: &str) -> bool {
+        let key = key_of(episode, answer);
+        let mut latest = self.latest.lock();
+        let RecentKeys { keys, order } = &mut *latest;
+
+        let has_id = episode.state.id != 0;
+        if has_id {
+            let is_new = keys.insert(key);
+            if !is_new {
+                return false;
+            }
         }
+
         order.push_back(key);
-        order.drain(..order.len().saturating_sub(REMEMBERED)).for_each(|oldest| _ = keys.remove(&oldest));
+        for oldest in order.drain(..order.len().saturating_sub(REMEMBERED)) {
+            keys.remove(&oldest);
+        }
         true
     }
 }
@@ -48,8 +67,10 @@ fn key_of(episode: &Episode, answer: &str) -> u64 {
 
 fn open_to_append(path: &Path) -> io::Result<File> {
     let mut file = OpenOptions::new().create(true).read(true).append(true).open(path)?;
-    // A crash may have cut off the last line.
-    let (length, mut last) = (file.metadata()?.len(), [0]);
+
+    // A crash may have cut off the last line. It is ended, so that the next entry has a line of its own.
+    let length = file.metadata()?.len();
+    let mut last = [0];
     if length > 0 && file.read_at(&mut last, length - 1)? == 1 && last != *b"\n" {
         file.write_all(b"\n")?;
     }
@@ -77,7 +98,9 @@ impl EpisodeLog {
 
     fn append(&self, line: &str) -> io::Result<()> {
         let mut file = self.file.lock();
-        if fs::metadata(&self.path).map(|it| it.ino()).ok() != Some(file.metadata()?.ino()) {
+        let inode_at_path = fs::metadata(&self.path).map(|metadata| metadata.ino()).ok();
+        let was_moved = inode_at_path != Some(file.metadata()?.ino());
+        if was_moved {
             *file = open_to_append(&self.path)?;
         }
         file.write_all(line.as_bytes())
@@ -96,7 +119,9 @@ impl EpisodeLog {
             "scoring_ms": time.as_millis() as u64,
         });
         let written = self.append(&format!("{line}\n"));
-        if let Some(error) = written.err().filter(|_| self.throttle.allows("write")) {
+        if let Err(error) = written
+            && self.throttle.allows("write")
+        {
             tracing::error!(%error, "cannot write to --episode-log; rewards go on without it");
         }
     }
@@ -109,9 +134,10 @@ pub(super) async fn keep_summarizing(metrics: &ServeMetrics) -> std::convert::In
         tokio::time::sleep(SUMMARY_INTERVAL).await;
         let now = metrics.answers();
         let [won, lost, unknown] = std::array::from_fn(|at| now[at] - before[at]);
-        if now != std::mem::replace(&mut before, now) {
+        if now != before {
             tracing::info!(won, lost, unknown, open_episodes = metrics.episodes.get(), "answers in the last minute");
         }
+        before = now;
     }
 }
 

@@ -10,7 +10,7 @@ pub(super) fn read<T: DeserializeOwned>(value: Value) -> Result<T, String> {
     serde_path_to_error::deserialize(value).map_err(|error| error.to_string())
 }
 
-/// NeMo Gym may keep the columns of a row in `verifier_metadata`.
+/// Moves the columns that NeMo Gym keeps in `verifier_metadata` into the row itself.
 pub(super) fn with_metadata(mut row: Map<String, Value>) -> Map<String, Value> {
     if let Some(Value::Object(metadata)) = row.remove("verifier_metadata") {
         row.extend(metadata);
@@ -29,12 +29,11 @@ pub(super) fn with_reward(mut row: Map<String, Value>, reward: Value) -> Value {
     Value::Object(row)
 }
 
-/// A row whose reward is unknown. NeMo Gym needs a number, and its trainers leave out a sample that is masked.
+/// Marks a row whose reward is unknown. NeMo Gym needs a number, and its trainers leave out a sample that is masked.
 pub(super) fn without_reward(mut row: Map<String, Value>, problem: &str) -> Value {
-    row.extend(
-        [("reward", json!(0.0)), ("mask_sample", json!(true)), ("failure", json!(problem))]
-            .map(|(name, it)| (name.into(), it)),
-    );
+    row.insert("reward".into(), json!(0.0));
+    row.insert("mask_sample".into(), json!(true));
+    row.insert("failure".into(), json!(problem));
     Value::Object(row)
 }
 
@@ -52,8 +51,8 @@ impl Answers {
         match message {
             Value::Array(answers) => {
                 let numbered = answers.into_iter().enumerate();
-                let tasks =
-                    numbered.map(|(index, it)| read::<Task>(it).map_err(|error| format!("answer {index}: {error}")));
+                let tasks = numbered
+                    .map(|(index, answer)| read::<Task>(answer).map_err(|error| format!("answer {index}: {error}")));
                 tasks.collect::<Result<_, _>>().map(Self::Many)
             }
             Value::Object(row) if row.contains_key("response") => {

@@ -1,3 +1,5 @@
+//! The Prometheus metrics of the HTTP server.
+
 use std::time::Duration;
 
 use prometheus::{CounterVec, HistogramOpts, HistogramVec, IntCounterVec, IntGauge, IntGaugeVec, Opts};
@@ -5,6 +7,7 @@ use runtime::telemetry::Collectors;
 
 /// Higher levels count as this one, so that clients cannot make the metrics grow.
 const MAX_LEVEL: u32 = 9;
+const BUCKETS_S: [f64; 8] = [0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0];
 const OUTCOMES: [&str; 3] = ["won", "lost", "unknown"];
 
 /// The metrics of the HTTP server.
@@ -63,11 +66,11 @@ impl ServeMetrics {
             groups: IntCounterVec::new(groups, &["outcome"])?,
             answers: IntCounterVec::new(answers, &["level", "outcome"])?,
             rewards: CounterVec::new(rewards, &["level"])?,
-            scoring: HistogramVec::new(scoring.buckets(vec![0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0]), &["level"])?,
+            scoring: HistogramVec::new(scoring.buckets(BUCKETS_S.to_vec()), &["level"])?,
             tools: IntCounterVec::new(tools, &["level", "tool", "outcome"])?,
             episodes: IntGauge::with_opts(episodes)?,
             requests: IntCounterVec::new(requests, &["path", "status"])?,
-            seconds: HistogramVec::new(seconds.buckets(vec![0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0]), &["path"])?,
+            seconds: HistogramVec::new(seconds.buckets(BUCKETS_S.to_vec()), &["path"])?,
         })
     }
 
@@ -83,11 +86,19 @@ impl ServeMetrics {
         self.tools.with_label_values(&["0", "call", "result"]);
         self.levels.with_label_values(&["0"]);
         self.groups.with_label_values(&["mixed"]);
+
         let Self { requests, seconds, episodes, answers, rewards, scoring, tools, levels, groups } = self.clone();
-        let by_level: Collectors = vec![Box::new(answers), Box::new(rewards), Box::new(scoring), Box::new(tools)];
-        let own: Collectors =
-            vec![Box::new(requests), Box::new(seconds), Box::new(episodes), Box::new(levels), Box::new(groups)];
-        own.into_iter().chain(by_level).collect()
+        vec![
+            Box::new(requests),
+            Box::new(seconds),
+            Box::new(episodes),
+            Box::new(levels),
+            Box::new(groups),
+            Box::new(answers),
+            Box::new(rewards),
+            Box::new(scoring),
+            Box::new(tools),
+        ]
     }
 
     /// `reward` is `None` if the answer could not be scored.
@@ -99,6 +110,7 @@ impl ServeMetrics {
         self.scoring.with_label_values(&[&level]).observe(time.as_secs_f64());
     }
 
+    /// Sets the number of functions at each level. The levels of small functions get negative labels, up to -1.
     pub(super) fn set_levels(&self, small: &[u64], normal: &[u64]) {
         for (level, count) in (-(small.len() as i64)..).zip(small.iter().chain(normal)) {
             self.levels.with_label_values(&[&level.to_string()]).set(*count as i64);
@@ -124,8 +136,8 @@ impl ServeMetrics {
         let families = prometheus::core::Collector::collect(&self.answers);
         OUTCOMES.map(|outcome| {
             let all = families.iter().flat_map(|family| family.get_metric());
-            let own = all.filter(|metric| metric.get_label().iter().any(|label| label.value() == outcome));
-            own.map(|metric| metric.get_counter().get_value() as u64).sum()
+            let with_outcome = all.filter(|metric| metric.get_label().iter().any(|label| label.value() == outcome));
+            with_outcome.map(|metric| metric.get_counter().get_value() as u64).sum()
         })
     }
 }

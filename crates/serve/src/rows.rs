@@ -1,4 +1,5 @@
-//! Keeps the rows of the latest episodes, so that each is checked once, and its episodes share its fresh calls.
+//! Keeps the dataset rows of the latest episodes. So each row is checked only once, and its episodes share its *fresh
+//! calls*, which are newly drawn from its generator.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -15,50 +16,61 @@ use evaluate::{
     episode::{COLUMNS, Row},
 };
 
-/// Largest size of all rows. Each counts as `POOL_BYTES` more, for its fresh calls.
+/// Largest size of all rows. Each counts as `FRESH_CALLS_BYTES` more, for its fresh calls.
 const MAX_BYTES: usize = 128 << 20;
-const POOL_BYTES: usize = 128 << 10;
+const FRESH_CALLS_BYTES: usize = 128 << 10;
 
-type Entry = Arc<OnceCell<Arc<Row>>>;
-
-#[derive(Default)]
-pub(super) struct Rows(Mutex<Known>);
+/// The first request for a row fills its slot, and the others wait for that.
+type RowSlot = Arc<OnceCell<Arc<Row>>>;
 
 #[derive(Default)]
-struct Known {
-    rows: HashMap<blake3::Hash, Entry>,
-    /// With their sizes, the oldest first.
+pub(super) struct RowCache {
+    cached: Mutex<CachedRows>,
+}
+
+#[derive(Default)]
+struct CachedRows {
+    rows: HashMap<blake3::Hash, RowSlot>,
+    /// The key and the size in bytes of each row, the oldest first.
     order: VecDeque<(blake3::Hash, usize)>,
     bytes: usize,
 }
 
-impl Rows {
+impl RowCache {
     /// The row with these columns, ready for episodes.
     pub async fn get(&self, referee: Referee<'_>, columns: &Map<String, Value>) -> Result<Arc<Row>, Refusal> {
-        let own: Value = COLUMNS.iter().filter_map(|name| Some((*name, columns.get(*name)?.clone()))).collect();
-        let entry = self.entry(&own.to_string());
+        let episode_columns: Value =
+            COLUMNS.iter().filter_map(|name| Some((*name, columns.get(*name)?.clone()))).collect();
+        let entry = self.slot(&episode_columns.to_string());
         let prepare = async || {
-            let mut row = Row::read(own).map_err(Refusal::invalid)?;
+            let mut row = Row::read(episode_columns).map_err(Refusal::invalid)?;
             row.prepare(referee).await?.map_err(Refusal::invalid)?;
             Ok(Arc::new(row))
         };
         entry.get_or_try_init(prepare).await.cloned()
     }
 
-    fn entry(&self, text: &str) -> Entry {
-        let (key, bytes) = (blake3::hash(text.as_bytes()), text.len() + POOL_BYTES);
-        let mut known = self.0.lock();
+    /// Returns the slot of the row with this JSON text. A new slot may push the oldest ones out.
+    fn slot(&self, text: &str) -> RowSlot {
+        let key = blake3::hash(text.as_bytes());
+        let bytes = text.len() + FRESH_CALLS_BYTES;
+        let mut known = self.cached.lock();
         if let Some(entry) = known.rows.get(&key) {
             return Arc::clone(entry);
         }
+
         known.order.push_back((key, bytes));
         known.bytes += bytes;
         while known.bytes > MAX_BYTES
             && let Some((oldest, bytes)) = known.order.pop_front()
         {
             known.bytes -= bytes;
-            // Open episodes may still have the row.
-            known.rows.remove(&oldest).iter().filter_map(|entry| entry.get()).for_each(|row| row.forget_fresh_calls());
+            // Open episodes may still hold the row, so removing it would not free its fresh calls.
+            if let Some(slot) = known.rows.remove(&oldest)
+                && let Some(row) = slot.get()
+            {
+                row.forget_fresh_calls();
+            }
         }
         Arc::clone(known.rows.entry(key).or_default())
     }

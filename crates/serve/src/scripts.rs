@@ -62,7 +62,7 @@ fn is_inside(path: &str) -> bool {
         && path.split('/').all(|part| part != "..")
 }
 
-/// The sandbox decodes the text, and would skip other characters silently.
+/// Whether the text looks like Base64. The sandbox decodes it, and would skip other characters silently.
 fn is_base64(text: &str) -> bool {
     let mut digits = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
     digits.clone().count().is_multiple_of(4)
@@ -83,7 +83,8 @@ impl ScriptRequest {
                 "file {path:?}: must be a relative path of at most {MAX_PATH_BYTES} bytes, without `..`"
             ));
         }
-        if let Some((path, _)) = request.files.iter().find(|(_, content)| !content.as_deref().is_none_or(is_base64)) {
+        let is_damaged = |content: &Option<String>| content.as_deref().is_some_and(|text| !is_base64(text));
+        if let Some((path, _)) = request.files.iter().find(|(_, content)| is_damaged(content)) {
             return Err(format!("files: the content of {path:?} must be Base64"));
         }
         if !(request.run_timeout > 0.0 && request.run_timeout <= 60.0) {
@@ -125,7 +126,9 @@ pub(super) fn script_response(run: ScriptRun) -> Value {
 
 /// Runs a script, as SandboxFusion does.
 pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let (started, session) = (Instant::now(), SessionId::of(request.headers()));
+    let started = Instant::now();
+    let session = SessionId::of(request.headers());
+
     let result = server.handle(request, async |message| {
         if session.is_some() {
             return Err(Refusal::no_tool());
@@ -133,15 +136,19 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
         let request = ScriptRequest::read(message).map_err(Refusal::invalid)?;
         let run = server.runner.run_script(&request.code, &request.stdin, request.cpu_limit_ms(), request.options());
         let max_time = Duration::from_millis(2 * request.cpu_limit_ms()) + SCRIPT_SPARE_TIME;
-        match timeout(max_time.saturating_sub(started.elapsed()), run).await.map_err(|_| Refusal::busy())?? {
-            // Others can be run, so the script itself breaks sandboxes.
+        let time_left = max_time.saturating_sub(started.elapsed());
+        let Ok(result) = timeout(time_left, run).await else { return Err(Refusal::busy()) };
+
+        match result? {
+            // Other scripts can be run, so this script itself breaks sandboxes. It is reported as a failed script.
             Err(why @ NotRun::SandboxFailed) => {
                 Ok(script_response(ScriptRun { stderr: why.to_string(), return_code: Some(1), ..ScriptRun::default() }))
             }
             Ok(ScriptRun { files: None, .. }) if !request.files.is_empty() || !request.fetch_files.is_empty() => {
                 Err(Refusal::invalid("a worker is too old for `files` and `fetch_files`; upgrade the workers"))
             }
-            run => run.map(script_response).map_err(|why| Refusal::invalid(why.to_string())),
+            Ok(run) => Ok(script_response(run)),
+            Err(why) => Err(Refusal::invalid(why.to_string())),
         }
     });
     // verl repeats a request only after this status.

@@ -12,7 +12,7 @@ use axum::{
     middleware::Next,
     response::Response,
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use prometheus::IntGauge;
 use serde_json::Value;
 
@@ -61,13 +61,13 @@ pub(super) async fn repeat_cookie(request: Request, next: Next) -> Response {
     response
 }
 
-/// The requests of one episode take turns.
+/// The lock makes the requests of one episode take turns.
 pub(super) type SharedEpisode = Arc<tokio::sync::Mutex<Episode>>;
 
 /// Who sends the requests of an episode.
 pub(super) enum Owner {
     Trainer,
-    /// An agent that posts any tool name of its model as a path. It may have an id of its own for the session.
+    /// A NeMo Gym agent, which posts any tool name of its model as a path. The value is its own id for the session.
     Agent(Option<Value>),
 }
 
@@ -76,7 +76,7 @@ struct Session {
     episode: SharedEpisode,
     begun: Instant,
     size_bytes: usize,
-    /// Whether it has had its answer. It then stays for a repeated request, until its room is needed.
+    /// Whether the episode has had its answer. It then stays for repeated requests, until its room is needed.
     is_over: bool,
 }
 
@@ -91,55 +91,65 @@ impl Sessions {
         Self { all: Mutex::default(), open }
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<SessionId, Session>> {
-        self.all.lock()
-    }
-
-    /// Returns false if there is no room.
+    /// Adds an episode, after forgetting those that are too old. If the server is full, the oldest finished episodes make
+    /// room. Returns false if there is still no room.
     pub fn insert(&self, id: SessionId, episode: Episode, owner: Owner, now: Instant) -> bool {
-        let (mut all, size_bytes) = (self.lock(), episode.row.size_bytes());
+        let mut all = self.all.lock();
+        let size_bytes = episode.row.size_bytes();
         let has_room = |all: &HashMap<_, Session>| {
             all.len() < MAX_EPISODES
-                && all.values().map(|it| it.size_bytes).sum::<usize>() + size_bytes <= MAX_TOTAL_BYTES
+                && all.values().map(|session| session.size_bytes).sum::<usize>() + size_bytes <= MAX_TOTAL_BYTES
         };
+
         all.retain(|_, session| now - session.begun < MAX_AGE);
-        while !has_room(&all)
-            && let Some((&oldest, _)) = all.iter().filter(|(_, it)| it.is_over).min_by_key(|(_, it)| it.begun)
-        {
+        while !has_room(&all) {
+            let finished = all.iter().filter(|(_, session)| session.is_over);
+            let Some((&oldest, _)) = finished.min_by_key(|(_, session)| session.begun) else { break };
             all.remove(&oldest);
         }
+
         let fits = has_room(&all);
         if fits {
-            all.insert(
-                id,
-                Session { owner, episode: Arc::new(episode.into()), begun: now, size_bytes, is_over: false },
-            );
+            let episode = Arc::new(episode.into());
+            all.insert(id, Session { owner, episode, begun: now, size_bytes, is_over: false });
         }
-        self.open.set(all.values().filter(|it| !it.is_over).count() as i64);
+        self.open.set(all.values().filter(|session| !session.is_over).count() as i64);
         fits
     }
 
     pub fn get(&self, id: SessionId, now: Instant) -> Option<SharedEpisode> {
-        self.lock().get(&id).filter(|it| now - it.begun < MAX_AGE).map(|it| Arc::clone(&it.episode))
+        let all = self.all.lock();
+        let session = all.get(&id).filter(|session| now - session.begun < MAX_AGE)?;
+        Some(Arc::clone(&session.episode))
     }
 
-    /// Whether the model may still be playing, so that it may have sent a request. Only the agent knows its `agent_id`.
+    /// Whether a request for this episode may come from a model that is still playing it. A request with the right
+    /// `agent_id` cannot, because only the agent knows that id.
     pub fn is_guarded(&self, id: SessionId, agent_id: Option<&Value>) -> bool {
-        let is_guarded =
-            |it: &Session| matches!(&it.owner, Owner::Agent(own) if own.is_none() || own.as_ref() != agent_id);
-        self.lock().get(&id).is_some_and(|session| !session.is_over && is_guarded(session))
+        let all = self.all.lock();
+        let Some(session) = all.get(&id).filter(|session| !session.is_over) else { return false };
+        match &session.owner {
+            Owner::Trainer => false,
+            Owner::Agent(None) => true,
+            Owner::Agent(Some(known_id)) => agent_id != Some(known_id),
+        }
     }
 
     /// Marks an episode as finished, so that a new one may replace it when the server is full.
     pub fn end(&self, id: SessionId) {
-        if self.lock().get_mut(&id).is_some_and(|it| !std::mem::replace(&mut it.is_over, true)) {
+        let mut all = self.all.lock();
+        if let Some(session) = all.get_mut(&id)
+            && !session.is_over
+        {
+            session.is_over = true;
+            drop(all);
             self.open.dec();
         }
     }
 
     pub fn remove(&self, id: SessionId) {
         self.end(id);
-        self.lock().remove(&id);
+        self.all.lock().remove(&id);
     }
 }
 
@@ -167,7 +177,7 @@ mod tests {
                 size_bytes: 1,
                 is_over: false,
             };
-            sessions.lock().insert(SessionId(id), session);
+            sessions.all.lock().insert(SessionId(id), session);
         }
         let insert = |id, at| sessions.insert(SessionId(id), episode(1), Owner::Trainer, at);
         assert!(insert(20_001, now) && !insert(20_002, now));
@@ -191,7 +201,7 @@ mod tests {
             size_bytes,
             is_over: false,
         };
-        sessions.lock().insert(SessionId(1), large);
+        sessions.all.lock().insert(SessionId(1), large);
         assert!(!sessions.insert(SessionId(2), episode(100), Owner::Trainer, now));
         assert!(sessions.insert(SessionId(2), episode(1), Owner::Trainer, now));
     }

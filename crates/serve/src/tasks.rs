@@ -31,16 +31,16 @@ struct TaskRequest {
 /// Null is an unknown reward.
 type Rewards = Vec<Option<f64>>;
 
-/// One whole group.
+/// The rewards of all answers to one task.
 #[derive(Deserialize)]
-struct Group {
+struct GroupReport {
     key: String,
     rewards: Rewards,
 }
 
 /// What one process has scored in a round, by the keys of the tasks.
 #[derive(Deserialize)]
-struct Share {
+struct ProcessReport {
     groups: BTreeMap<String, Rewards>,
     #[serde(flatten)]
     reporter: Reporter,
@@ -53,10 +53,10 @@ impl Server {
 
     async fn sequence(&self, message: Value) -> Result<Value, Refusal> {
         let request = read(message).map_err(Refusal::invalid)?;
-        self.in_turn(async { self.catalog.answer(self.workshop(), request).await.map_err(blamed) }).await
+        self.in_turn(async { self.catalog.answer(self.workshop(), request).await.map_err(refusal_for) }).await
     }
 
-    /// Also sets the metrics of the levels.
+    /// Returns the status of the curriculum, and sets the metrics of the levels from it.
     pub(crate) fn curriculum_status(&self, tasks: &Tasks, training: &str) -> Result<Status, Refusal> {
         let status = tokio::task::block_in_place(|| tasks.status(training)).map_err(Failure::from)?;
         self.metrics.set_levels(&status.small_functions_by_level, &status.functions_by_level);
@@ -66,7 +66,7 @@ impl Server {
     async fn task(&self, tasks: &Tasks, message: Value) -> Result<Value, Refusal> {
         let TaskRequest { key, episodes } = read(message).map_err(Refusal::invalid)?;
         check_length("key", &key)?;
-        let sample = self.in_turn(async { tasks.task(self.workshop(), &key).await.map_err(blamed) }).await?;
+        let sample = self.in_turn(async { tasks.task(self.workshop(), &key).await.map_err(refusal_for) }).await?;
         if episodes { default_row(sample).map_err(Refusal::TryAgain) } else { Ok(json!(sample)) }
     }
 
@@ -74,26 +74,36 @@ impl Server {
         if message.get("groups").is_some() && message.get("key").is_some() {
             return Err(Refusal::invalid("give either `key` and `rewards`, or `groups`"));
         }
-        let (groups, reporter) = if message.get("groups").is_some() {
-            let Share { groups, reporter } = read(message).map_err(Refusal::invalid)?;
-            check_length("training", &reporter.training)?;
-            if reporter.rank >= reporter.processes {
-                return Err(Refusal::invalid("rank: it must be less than `processes`"));
-            }
-            (groups, Some(reporter))
-        } else {
-            let Group { key, rewards } = read(message).map_err(Refusal::invalid)?;
-            (BTreeMap::from([(key, rewards)]), None)
-        };
-        let groups: Groups = groups.into_iter().map(|(key, own)| (key, own.into_iter().flatten().collect())).collect();
+
+        let (groups, reporter) = read_report(message)?;
+        let without_unknown = |(key, rewards): (String, Rewards)| (key, rewards.into_iter().flatten().collect());
+        let groups: Groups = groups.into_iter().map(without_unknown).collect();
         if !groups.values().flatten().all(|reward| (0.0..=1.0).contains(reward)) {
             return Err(Refusal::invalid("rewards: each must be from 0 to 1, or null"));
         }
+
         let counted = tokio::task::block_in_place(|| tasks.learn(groups, reporter.as_ref())).map_err(Failure::from)?;
-        counted.iter().for_each(|(mean, _)| self.metrics.count_group(*mean));
+        for (mean_reward, _) in &counted {
+            self.metrics.count_group(*mean_reward);
+        }
         self.curriculum_status(tasks, "")?;
         Ok(json!({ "learned": counted.iter().any(|(_, is_known)| *is_known) }))
     }
+}
+
+/// Reads either form of a report. Returns the rewards by the keys of their tasks, and the process if it names one.
+fn read_report(message: Value) -> Result<(BTreeMap<String, Rewards>, Option<Reporter>), Refusal> {
+    if message.get("groups").is_none() {
+        let GroupReport { key, rewards } = read(message).map_err(Refusal::invalid)?;
+        return Ok((BTreeMap::from([(key, rewards)]), None));
+    }
+
+    let ProcessReport { groups, reporter } = read(message).map_err(Refusal::invalid)?;
+    check_length("training", &reporter.training)?;
+    if reporter.rank >= reporter.processes {
+        return Err(Refusal::invalid("rank: it must be less than `processes`"));
+    }
+    Ok((groups, Some(reporter)))
 }
 
 fn check_length(field: &str, name: &str) -> Result<(), Refusal> {
@@ -103,19 +113,23 @@ fn check_length(field: &str, name: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Asking again does not mend a fault in a function or in an option.
-fn blamed(failure: Failure) -> Refusal {
+/// A fault in a function or in an option makes the request invalid, because asking again would not mend it.
+fn refusal_for(failure: Failure) -> Refusal {
     if let Failure::Usage(problem) = failure { Refusal::invalid(problem) } else { failure.into() }
 }
 
-/// Serves all these paths.
+/// Serves `/sequence`, `/episode_row`, `/task`, `/task_rewards` and `/curriculum`.
 pub(crate) async fn serve(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let (started, session, path) = (Instant::now(), SessionId::of(request.headers()), request.uri().path().to_owned());
+    let started = Instant::now();
+    let session = SessionId::of(request.headers());
+    let path = request.uri().path().to_owned();
+
     let result = server.handle(request, async |message| {
         // A model could post to these paths during an episode, and a task gives away code.
         if session.is_some() {
             return Err(Refusal::no_tool());
         }
+
         let tasks = || server.tasks.as_ref().ok_or_else(|| Refusal::invalid("start the server with --curriculum FILE"));
         match &*path {
             "/sequence" => server.sequence(message).await,

@@ -5,17 +5,22 @@ use records::Sample;
 
 use crate::samples::without_rules;
 
-/// The name of each baseline that suits the task, and its answer.
+/// Returns the name and the answer of each baseline that suits the task.
 pub fn answers(task: &Sample) -> Vec<(&'static str, String)> {
-    let all = [("table of the examples", table(task)), ("all rules off", without_rules(task))];
-    all.into_iter().filter_map(|(name, code)| Some((name, format!("```python\n{}\n```", code?)))).collect()
+    let baselines = [("table of the examples", memorised_examples(task)), ("all rules off", without_rules(task))];
+    baselines.into_iter().filter_map(|(name, code)| Some((name, format!("```python\n{}\n```", code?)))).collect()
 }
 
-/// Knows the shown examples by heart.
-fn table(task: &Sample) -> Option<String> {
-    let shown = task.shown.iter().filter_map(|at| task.examples.get(*at));
-    let entries =
-        shown.filter_map(|it| Some(format!("(dict({}), {})", it.input, repr::to_source(it.output.as_ref()?))));
-    let (name, entries) = (&task.function_name, entries.collect::<Vec<_>>().join(", "));
+/// Returns a function that looks its result up among the shown examples.
+fn memorised_examples(task: &Sample) -> Option<String> {
+    let mut entries = Vec::new();
+    for example in task.shown.iter().filter_map(|index| task.examples.get(*index)) {
+        if let Some(output) = &example.output {
+            entries.push(format!("(dict({}), {})", example.input, repr::to_source(output)));
+        }
+    }
+
+    let name = &task.function_name;
+    let entries = entries.join(", ");
     Some(format!("def {name}(**call):\n    return next((out for known, out in [{entries}] if known == call), None)"))
 }

@@ -22,7 +22,7 @@ use crate::{
     user_input::Inputs,
 };
 
-/// The functions of so many clients stay in memory.
+/// The number of sets of files, as clients have sent them, that stay in memory.
 const KEPT_COLLECTIONS: usize = 16;
 const MAX_INDICES: usize = 256;
 
@@ -56,7 +56,7 @@ type Functions = Arc<Vec<Source>>;
 #[derive(Default)]
 pub struct Catalog {
     built_in: Mutex<HashMap<(Split, Size), Functions>>,
-    /// By their names, the newest first.
+    /// The functions of the files that clients have sent, by the hash of these files. The newest come first.
     sent: Mutex<VecDeque<(String, Functions)>>,
 }
 
@@ -73,11 +73,19 @@ impl Catalog {
         if indices.len() > MAX_INDICES {
             return Err(Failure::Usage(format!("indices: there may be at most {MAX_INDICES}")));
         }
-        let name = files.as_ref().map(|files| blake3::hash(json!(files).to_string().as_bytes()).to_string()).or(name);
-        let Some(functions) = tokio::task::block_in_place(|| self.functions((split, size), name.as_deref(), files))?
-        else {
+
+        let name = match &files {
+            Some(files) => Some(blake3::hash(json!(files).to_string().as_bytes()).to_string()),
+            None => name,
+        };
+        let functions = tokio::task::block_in_place(|| match &name {
+            Some(name) => self.sent_functions(name, files),
+            None => Ok(Some(self.built_in_functions(split, size))),
+        })?;
+        let Some(functions) = functions else {
             return Ok(json!({ "needs_files": true }));
         };
+
         let assembler = Assembler::new(&AssembleSettings { distractors, ..AssembleSettings::default() }, seed)?;
         let (least, most) = rules.unwrap_or((1, u32::MAX));
         let sequence = Sequence::new(workshop, &functions, least..=most, form, &assembler);
@@ -87,7 +95,9 @@ impl Catalog {
                 [false, true].map(|chat| features::in_parquet(&Sample::columns(Layout { chat, ..Layout::default() })));
             return Ok(json!({ "name": name, "length": length, "columns": columns, "chat_columns": chat_columns }));
         }
-        let (mut rows, mut problems) = (Vec::new(), Vec::new());
+
+        let mut rows = Vec::new();
+        let mut problems = Vec::new();
         for (index, task) in indices.iter().zip(sequence.tasks(&indices, |_| ()).await?) {
             rows.push(json!(task.samples.as_ref().ok().and_then(|samples| samples.first())));
             if let Err(cause) = task.samples {
@@ -97,22 +107,18 @@ impl Catalog {
         Ok(json!({ "name": name, "tasks": rows, "problems": problems }))
     }
 
-    fn functions(
-        &self,
-        (split, size): (Split, Size),
-        name: Option<&str>,
-        files: Option<Vec<File>>,
-    ) -> Result<Option<Functions>, Failure> {
-        let Some(name) = name else {
-            let mut known = self.built_in.lock();
-            return Ok(Some(Arc::clone(
-                known.entry((split, size)).or_insert_with(|| starter::functions(split, size).into()),
-            )));
-        };
+    fn built_in_functions(&self, split: Split, size: Size) -> Functions {
+        let mut built_in = self.built_in.lock();
+        Arc::clone(built_in.entry((split, size)).or_insert_with(|| starter::functions(split, size).into()))
+    }
+
+    /// Returns the functions of the files with this name. Returns `None` if the name is unknown and there are no `files`.
+    fn sent_functions(&self, name: &str, files: Option<Vec<File>>) -> Result<Option<Functions>, Failure> {
         let mut sent = self.sent.lock();
         if let Some((_, functions)) = sent.iter().find(|(known, _)| known == name) {
             return Ok(Some(Arc::clone(functions)));
         }
+
         let Some(files) = files else { return Ok(None) };
         let functions = Arc::new(Inputs { files, datasets: Vec::new() }.sources()?);
         sent.push_front((name.to_owned(), Arc::clone(&functions)));

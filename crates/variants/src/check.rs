@@ -1,4 +1,7 @@
 //! Draws the calls of a function with switches, and finds its faults.
+//!
+//! A *generator* is Python code that draws calls. Its `generate` gives *ordinary* calls, and its `generate_wide` gives
+//! *wide* calls, whose values vary more. Without `generate_wide`, wide calls are *stretched* from ordinary ones.
 
 use std::{collections::BTreeSet, fmt, ops::Range};
 
@@ -49,7 +52,7 @@ impl fmt::Display for Fault {
 pub struct Calls {
     /// The ordinary calls, the shortest first, and then the wide ones, the most telling first.
     pub all: Vec<Call>,
-    /// So many are ordinary.
+    /// The number of ordinary calls.
     pub ordinary: usize,
 }
 
@@ -63,22 +66,22 @@ impl Calls {
 /// What one switch does.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Effect {
-    /// The values of the others.
+    /// The values of the other switches in this example.
     pub base: Setting,
-    /// The index of a call on which it acts then.
+    /// The index of a call whose result the switch changes, given `base`.
     pub call: usize,
     /// The `repr` of the result without the switch.
     pub off: String,
-    /// The same with it.
+    /// The `repr` of the result with the switch.
     pub on: String,
-    /// Short calls on which it acts in some settings.
+    /// The indices of short calls whose result the switch changes in some settings.
     pub telling: Vec<usize>,
 }
 
 /// A function without a fault.
 #[derive(Clone, Debug)]
 pub struct Checked {
-    /// It draws ordinary and wide calls.
+    /// The Python code that draws ordinary and wide calls.
     pub generator: String,
     /// Whether its author has written no `generate_wide`.
     pub is_stretched: bool,
@@ -95,7 +98,9 @@ pub async fn check(
 ) -> Result<Result<Checked, Fault>, Failure> {
     let mut combined = wide::combined(generator);
     let mut drawn = draw(workshop, switched, &combined).await?;
-    if let (Ok(calls), true) = (&drawn, !wide::is_wide(generator)) {
+    if !wide::is_wide(generator)
+        && let Ok(calls) = &drawn
+    {
         combined =
             wide::combined(&wide::stretched(generator, &Vec::from_iter(&calls.all), &switched.program, |_| true));
         drawn = draw(workshop, switched, &combined).await?;
@@ -105,37 +110,69 @@ pub async fn check(
         Ok(calls) => calls,
         Err(problem) => return Ok(Err(problem.into())),
     };
-    // Nobody has promised that a stretched call is valid. If it crashes, it is no test.
-    let tried = calls.at(0..if is_stretched { calls.ordinary } else { calls.all.len() });
-    let mut digests: Vec<Vec<u32>> = Vec::new();
+
+    if let Some(fault) = try_calls_twice(workshop, switched, &calls, is_stretched).await? {
+        return Ok(Err(fault));
+    }
+
+    let effects = find_effects(workshop, switched, &calls).await?;
+    Ok(effects.map(|effects| Checked { generator: combined, is_stretched, calls, effects }))
+}
+
+/// Runs the calls under two hash seeds. Returns a fault if the lab finds one, or if the two runs differ.
+async fn try_calls_twice(
+    workshop: Workshop<'_>,
+    switched: &Switched,
+    calls: &Calls,
+    is_stretched: bool,
+) -> Result<Option<Fault>, Failure> {
+    // Stretched calls may be invalid, so they are not tried. A crash on one is no fault, and only drops that test.
+    let tried_count = if is_stretched { calls.ordinary } else { calls.all.len() };
+    let tried = calls.at(0..tried_count);
+
+    let mut digests_by_run: Vec<Vec<u32>> = Vec::new();
     for work in [&TRY_CALLS, &TRY_CALLS_AGAIN] {
-        match workshop.run(work, switched, tried.clone(), vec![json!(calls.ordinary)]).await?.remove(0) {
-            Ok(Ok(own)) => digests.push(own),
-            Ok(Err(fault)) => return Ok(Err(fault)),
-            Err(cause) => return Ok(Err(format!("it cannot be tried: {cause}").into())),
+        let output = workshop.run(work, switched, tried.clone(), vec![json!(calls.ordinary)]).await?.remove(0);
+        match output {
+            Ok(Ok(digests)) => digests_by_run.push(digests),
+            Ok(Err(fault)) => return Ok(Some(fault)),
+            Err(cause) => return Ok(Some(format!("it cannot be tried: {cause}").into())),
         }
     }
-    if let Some(at) = digests[0].iter().zip(&digests[1]).position(|(first, second)| first != second) {
-        let call = format!("{}({:.400})", switched.name, keyword_arguments(&calls.all[at]));
-        return Ok(Err(format!("{call} has another result in another process; does it go through a set?").into()));
-    }
+
+    let mut pairs = digests_by_run[0].iter().zip(&digests_by_run[1]);
+    let Some(unstable) = pairs.position(|(first, second)| first != second) else { return Ok(None) };
+    let call = format!("{}({:.400})", switched.name, keyword_arguments(&calls.all[unstable]));
+    Ok(Some(format!("{call} has another result in another process; does it go through a set?").into()))
+}
+
+/// Finds the effect of each switch. A switch that hardly ever changes a result is a fault.
+async fn find_effects(
+    workshop: Workshop<'_>,
+    switched: &Switched,
+    calls: &Calls,
+) -> Result<Result<Vec<Effect>, Fault>, Failure> {
     let steps = (0..switched.switches.len()).map(|bit| json!([bit, calls.ordinary])).collect();
-    let (mut effects, mut idle) = (Vec::new(), Vec::new());
-    let found = workshop.run(&EFFECT, switched, calls.at(0..calls.ordinary), steps).await?;
-    for (switch, effect) in switched.switches.iter().zip(found) {
-        match effect {
+    let outputs = workshop.run(&EFFECT, switched, calls.at(0..calls.ordinary), steps).await?;
+
+    let mut effects = Vec::new();
+    let mut idle_switches = Vec::new();
+    for (switch, output) in switched.switches.iter().zip(outputs) {
+        match output {
             Ok(Some(effect)) => effects.push(effect),
-            Ok(None) => idle.push(&*switch.name),
+            Ok(None) => idle_switches.push(&*switch.name),
             Err(cause) => return Ok(Err(format!("the switch {} cannot be tried: {cause}", switch.name).into())),
         }
     }
-    if !idle.is_empty() {
+
+    if !idle_switches.is_empty() {
         let problem = "these switches change fewer than 3 results in 100 calls of `generate`";
-        return Ok(Err(format!("{problem}: {}", idle.join(", ")).into()));
+        return Ok(Err(format!("{problem}: {}", idle_switches.join(", ")).into()));
     }
-    Ok(Ok(Checked { generator: combined, is_stretched, calls, effects }))
+    Ok(Ok(effects))
 }
 
+/// Runs a generator on all seeds. The inner error says why the generator is of no use.
 async fn draw(workshop: Workshop<'_>, switched: &Switched, generator: &str) -> Result<Result<Calls, String>, Failure> {
     let draws = workshop.runner.draw("", &wide::marked(generator), SEEDS, true).await?;
     let draws = draws.ok_or_else(|| anyhow::anyhow!("{}: {}", switched.name, NotRun::SandboxFailed))?;
@@ -144,34 +181,56 @@ async fn draw(workshop: Workshop<'_>, switched: &Switched, generator: &str) -> R
     Ok(draws.and_then(|draws| calls_of(draws, switched, has_own_wide_calls)))
 }
 
-/// The different calls among the draws of a marked generator. The error says why they are too few.
-fn calls_of(draws: Draws, switched: &Switched, has_own_wide_calls: bool) -> Result<Calls, String> {
-    let parameters = functions_in(&switched.program)
-        .into_iter()
-        .rfind(|it| it.name == switched.name)
-        .map(|it| it.parameters)
-        .unwrap_or_default();
-    let (mut seen, mut fault) = (BTreeSet::new(), None);
-    let mut usable = |draws: Draws, max_bytes: usize| {
+/// Keeps the usable calls among the draws of a generator, each only once.
+#[derive(Default)]
+struct CallFilter {
+    /// The parameters of the function. The arguments of each call are put in this order.
+    parameters: Vec<String>,
+    seen: BTreeSet<Call>,
+    /// What was wrong with the first faulty draw.
+    first_problem: Option<String>,
+}
+
+impl CallFilter {
+    fn usable_calls(&mut self, draws: Draws, max_bytes: usize) -> Vec<Call> {
         let mut calls = Vec::new();
         for draw in draws {
-            match draw {
-                Err(problem) => _ = fault.get_or_insert(problem),
-                Ok(call) if keyword_arguments(&call).len() > max_bytes => {}
-                Ok(call) if marshalled_examples(&examples_code([dict_of(&call)])).is_none() => {
-                    fault.get_or_insert("it passes more than plain data".into());
+            let mut call = match draw {
+                Ok(call) => call,
+                Err(problem) => {
+                    self.first_problem.get_or_insert(problem);
+                    continue;
                 }
-                Ok(mut call) => {
-                    call.sort_by_key(|(name, _)| parameters.iter().position(|it| it == name));
-                    calls.extend(seen.insert(call.clone()).then_some(call));
-                }
+            };
+            if keyword_arguments(&call).len() > max_bytes {
+                continue;
+            }
+            if marshalled_examples(&examples_code([dict_of(&call)])).is_none() {
+                self.first_problem.get_or_insert("it passes more than plain data".into());
+                continue;
+            }
+
+            call.sort_by_key(|(name, _)| self.parameters.iter().position(|parameter| parameter == name));
+            let is_new = self.seen.insert(call.clone());
+            if is_new {
+                calls.push(call);
             }
         }
         calls
-    };
-    let (ordinary, wide) = wide::split(draws);
-    let (mut all, wide) = (usable(ordinary, MAX_CALL_BYTES), usable(wide, MAX_WIDE_CALL_BYTES));
-    let why = fault.map(|fault| format!("for some seeds, {fault}; ")).unwrap_or_default();
+    }
+}
+
+/// Splits the draws into ordinary and wide calls, and orders both. The error says why there are too few.
+fn calls_of(draws: Draws, switched: &Switched, has_own_wide_calls: bool) -> Result<Calls, String> {
+    let function = functions_in(&switched.program).into_iter().rfind(|function| function.name == switched.name);
+    let parameters = function.map(|function| function.parameters).unwrap_or_default();
+    let mut filter = CallFilter { parameters, ..CallFilter::default() };
+
+    let (ordinary_draws, wide_draws) = wide::split(draws);
+    let mut all = filter.usable_calls(ordinary_draws, MAX_CALL_BYTES);
+    let wide = filter.usable_calls(wide_draws, MAX_WIDE_CALL_BYTES);
+
+    let why = filter.first_problem.map(|problem| format!("for some seeds, {problem}; ")).unwrap_or_default();
     let too_few = |name: &str, count: usize, least: usize, bytes: usize| {
         format!(
             "`{name}` is of no use: {why}it gives only {count} of the {least} different calls that are needed, of at most {bytes} characters"
@@ -183,8 +242,10 @@ fn calls_of(draws: Draws, switched: &Switched, has_own_wide_calls: bool) -> Resu
     if has_own_wide_calls && wide.len() < MIN_WIDE_CALLS {
         return Err(too_few("generate_wide", wide.len(), MIN_WIDE_CALLS, MAX_WIDE_CALL_BYTES));
     }
+
     all.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
-    let (ordinary, telling) = (all.len(), wide::most_telling(&all, &Vec::from_iter(&wide)));
+    let ordinary = all.len();
+    let telling = wide::most_telling(&all, &Vec::from_iter(&wide));
     all.extend(telling.into_iter().take(MAX_WIDE_CALLS).map(|at| wide[at].clone()));
     Ok(Calls { all, ordinary })
 }

@@ -28,7 +28,11 @@ pub enum Form {
 impl Form {
     /// `None` for a task of normal size without its list, which would be unfair.
     pub fn new(size: Size, is_listed: bool) -> Option<Self> {
-        if is_listed { Some(size.into()) } else { (size == Size::Small).then_some(Self::Unlisted) }
+        match size {
+            _ if is_listed => Some(size.into()),
+            Size::Small => Some(Self::Unlisted),
+            Size::Normal => None,
+        }
     }
 
     /// The size of its tasks.

@@ -22,25 +22,28 @@ const LOADER: &str = include_str!("loader.py");
 /// A step calls the function some thousand times, so it gets this multiple of `--timeout`.
 const LIMIT_FACTOR: u8 = 3;
 
-/// A function of the lab, and the modules that it needs. Each comes after those that it imports, and the last has the function.
-pub struct Work {
+/// A Python function of the lab.
+pub struct LabFunction {
     function: &'static str,
+    /// The modules that it needs. Each comes after those that it imports, and the last one defines the function.
     modules: &'static [&'static str],
+    /// Whether Python runs it with another hash seed than usual.
     has_other_seed: bool,
 }
 
 const SURVEY: &[&str] = &["members", "survey"];
-pub const TRY_CALLS: Work = Work { function: "try_calls", modules: SURVEY, has_other_seed: false };
+pub const TRY_CALLS: LabFunction = LabFunction { function: "try_calls", modules: SURVEY, has_other_seed: false };
 /// Another hash seed shows whether a result depends on the order of a set.
-pub const TRY_CALLS_AGAIN: Work = Work { has_other_seed: true, ..TRY_CALLS };
-pub const EFFECT: Work = Work { function: "effect_of", ..TRY_CALLS };
-pub const CLASSES: Work = Work { function: "classes", ..TRY_CALLS };
-pub const PREPARE: Work = Work {
+pub const TRY_CALLS_AGAIN: LabFunction = LabFunction { has_other_seed: true, ..TRY_CALLS };
+pub const EFFECT: LabFunction = LabFunction { function: "effect_of", ..TRY_CALLS };
+pub const CLASSES: LabFunction = LabFunction { function: "classes", ..TRY_CALLS };
+pub const PREPARE: LabFunction = LabFunction {
     function: "prepare",
     modules: &["members", "trees", "fold", "branches", "variables", "detours", "prepare"],
     has_other_seed: false,
 };
-pub const MEASURE: Work = Work { function: "measure", modules: &["members", "measure"], has_other_seed: false };
+pub const MEASURE: LabFunction =
+    LabFunction { function: "measure", modules: &["members", "measure"], has_other_seed: false };
 
 /// Keeps the modules of the lab, as the Python of one runner has compiled them.
 #[derive(Default)]
@@ -53,7 +56,7 @@ pub struct Lab {
 pub struct Workshop<'a> {
     /// Where programs run.
     pub runner: &'a ProgramRunner,
-    /// It must always be used with this runner.
+    /// The compiled modules. A lab must always be used with the same runner, whose Python has compiled them.
     pub lab: &'a Lab,
 }
 
@@ -62,11 +65,12 @@ fn steps(count: usize, has_other_seed: bool) -> records::Work {
 }
 
 impl Workshop<'_> {
-    /// So many jobs at once keep the sandboxes busy.
+    /// The number of simultaneous jobs that keeps the sandboxes busy.
     pub(crate) fn concurrency(self) -> usize {
         self.runner.concurrency(1).clamp(1, 256)
     }
 
+    /// Compiles each module in the sandbox. Returns the marshalled code in hexadecimal, by the name of the module.
     async fn compile(self) -> Result<BTreeMap<&'static str, String>, Failure> {
         let sources = quote(&json!(MODULES).to_string());
         let program = format!(
@@ -84,10 +88,11 @@ impl Workshop<'_> {
         Ok(compiled)
     }
 
-    /// Does the work once for each of `inputs`, with these `calls` and their indices. The error of a step gives its cause.
+    /// Calls `work` once for each of `inputs`, as the steps of one job. The steps refer to `calls` by their indices.
+    /// Returns the output of each step, or why it failed.
     pub(crate) async fn run<T: DeserializeOwned>(
         self,
-        work: &Work,
+        work: &LabFunction,
         switched: &Switched,
         calls: Vec<(usize, &Call)>,
         inputs: Vec<Value>,
@@ -100,20 +105,21 @@ impl Workshop<'_> {
         let modules: String = work.modules.iter().map(|name| format!("('{name}', '{}'), ", compiled[name])).collect();
         let job = json!({ "work": work.function, "function": described(switched, &calls), "steps": inputs });
         let program = format!("{LOADER}\n\nbegin([{modules}], {})\n", quote(&job.to_string()));
+
         let mut texts = self.runner.run_steps(&switched.name, &program, steps(count, work.has_other_seed)).await?;
         texts.resize(count, None);
         Ok(texts.into_iter().map(read_step).collect())
     }
 }
 
-/// The argument of the lab's class `Members`.
+/// Describes the function and its calls, as the lab's class `Members` expects them.
 fn described(switched: &Switched, calls: &[(usize, &Call)]) -> Value {
     let marshalled = marshalled_examples(&examples_code(calls.iter().map(|(_, call)| dict_of(call))));
     let with_index = |((index, _), bytes): (&(usize, &Call), Vec<u8>)| json!([index, hexadecimal(&bytes)]);
     json!({
         "name": switched.name,
         "program": switched.program,
-        "switches": Vec::from_iter(switched.switches.iter().map(|it| &it.name)),
+        "switches": Vec::from_iter(switched.switches.iter().map(|switch| &switch.name)),
         "rule_count": switched.rule_count(),
         "fixed": Map::from_iter(switched.fixed.iter().map(|(name, is_on)| (name.clone(), json!(is_on)))),
         "calls": Vec::from_iter(calls.iter().zip(marshalled.unwrap_or_default()).map(with_index)),

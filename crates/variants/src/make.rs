@@ -7,7 +7,7 @@ use python::{presentation::tidy, reformatted};
 use records::variants::{Setting, Variant};
 use runtime::{error::Failure, random::Random};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     form::Size,
@@ -18,15 +18,23 @@ use crate::{
 };
 
 const MAX_MUTANTS: usize = 40;
-/// So many settings share a job.
+/// The number of settings that share a job.
 pub const BATCH: usize = 24;
 
+/// What the lab reports after it has run a variant and its mutants.
 #[derive(Deserialize)]
 struct Measured {
     /// The index of each call, and the `repr` of its result.
     calls: Vec<(usize, String)>,
     shown: usize,
     killed: u32,
+}
+
+/// The code of a variant that has not been run yet.
+struct WrittenVariant {
+    setting: Setting,
+    code: String,
+    mutant_count: u32,
 }
 
 /// Makes variants of one function. Each depends only on these fields and on its setting.
@@ -44,63 +52,101 @@ impl Maker<'_> {
     /// A variant for each setting, or why there is none. There should be at most [`BATCH`] of them.
     pub async fn make(self, settings: &[Setting]) -> Result<Vec<Result<Variant, String>>, Failure> {
         let mut variants = self.try_making(settings, true).await?;
-        // A rule of cleaning need not be sound. Where one has changed a result, the code stays as it is.
-        let failed = Vec::from_iter((0..settings.len()).filter(|at| variants[*at].is_err()));
-        let again = self.try_making(&Vec::from_iter(failed.iter().map(|at| settings[*at])), false).await?;
-        for (at, variant) in failed.into_iter().zip(again) {
-            let cause = std::mem::replace(&mut variants[at], variant).err();
-            tracing::debug!(id = self.id, setting = settings[at], cause, "the code of a variant cannot be cleaned");
+
+        // Cleaning up the code may have changed a result, so each failed variant is made again without cleaning.
+        let failed = Vec::from_iter((0..settings.len()).filter(|index| variants[*index].is_err()));
+        let failed_settings = Vec::from_iter(failed.iter().map(|index| settings[*index]));
+        let uncleaned = self.try_making(&failed_settings, false).await?;
+        for (index, variant) in failed.into_iter().zip(uncleaned) {
+            let cause = variants[index].as_ref().err();
+            tracing::debug!(id = self.id, setting = settings[index], cause, "the code of a variant cannot be cleaned");
+            variants[index] = variant;
         }
         Ok(variants)
     }
 
     async fn try_making(self, settings: &[Setting], is_cleaned: bool) -> Result<Vec<Result<Variant, String>>, Failure> {
-        let Self { workshop, id, switched, survey, size, seed } = self;
+        let Self { workshop, switched, survey, .. } = self;
         let inputs = settings.iter().map(|setting| json!([setting, is_cleaned])).collect();
         let codes = workshop.run::<String>(&PREPARE, switched, Vec::new(), inputs).await?;
-        let (mut programs, mut plans, mut needed) = (Vec::new(), Vec::new(), BTreeSet::new());
+
+        let mut programs = Vec::new();
+        let mut plans = Vec::new();
+        let mut needed_calls = BTreeSet::new();
         for (setting, code) in settings.iter().copied().zip(codes) {
-            programs.push(code.map(|code| {
-                let code = tidy(&reformatted(&code).unwrap_or(code));
-                let mut random = Random::new(seed, &format!("{id}/{setting}"));
-                let plan = CallSplit::new(survey, switched, setting, size, &mut random);
-                let mutants = mutants_of(&code, &switched.name, MAX_MUTANTS, &mut random);
-                let (program, count) = mutants.map(|it| (it.program, it.changes.len())).unwrap_or_default();
-                needed.extend(plan.calls());
-                let mut plan = json!(plan);
-                (plan["code"], plan["mutants"], plan["mutant_count"]) = (json!(code), json!(program), json!(count));
-                plans.push(plan);
-                (setting, code, count as u32)
-            }));
+            match code {
+                Ok(code) => {
+                    let (written, plan) = self.plan_measuring(setting, code, &mut needed_calls);
+                    programs.push(Ok(written));
+                    plans.push(plan);
+                }
+                Err(cause) => programs.push(Err(cause)),
+            }
         }
-        let measured = workshop.run::<Option<Measured>>(&MEASURE, switched, survey.calls.at(needed), plans).await?;
-        let mut measured = measured.into_iter();
-        let variant = |program: Result<_, String>| {
-            let (setting, code, mutants) = program?;
-            let measured = measured.next().transpose()?.flatten();
-            let Measured { calls, shown, killed } =
-                measured.ok_or("its code differs from the function with switches")?;
-            let with_arguments = |(at, result): (usize, String)| Some((survey.calls.all.get(at)?.clone(), result));
-            let calls: Vec<_> = calls.into_iter().filter_map(with_arguments).collect();
-            let results = blake3::hash(&[switched.program.as_bytes(), survey.results(setting)].concat());
-            let behaviour = results.to_hex()[..16].to_owned();
-            Ok(Variant { setting, code, shown: shown.min(calls.len()), calls, mutants, killed, behaviour })
+
+        // Only the settings whose code could be written have a measurement.
+        let calls = survey.calls.at(needed_calls);
+        let mut measurements = workshop.run::<Option<Measured>>(&MEASURE, switched, calls, plans).await?.into_iter();
+        let with_next_measurement = |written: Result<WrittenVariant, String>| {
+            let written = written?;
+            let measured = measurements.next().transpose()?.flatten();
+            let measured = measured.ok_or("its code differs from the function with switches")?;
+            Ok(self.variant(written, measured))
         };
-        Ok(programs.into_iter().map(variant).collect())
+        Ok(programs.into_iter().map(with_next_measurement).collect())
+    }
+
+    /// Tidies the code of a variant, and chooses its calls and mutants. Returns the code, and the input for the lab's
+    /// `measure`. Adds the indices of the chosen calls to `needed_calls`.
+    fn plan_measuring(
+        self,
+        setting: Setting,
+        code: String,
+        needed_calls: &mut BTreeSet<usize>,
+    ) -> (WrittenVariant, Value) {
+        let Self { id, switched, survey, size, seed, .. } = self;
+        let code = tidy(&reformatted(&code).unwrap_or(code));
+
+        let mut random = Random::new(seed, &format!("{id}/{setting}"));
+        let split = CallSplit::new(survey, switched, setting, size, &mut random);
+        let mutants = mutants_of(&code, &switched.name, MAX_MUTANTS, &mut random);
+        let (program, count) = mutants.map(|mutants| (mutants.program, mutants.changes.len())).unwrap_or_default();
+        needed_calls.extend(split.calls());
+
+        let mut plan = json!(split);
+        plan["code"] = json!(code);
+        plan["mutants"] = json!(program);
+        plan["mutant_count"] = json!(count);
+        (WrittenVariant { setting, code, mutant_count: count as u32 }, plan)
+    }
+
+    fn variant(self, written: WrittenVariant, measured: Measured) -> Variant {
+        let Self { switched, survey, .. } = self;
+        let WrittenVariant { setting, code, mutant_count } = written;
+        let Measured { calls, shown, killed } = measured;
+
+        let with_arguments = |(index, result): (usize, String)| Some((survey.calls.all.get(index)?.clone(), result));
+        let calls: Vec<_> = calls.into_iter().filter_map(with_arguments).collect();
+        let hash = blake3::hash(&[switched.program.as_bytes(), survey.results(setting)].concat());
+        let behaviour = hash.to_hex()[..16].to_owned();
+
+        Variant { setting, code, shown: shown.min(calls.len()), calls, mutants: mutant_count, killed, behaviour }
     }
 }
 
-/// The settings in a random order in which the numbers of rules take turns.
+/// Shuffles the settings so that each turn has one setting for each number of rules that are on, while there are any.
 pub fn in_turns(mut settings: Vec<Setting>, switched: &Switched, random: &mut Random) -> Vec<Setting> {
     random.shuffle(&mut settings);
+
     let rule_bits: Setting = (1 << switched.rule_count()) - 1;
-    let mut seen = vec![0; switched.rule_count() + 1];
-    let with_turn = |setting: Setting| {
-        let turn = &mut seen[(setting & rule_bits).count_ones() as usize];
-        *turn += 1;
-        (*turn, setting)
-    };
-    let mut settings: Vec<(usize, Setting)> = settings.into_iter().map(with_turn).collect();
-    settings.sort_by_key(|(turn, _)| *turn);
-    settings.into_iter().map(|(_, setting)| setting).collect()
+    let mut turns_by_rules_on = vec![0_usize; switched.rule_count() + 1];
+    let mut with_turns = Vec::with_capacity(settings.len());
+    for setting in settings {
+        let rules_on = (setting & rule_bits).count_ones() as usize;
+        turns_by_rules_on[rules_on] += 1;
+        with_turns.push((turns_by_rules_on[rules_on], setting));
+    }
+
+    with_turns.sort_by_key(|(turn, _)| *turn);
+    with_turns.into_iter().map(|(_, setting)| setting).collect()
 }

@@ -1,4 +1,4 @@
-//! Writes a stretch of a sequence to an output folder. After a stop, the finished parts stay.
+//! Writes a range of tasks to an output folder, in numbered parts. A restart skips the parts that are finished.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,24 +13,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::sequence::{Sequence, Task};
 
-/// The part with the number N has the tasks from N times this index on, whichever command makes it.
+/// Part N begins with the task at the index `N * PART_TASKS`, whichever range a command asks for.
 const PART_TASKS: u64 = 1_000;
 
 /// The field `counts` of `run.json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Counts {
-    /// The samples, and the tasks that have given none.
+    /// The number of samples, plus the number of tasks that could not be made.
     pub items: u64,
-    /// Those tasks, by their causes.
+    /// The tasks that could not be made, by their causes.
     pub removed: Vec<Removed>,
-    /// The samples.
+    /// The number of samples.
     pub samples: u64,
-    /// Those in the validation split.
+    /// The number of samples in the validation split.
     pub validation: u64,
-    /// Those whose function a model has reviewed.
+    /// The number of samples whose function a model has reviewed.
     pub reviewed: u64,
-    /// The same as `samples`.
+    /// The number of samples that are variants. Here it always equals `samples`.
     pub variants: u64,
     /// The number of functions.
     pub functions_with_switches: u64,
@@ -43,7 +43,7 @@ pub struct Counts {
 pub struct Removed {
     /// The reason.
     pub condition: String,
-    /// Their number.
+    /// The number of these tasks.
     pub rows: u64,
 }
 
@@ -62,13 +62,15 @@ impl Counts {
 
     fn add_samples(&mut self, function: &str, rules: u32, count: u64) {
         *self.by_function.entry(function.to_owned()).or_default().entry(rules).or_default() += count;
-        (self.items, self.samples, self.variants) = (self.items + count, self.samples + count, self.variants + count);
+        self.items += count;
+        self.samples += count;
+        self.variants += count;
         self.functions_with_switches = self.by_function.len() as u64;
     }
 
     fn add_removed(&mut self, removed: Removed) {
         self.items += removed.rows;
-        match self.removed.iter_mut().find(|it| it.condition == removed.condition) {
+        match self.removed.iter_mut().find(|known| known.condition == removed.condition) {
             Some(known) => known.rows += removed.rows,
             None => self.removed.push(removed),
         }
@@ -89,7 +91,11 @@ impl fmt::Display for Counts {
         let Self { samples, functions_with_switches: functions, validation, .. } = self;
         let plural = if *functions == 1 { "" } else { "s" };
         write!(f, "{samples} samples are variants of {functions} function{plural} ({validation} for validation)")?;
-        self.removed.iter().try_for_each(|it| write!(f, "\n{} variants could not be made: {}", it.rows, it.condition))
+
+        for Removed { rows, condition } in &self.removed {
+            write!(f, "\n{rows} variants could not be made: {condition}")?;
+        }
+        Ok(())
     }
 }
 
@@ -105,32 +111,53 @@ pub async fn write(
     on_first: impl FnOnce(&Sample) -> Result<(), Failure>,
 ) -> Result<Counts, Failure> {
     let (mut journal, finished) = Journal::open_records::<(u64, Counts)>(&folder.state_file("parts.jsonl"))?;
-    let (mut counts, known) = (Counts::default(), BTreeSet::from_iter(finished.iter().map(|(part, _)| *part)));
-    for (part, own) in finished {
-        folder.ensure_has_shard(part, own.samples, 0)?;
-        counts.merge(own);
+    let finished_parts = BTreeSet::from_iter(finished.iter().map(|(part, _)| *part));
+    let mut counts = Counts::default();
+    for (part, part_counts) in finished {
+        folder.ensure_has_shard(part, part_counts.samples, 0)?;
+        counts.merge(part_counts);
     }
-    if known.is_empty() {
-        let first = sequence.tasks(&[indices.start], |_| ()).await?;
-        first.iter().flat_map(|it| it.samples.iter().flatten()).next().map(on_first).transpose()?;
+
+    if finished_parts.is_empty() {
+        let first_task = sequence.tasks(&[indices.start], |_| ()).await?;
+        if let Some(sample) = first_task.iter().flat_map(|task| task.samples.iter().flatten()).next() {
+            on_first(sample)?;
+        }
     }
+
     let mut bar = Progress::start("variants");
-    for part in (indices.start / PART_TASKS..indices.end.div_ceil(PART_TASKS)).filter(|part| !known.contains(part)) {
-        let own = Vec::from_iter((part * PART_TASKS).max(indices.start)..((part + 1) * PART_TASKS).min(indices.end));
-        let (before, total) = (own[0] - indices.start, indices.end - indices.start);
-        let tasks = sequence.tasks(&own, |made| bar.update(before + made as u64, total, String::new())).await?;
-        let (mut own, mut writers) = (Counts::default(), Vec::new());
-        for split in Sample::FOLDERS {
-            writers.push(PartWriter::new(&folder.path().join(split), part, layout)?);
-        }
-        for task in tasks {
-            own.add(&task);
-            let writer = &mut writers[usize::from(task.source.is_for_validation)];
-            task.samples.into_iter().flatten().try_for_each(|sample| writer.add(sample))?;
-        }
-        writers.into_iter().try_for_each(PartWriter::finish)?;
-        journal.append_record(&(part, &own))?;
-        counts.merge(own);
+    let parts = indices.start / PART_TASKS..indices.end.div_ceil(PART_TASKS);
+    for part in parts.filter(|part| !finished_parts.contains(part)) {
+        let start = (part * PART_TASKS).max(indices.start);
+        let end = ((part + 1) * PART_TASKS).min(indices.end);
+        let part_indices = Vec::from_iter(start..end);
+
+        let made_before = part_indices[0] - indices.start;
+        let total = indices.end - indices.start;
+        let show_progress = |made: usize| bar.update(made_before + made as u64, total, String::new());
+        let tasks = sequence.tasks(&part_indices, show_progress).await?;
+
+        let part_counts = write_part(tasks, part, folder, layout)?;
+        journal.append_record(&(part, &part_counts))?;
+        counts.merge(part_counts);
     }
+    Ok(counts)
+}
+
+/// Writes the samples of one part, each to the folder of its split, and counts them.
+fn write_part(tasks: Vec<Task<'_>>, part: u64, folder: &OutputFolder, layout: Layout) -> Result<Counts, Failure> {
+    let mut writers = Vec::new();
+    for split in Sample::FOLDERS {
+        writers.push(PartWriter::new(&folder.path().join(split), part, layout)?);
+    }
+
+    let mut counts = Counts::default();
+    for task in tasks {
+        counts.add(&task);
+        let writer = &mut writers[usize::from(task.source.is_for_validation)];
+        task.samples.into_iter().flatten().try_for_each(|sample| writer.add(sample))?;
+    }
+
+    writers.into_iter().try_for_each(PartWriter::finish)?;
     Ok(counts)
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::output::Counts;
 
-/// The report lists so many functions.
+/// The report lists at most this many functions.
 const MAX_FUNCTIONS: usize = 1_000;
 
 /// Returns the dataset card.
@@ -33,12 +33,15 @@ pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Resul
 /// # Errors
 /// The samples cannot be read.
 pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
-    let (counts, mut totals) = (&run.counts, BTreeMap::<u32, u64>::new());
+    let counts = &run.counts;
+    let mut totals = BTreeMap::<u32, u64>::new();
     for (rules, count) in counts.by_function.values().flatten() {
         *totals.entry(*rules).or_default() += count;
     }
-    let row = |(name, own): (&String, &BTreeMap<u32, u64>)| {
-        let cells = Vec::from_iter(totals.keys().map(|rules| own.get(rules).copied().unwrap_or(0)));
+
+    // A row has the number of samples for each number of rules that are on.
+    let row = |(name, by_rules): (&String, &BTreeMap<u32, u64>)| {
+        let cells = Vec::from_iter(totals.keys().map(|rules| by_rules.get(rules).copied().unwrap_or(0)));
         json!({ "name": name, "all": cells.iter().sum::<u64>(), "cells": cells })
     };
     let values = json!({

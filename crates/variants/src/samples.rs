@@ -1,4 +1,4 @@
-//! Words the samples of variants.
+//! Turns variants into samples, and words their prompts. [`crate::switches`] explains rules and choices.
 
 use assemble::{
     Assembler,
@@ -17,7 +17,7 @@ use runtime::random::Random;
 
 use crate::{
     form::Form,
-    switches::{self, Switch, Switched, capitalised},
+    switches::{self, Switch, Switched, capitalised, has_bit},
 };
 
 const TEMPLATE: &str = include_str!("../../../prompts/variant.jinja");
@@ -29,14 +29,15 @@ const TEMPLATE: &str = include_str!("../../../prompts/variant.jinja");
 pub fn of_record(executed: &ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
     let variants = executed.variants.as_deref().cloned().unwrap_or_default();
     let rejection = |reason, detail: String| Box::new(Rejection::of(executed, reason, detail));
-    if let Some(fault) = executed.review.as_ref().and_then(|it| it.fault.as_ref()) {
+    if let Some(fault) = executed.review.as_ref().and_then(|review| review.fault.as_ref()) {
         return Err(rejection(fault.reason, format!("review: {}", fault.sentence)));
     }
     let switched =
         Switched::read(&variants.switched_code).map_err(|problem| rejection(Reason::BadSwitches, problem))?;
+
     let shared = shared_columns(executed, &variants, assembler.seed());
     let wording = Wording::new(shared, &switched, Form::Normal);
-    let samples: Vec<Sample> = variants.all.iter().flat_map(|it| wording.samples(it, assembler)).collect();
+    let samples: Vec<Sample> = variants.all.iter().flat_map(|variant| wording.samples(variant, assembler)).collect();
     if samples.is_empty() {
         return Err(rejection(Reason::PromptTooLong, "the prompts of all its variants are too long".into()));
     }
@@ -47,22 +48,31 @@ pub fn of_record(executed: &ExecutedFunction, assembler: &Assembler) -> Result<V
 pub(crate) fn shared_columns(executed: &ExecutedFunction, variants: &Variants, seed: u64) -> Sample {
     let lineage = executed.function.lineage.as_ref();
     let traits = Traits {
-        parent: lineage.map(|it| it.parent.clone()),
-        level: lineage.map_or(0, |it| it.level),
-        family: lineage.map(|it| it.family.clone()),
+        parent: lineage.map(|lineage| lineage.parent.clone()),
+        level: lineage.map_or(0, |lineage| lineage.level),
+        family: lineage.map(|lineage| lineage.family.clone()),
         reviewed: executed.review.is_some(),
-        blind_attempt: executed.review.as_ref().map(|it| it.attempt).unwrap_or_default(),
+        blind_attempt: executed.review.as_ref().map(|review| review.attempt).unwrap_or_default(),
         generator: Some(variants.generator.clone()),
         switched_code: Some(variants.switched_code.clone()),
         ..Traits::default()
     };
-    let (id, meta) = (executed.function.id.clone(), executed.function.meta.clone());
+
+    let id = executed.function.id.clone();
+    let meta = executed.function.meta.clone();
     Sample { id, meta, provenance: provenance(executed, seed), traits, ..Sample::default() }
+}
+
+/// The sentences that a prompt lists.
+struct ListedSwitches {
+    rules: Vec<String>,
+    /// The two alternatives of each choice.
+    choices: Vec<[String; 2]>,
 }
 
 /// Words the variants of one function.
 pub(crate) struct Wording<'a> {
-    /// The columns of the function.
+    /// The columns that all variants of the function share.
     shared: Sample,
     switched: &'a Switched,
     form: Form,
@@ -75,54 +85,45 @@ impl<'a> Wording<'a> {
     pub fn new(shared: Sample, switched: &'a Switched, form: Form) -> Self {
         let mut template = Environment::new();
         template.add_template("prompt", TEMPLATE).expect("the template is valid");
-        let inputs = shared.traits.generator.as_deref().filter(|_| form == Form::Normal).and_then(inputs_sentence);
+
+        let inputs = match form {
+            Form::Normal => shared.traits.generator.as_deref().and_then(inputs_sentence),
+            Form::Small | Form::Unlisted => None,
+        };
         Self { shared, switched, form, inputs, template }
     }
 
-    /// The samples of one variant.
+    /// Returns the samples of one variant.
     pub fn samples(&self, variant: &Variant, assembler: &Assembler) -> Vec<Sample> {
-        let Self { shared, switched, .. } = self;
-        let executed = as_executed(&format!("{}/variant-{}", shared.id, variant.setting), switched, variant);
-        let is_on = |(at, switch): (usize, &Switch)| (switch.name.clone(), (variant.setting >> at & 1 == 1).into());
-        let mut shared = shared.clone();
-        shared.traits.behaviour.clone_from(&variant.behaviour);
-        shared.traits.switches = Some(switched.switches.iter().enumerate().map(is_on).collect());
-        shared.traits.rules = Some(switched.rules_on(variant.setting));
+        let switched = self.switched;
+        let executed = as_executed(&format!("{}/variant-{}", self.shared.id, variant.setting), switched, variant);
+
+        let name_and_value =
+            |(bit, switch): (usize, &Switch)| (switch.name.clone(), has_bit(variant.setting, bit).into());
+        let mut columns = self.shared.clone();
+        columns.traits.behaviour.clone_from(&variant.behaviour);
+        columns.traits.switches = Some(switched.switches.iter().enumerate().map(name_and_value).collect());
+        columns.traits.rules = Some(switched.rules_on(variant.setting));
+
         let distractors = assembler.settings().distractors;
         let shown = Shown { count: variant.shown, is_brief: self.form != Form::Normal };
-        let mut samples = chosen::samples(&shared, &executed, shown, assembler, |parts, random| {
+        let mut samples = chosen::samples(&columns, &executed, shown, assembler, |parts, random| {
             self.prompt(parts, variant, distractors, random)
         });
+
         for Sample { measures, task, .. } in &mut samples {
-            (measures.mutants, measures.killed) = (variant.mutants, variant.killed);
+            measures.mutants = variant.mutants;
+            measures.killed = variant.killed;
             measures.killed_by_shown = if task == "induction" { variant.killed } else { 0 };
         }
         samples
     }
 
-    /// Says what all variants do, and lists what this one may do. At most `distractors` of the listed rules are off.
+    /// Writes a prompt that says what all variants do, and lists what this one may do.
     fn prompt(&self, parts: PromptParts, variant: &Variant, distractors: Option<usize>, random: &mut Random) -> String {
         let Self { switched, inputs, .. } = self;
-        let mut switches: Vec<(usize, &Switch)> = switched.switches.iter().enumerate().collect();
-        random.shuffle(&mut switches);
-        let (mut rules, mut choices, mut room) = (Vec::new(), Vec::new(), distractors.unwrap_or(usize::MAX));
-        for (at, Switch { on, off, .. }) in switches {
-            match off {
-                Some(off) => {
-                    let mut both = [capitalised(on), capitalised(off)];
-                    random.shuffle(&mut both);
-                    choices.push(both);
-                }
-                None if variant.setting >> at & 1 == 1 => rules.push(on.clone()),
-                None if room > 0 => {
-                    rules.push(on.clone());
-                    room -= 1;
-                }
-                None => {}
-            }
-        }
-        // A rule that is on is always listed, so it must not stand behind those that are off more often than before them.
-        random.shuffle(&mut rules);
+        let ListedSwitches { rules, choices } = self.list_switches(variant, distractors, random);
+
         let values = context! {
             signature => parts.signature,
             summary => switched.summary.replace(&format!("`{}`", switched.name), &format!("`{}`", parts.function_name)),
@@ -132,24 +133,51 @@ impl<'a> Wording<'a> {
             inputs => inputs.clone(),
             rules, choices
         };
-        self.template.get_template("prompt").and_then(|it| it.render(values)).expect("the template has these variables")
-            + "\n"
+        let prompt = self.template.get_template("prompt").and_then(|template| template.render(values));
+        prompt.expect("the template has these variables") + "\n"
+    }
+
+    /// Lists all choices, all rules that are on, and at most `distractors` rules that are off, in a random order.
+    fn list_switches(&self, variant: &Variant, distractors: Option<usize>, random: &mut Random) -> ListedSwitches {
+        let mut switches: Vec<(usize, &Switch)> = self.switched.switches.iter().enumerate().collect();
+        random.shuffle(&mut switches);
+
+        let mut rules = Vec::new();
+        let mut choices = Vec::new();
+        let mut distractors_left = distractors.unwrap_or(usize::MAX);
+        for (bit, Switch { on, off, .. }) in switches {
+            if let Some(off) = off {
+                let mut both = [capitalised(on), capitalised(off)];
+                random.shuffle(&mut both);
+                choices.push(both);
+            } else if has_bit(variant.setting, bit) {
+                rules.push(on.clone());
+            } else if distractors_left > 0 {
+                rules.push(on.clone());
+                distractors_left -= 1;
+            }
+        }
+
+        // The loop takes only the first distractors. Without another shuffle, the last rules would tend to be on.
+        random.shuffle(&mut rules);
+        ListedSwitches { rules, choices }
     }
 }
 
-/// The variant in the form of any other function.
+/// Presents a variant as an executed function, so that the crate `assemble` can treat it like any other.
 fn as_executed(id: &str, switched: &Switched, variant: &Variant) -> ExecutedFunction {
     let definitions = python::with_module(&variant.code, |module| module.definitions()).unwrap_or_default();
-    let parameters = definitions.into_iter().rfind(|it| it.name == switched.name).map(|it| it.parameters);
+    let definition = definitions.into_iter().rfind(|definition| definition.name == switched.name);
     let start = variant.code.rfind(&format!("def {}(", switched.name)).unwrap_or(0);
     let function = Function {
         id: id.to_owned(),
         name: switched.name.clone(),
-        parameters: parameters.unwrap_or_default(),
+        parameters: definition.map(|definition| definition.parameters).unwrap_or_default(),
         context: variant.code[..start].to_owned(),
         code: variant.code[start..].to_owned(),
         ..Function::default()
     };
+
     let execution = |(arguments, result): &(records::Call, String)| Execution {
         input: python::dict_of(arguments),
         arguments: arguments.clone(),
@@ -168,28 +196,45 @@ fn as_executed(id: &str, switched: &Switched, variant: &Variant) -> ExecutedFunc
     }
 }
 
-/// An answer to the sample of a variant: the one that has no rule, and the right choices.
+/// Returns a baseline answer to the sample of a variant: the function with all rules off, and with the right choices.
 pub fn without_rules(task: &Sample) -> Option<String> {
-    let (switched, values) =
-        (Switched::read(task.traits.switched_code.as_ref()?).ok()?, task.traits.switches.as_ref()?);
-    let is_on = |name: &str| values.get(name).and_then(switches::is_on) == Some(true);
-    let settings = switched.switches.iter().map(|it| (it.name.clone(), it.off.is_some() && is_on(&it.name)));
-    let line = |(name, is_on): (String, bool)| format!("{name} = {}\n", if is_on { "True" } else { "False" });
-    let code = settings.chain(switched.fixed.clone()).map(line).collect::<String>() + &switched.program;
+    let switched = Switched::read(task.traits.switched_code.as_ref()?).ok()?;
+    let values = task.traits.switches.as_ref()?;
+
+    let assignment = |name: &str, is_on: bool| format!("{name} = {}\n", if is_on { "True" } else { "False" });
+    let mut code = String::new();
+    for switch in &switched.switches {
+        code += &assignment(&switch.name, switch.is_choice() && is_on_in(values, &switch.name));
+    }
+    for (name, is_on) in &switched.fixed {
+        code += &assignment(name, *is_on);
+    }
+    code += &switched.program;
     if task.function_name == switched.name {
         return Some(code);
     }
-    // An episode has masked the names.
-    let (header, parameters) = (signature(&task.code, &task.function_name)?.text, task.measures.parameters.join(", "));
+
+    // An episode has masked the name of the function, so a wrapper with the masked name calls the real one.
+    let header = signature(&task.code, &task.function_name)?.text;
+    let parameters = task.measures.parameters.join(", ");
     Some(format!("{code}\n\n{header}\n    return {}({parameters})", switched.name))
 }
 
 /// The sentences of a variant's prompt that are true of it: its rules, and one half of each choice.
 pub fn sentences_that_hold(switched_code: &str, values: &serde_json::Map<String, serde_json::Value>) -> Vec<String> {
-    let holding = |Switch { name, on, off }| match (values.get(&name).and_then(switches::is_on) == Some(true), off) {
-        (true, None) => Some(on),
-        (true, Some(_)) => Some(capitalised(&on)),
-        (false, off) => off.as_deref().map(capitalised),
-    };
-    Switched::read(switched_code).unwrap_or_default().switches.into_iter().filter_map(holding).collect()
+    let mut sentences = Vec::new();
+    for Switch { name, on, off } in Switched::read(switched_code).unwrap_or_default().switches {
+        let is_on = is_on_in(values, &name);
+        match off {
+            Some(off) => sentences.push(capitalised(if is_on { &on } else { &off })),
+            None if is_on => sentences.push(on),
+            None => {}
+        }
+    }
+    sentences
+}
+
+/// Whether the column `switches` of a sample says that this switch is on.
+fn is_on_in(values: &serde_json::Map<String, serde_json::Value>, name: &str) -> bool {
+    values.get(name).and_then(switches::is_on) == Some(true)
 }

@@ -19,7 +19,7 @@ use crate::{
     source::{Function, Source},
 };
 
-/// The variants of some functions that have so many rules on.
+/// The variants of some functions, limited to a range for the number of rules that are on.
 pub struct Sequence<'a> {
     workshop: Workshop<'a>,
     /// In the order of their turns.
@@ -38,8 +38,15 @@ pub struct Task<'a> {
     pub samples: Result<Vec<Sample>, String>,
 }
 
+/// A task that one function has to give.
+struct WantedTask {
+    /// Where the task stands among the requested indices.
+    position: usize,
+    round: usize,
+}
+
 impl<'a> Sequence<'a> {
-    /// Nothing is run yet.
+    /// Decides the order of the functions. It runs no code yet.
     pub fn new(
         workshop: Workshop<'a>,
         sources: &'a [Source],
@@ -55,9 +62,9 @@ impl<'a> Sequence<'a> {
     /// Looks for faults in all functions that come from files.
     ///
     /// # Errors
-    /// The first fault, or the sandboxes failed. So it is for all methods.
+    /// A file has a fault, or the sandboxes failed. The other methods fail for the same reasons.
     pub async fn check_files(&self) -> Result<(), Failure> {
-        let files = self.sources.iter().filter(|it| it.is_file());
+        let files = self.sources.iter().filter(|source| source.is_file());
         let surveys = Vec::from_iter(files.map(|source| source.survey(self.workshop)));
         stream::iter(surveys).buffered(self.workshop.concurrency()).try_for_each(async |_| Ok(())).await
     }
@@ -67,18 +74,21 @@ impl<'a> Sequence<'a> {
         Ok(self.counts(limit).await?.iter().sum::<u64>().min(limit))
     }
 
-    /// The numbers of variants of the first functions. They are all, or enough for `wanted` tasks in the first round.
+    /// Returns the number of variants of each function, in the order of their turns. It stops early once `wanted` functions
+    /// have a variant, because the first round then has enough tasks.
     async fn counts(&self, wanted: u64) -> Result<Vec<u64>, Failure> {
         let mut counts: Vec<u64> = Vec::new();
         loop {
-            let missing = wanted.saturating_sub(counts.iter().filter(|count| **count > 0).count() as u64);
-            let next =
-                self.sources[counts.len()..].iter().take(missing.min(self.workshop.concurrency() as u64) as usize);
-            let found = try_join_all(next.map(|source| source.settings(self.workshop, &self.rules))).await?;
-            if found.is_empty() {
+            let with_variants = counts.iter().filter(|count| **count > 0).count() as u64;
+            let batch_size = wanted.saturating_sub(with_variants).min(self.workshop.concurrency() as u64);
+            let batch = self.sources[counts.len()..].iter().take(batch_size as usize);
+
+            let settings_by_function =
+                try_join_all(batch.map(|source| source.settings(self.workshop, &self.rules))).await?;
+            if settings_by_function.is_empty() {
                 return Ok(counts);
             }
-            counts.extend(found.iter().map(|settings| settings.len() as u64));
+            counts.extend(settings_by_function.iter().map(|settings| settings.len() as u64));
         }
     }
 
@@ -89,62 +99,78 @@ impl<'a> Sequence<'a> {
         mut on_progress: impl FnMut(usize) + Send,
     ) -> Result<Vec<Task<'a>>, Failure> {
         let counts = self.counts(indices.iter().max().map_or(0, |last| last.saturating_add(1))).await?;
-        let mut by_function: BTreeMap<usize, Vec<(usize, usize)>> = BTreeMap::new();
-        for (at, index) in indices.iter().enumerate() {
-            let beyond =
-                || Failure::Usage(format!("there is no task {index}, only {} tasks", counts.iter().sum::<u64>()));
-            let (function, round) = locate(&counts, *index).ok_or_else(beyond)?;
-            by_function.entry(function).or_default().push((at, round as usize));
+
+        let mut by_function: BTreeMap<usize, Vec<WantedTask>> = BTreeMap::new();
+        for (position, index) in indices.iter().enumerate() {
+            let Some((function, round)) = locate(&counts, *index) else {
+                let length: u64 = counts.iter().sum();
+                return Err(Failure::Usage(format!("there is no task {index}, only {length} tasks")));
+            };
+            by_function.entry(function).or_default().push(WantedTask { position, round: round as usize });
         }
+
         let mut jobs = Vec::new();
-        for (function, places) in &by_function {
-            jobs.extend(places.chunks(BATCH).map(|places| self.make(self.sources[*function], places)));
+        for (function, wanted) in &by_function {
+            jobs.extend(wanted.chunks(BATCH).map(|batch| self.make(self.sources[*function], batch)));
         }
-        let (mut jobs, mut tasks) = (stream::iter(jobs).buffer_unordered(self.workshop.concurrency()), Vec::new());
+        let mut jobs = stream::iter(jobs).buffer_unordered(self.workshop.concurrency());
+        let mut tasks = Vec::new();
         while let Some(made) = jobs.try_next().await? {
             tasks.extend(made);
             on_progress(tasks.len());
         }
-        tasks.sort_by_key(|(at, _)| *at);
+
+        tasks.sort_by_key(|(position, _)| *position);
         Ok(tasks.into_iter().map(|(_, task)| task).collect())
     }
 
-    /// Makes the variants that a function gives in some rounds. Each round comes with a number, which its task keeps.
-    async fn make(&self, source: &'a Source, rounds: &[(usize, usize)]) -> Result<Vec<(usize, Task<'a>)>, Failure> {
+    /// Makes some tasks of one function. Returns each with its `position`.
+    async fn make(&self, source: &'a Source, wanted: &[WantedTask]) -> Result<Vec<(usize, Task<'a>)>, Failure> {
         let Self { workshop, form, assembler, .. } = *self;
-        let (Function { shared, switched }, id, seed) = (&*source.function, &source.id, assembler.seed());
+        let Function { shared, switched } = &*source.function;
+        let id = &source.id;
+        let seed = assembler.seed();
+
         let order = in_turns(source.settings(workshop, &self.rules).await?, switched, &mut Random::new(seed, id));
-        let settings: Vec<Setting> = rounds.iter().map(|(_, round)| order[*round]).collect();
+        let settings: Vec<Setting> = wanted.iter().map(|task| order[task.round]).collect();
         let survey = source.survey(workshop).await?.expect("it has settings").unpack()?;
-        let variants =
-            Maker { workshop, id, switched, survey: &survey, size: form.size(), seed }.make(&settings).await?;
+        let maker = Maker { workshop, id, switched, survey: &survey, size: form.size(), seed };
+        let variants = maker.make(&settings).await?;
+
         let mut shared = Sample { id: id.clone(), ..shared.clone() };
         shared.traits.generator = Some(survey.generator);
         shared.provenance.insert("run_seed".into(), json!(seed));
         shared.provenance.insert("python".into(), json!(workshop.runner.environment().sandbox.python));
-        let (wording, mut tasks) = (Wording::new(shared, switched, form), Vec::new());
-        for ((at, _), variant) in rounds.iter().zip(variants) {
-            let samples = variant.map(|variant| wording.samples(&variant, assembler));
-            let samples =
-                samples.and_then(|it| if it.is_empty() { Err("its prompt is too long".into()) } else { Ok(it) });
-            tasks.push((*at, Task { source, samples }));
+        let wording = Wording::new(shared, switched, form);
+
+        let mut tasks = Vec::new();
+        for (WantedTask { position, .. }, variant) in wanted.iter().zip(variants) {
+            let samples = variant.and_then(|variant| {
+                let samples = wording.samples(&variant, assembler);
+                if samples.is_empty() { Err("its prompt is too long".into()) } else { Ok(samples) }
+            });
+            tasks.push((*position, Task { source, samples }));
         }
         Ok(tasks)
     }
 }
 
-/// The function and the round of a task, given the number of variants of each function.
+/// Returns the function and the round of the task at `index`, given the number of variants of each function.
 fn locate(counts: &[u64], mut index: u64) -> Option<(usize, u64)> {
     let mut round = 0;
     loop {
-        // The same functions take turns until one of them has no more variants.
+        // The same functions take turns until `end_round`, in which one of them has no more variants.
         let active = || (0..counts.len()).filter(move |function| counts[*function] > round);
-        let (width, end) = (active().count() as u64, active().map(|function| counts[function]).min()?);
-        if index < width * (end - round) {
-            return Some((active().nth((index % width) as usize)?, round + index / width));
+        let tasks_per_round = active().count() as u64;
+        let end_round = active().map(|function| counts[function]).min()?;
+
+        let tasks_until_end = tasks_per_round * (end_round - round);
+        if index < tasks_until_end {
+            let function = active().nth((index % tasks_per_round) as usize)?;
+            return Some((function, round + index / tasks_per_round));
         }
-        index -= width * (end - round);
-        round = end;
+        index -= tasks_until_end;
+        round = end_round;
     }
 }
 

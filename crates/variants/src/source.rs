@@ -19,7 +19,7 @@ use crate::{
 /// A Python file with one function with switches, and its generator.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct File {
-    /// Messages name it. Its last part without `.py` is the id of the function.
+    /// The path that messages name. Its last part without `.py` is the id of the function.
     pub path: String,
     /// Its content.
     pub text: String,
@@ -28,7 +28,7 @@ pub struct File {
 impl File {
     /// Names the fault with its place in the file.
     fn blame(&self, fault: &Fault) -> Failure {
-        // The code that has run has other line numbers, so only a line that stands once can be found.
+        // The code that ran had other line numbers. So the line is found by its text, if that occurs only once.
         let lines = self.text.lines().zip(1..).filter(|(text, _)| fault.line.as_deref() == Some(text.trim()));
         let line = match Vec::from_iter(lines)[..] {
             [(_, number)] => format!(":{number}"),
@@ -47,7 +47,9 @@ pub(crate) struct Function {
 impl Function {
     /// Reads a file. The error names it and what is wrong with it.
     pub fn read(file: &File) -> Result<Self, Failure> {
-        let (text, refusal) = (python::normalize(&file.text), |problem: String| file.blame(&problem.into()));
+        let text = python::normalize(&file.text);
+        let refusal = |problem: String| file.blame(&problem.into());
+
         if let Err(error) = with_module(&text, |_| ()) {
             let line = error.line.map(|line| format!(":{line}")).unwrap_or_default();
             return Err(Failure::Usage(format!("{}{line}: it is not valid Python: {}", file.path, error.message)));
@@ -55,12 +57,14 @@ impl Function {
         if let Some((line, problem)) = texts::first_computed(&text) {
             return Err(Failure::Usage(format!("{}:{line}: {problem}", file.path)));
         }
+
         let switched = Switched::read(&text).map_err(refusal)?;
         if switched.summary.is_empty() {
             return Err(refusal("it has no text SUMMARY, which says what all variants do".into()));
         }
         let generator = generator_in(&text, &switched.name);
         let generator = generator.ok_or_else(|| refusal("it has no function `generate`".into()))?;
+
         let traits = Traits {
             family: Some(blake3::hash(switched.program.as_bytes()).to_hex()[..16].to_owned()),
             generator: Some(generator),
@@ -83,18 +87,18 @@ pub struct Source {
     pub is_for_validation: bool,
     /// A built-in function is parsed only once it is needed.
     pub(crate) function: LazyLock<Function, Box<dyn FnOnce() -> Function + Send>>,
-    /// The settings of which its datasets have samples.
+    /// The settings of which the input datasets have samples already. They give no further variant.
     pub(crate) taken: HashSet<Setting>,
-    /// A fault in a file ends the command. Any other function is only left out.
+    /// The user's file, if the function is from one. A fault then ends the command. Other faulty functions are left out.
     pub(crate) file: Option<File>,
-    /// `None` if the function is left out.
+    /// The survey is made when it is first needed. It is `None` if the function has a fault and is left out.
     pub(crate) survey: OnceCell<Option<Packed>>,
 }
 
 impl Source {
     pub(crate) fn new(id: String, is_for_validation: bool, read: impl FnOnce() -> Function + Send + 'static) -> Self {
-        let (function, survey) = (LazyLock::new(Box::new(read) as _), OnceCell::new());
-        Self { id, is_for_validation, function, taken: HashSet::new(), file: None, survey }
+        let function = LazyLock::new(Box::new(read) as _);
+        Self { id, is_for_validation, function, taken: HashSet::new(), file: None, survey: OnceCell::new() }
     }
 
     /// Whether it is from a user's file.
@@ -102,36 +106,39 @@ impl Source {
         self.file.is_some()
     }
 
-    /// The first call takes a few seconds. `None` if the function is of no use.
+    /// Returns the survey, or `None` if the function is left out. The first call takes a few seconds.
     pub(crate) async fn survey(&self, workshop: Workshop<'_>) -> Result<Option<&Packed>, Failure> {
-        let survey = async || {
-            let (switched, generator) = (&self.function.switched, self.function.generator());
-            match (Survey::of(workshop, switched, generator).await?, &self.file) {
-                (Ok(survey), _) => Ok(Some(Packed::new(&survey, switched)?)),
-                (Err(fault), Some(file)) => Err(file.blame(&fault)),
-                (Err(fault), None) => {
-                    tracing::warn!(id = self.id, "a function gives no variants: {fault}");
-                    Ok(None)
-                }
-            }
-        };
-        Ok(self.survey.get_or_try_init(survey).await?.as_ref())
+        Ok(self.survey.get_or_try_init(|| self.make_survey(workshop)).await?.as_ref())
     }
 
-    /// The settings with so many rules on that give a variant, without those that are taken.
+    async fn make_survey(&self, workshop: Workshop<'_>) -> Result<Option<Packed>, Failure> {
+        let switched = &self.function.switched;
+        let fault = match Survey::of(workshop, switched, self.function.generator()).await? {
+            Ok(survey) => return Ok(Some(Packed::new(&survey, switched)?)),
+            Err(fault) => fault,
+        };
+
+        if let Some(file) = &self.file {
+            return Err(file.blame(&fault));
+        }
+        tracing::warn!(id = self.id, "a function gives no variants: {fault}");
+        Ok(None)
+    }
+
+    /// Returns the settings that give a variant, are not taken, and have a number of rules on that is in the range.
     pub(crate) async fn settings(
         &self,
         workshop: Workshop<'_>,
         rules: &RangeInclusive<u32>,
     ) -> Result<Vec<Setting>, Failure> {
-        let mut settings = self.survey(workshop).await?.map(|it| it.settings_with(rules)).unwrap_or_default();
+        let mut settings = self.survey(workshop).await?.map(|survey| survey.settings_with(rules)).unwrap_or_default();
         if !self.taken.is_empty() {
             settings.retain(|setting| !self.taken.contains(setting));
         }
         Ok(settings)
     }
 
-    /// Lets it give the variants that its datasets have, too.
+    /// Allows the variants that the input datasets have already.
     pub fn forget_taken(&mut self) {
         self.taken.clear();
     }

@@ -29,7 +29,7 @@ pub enum Split {
     HeldOut,
 }
 
-/// The functions of a split. The samples of all but the first are in the validation split.
+/// Returns the functions of a split. Their samples are marked for validation, unless the split is `Train`.
 pub fn functions(split: Split, size: Size) -> Vec<Source> {
     files(split, size).iter().map(|(name, text)| source(name, text, split, size)).collect()
 }
@@ -49,12 +49,15 @@ fn source(name: &'static str, text: &'static [u8], split: Split, size: Size) -> 
     let source = Source::new(id, split != Split::Train, move || {
         let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
         let Function { mut shared, switched } = Function::read(&file).expect("a test reads all files");
-        (shared.traits.reviewed, shared.traits.level, shared.traits.family) = (size == Size::Normal, 1, Some(family));
+        shared.traits.reviewed = size == Size::Normal;
+        shared.traits.level = 1;
+        shared.traits.family = Some(family);
         shared.meta.insert("license".into(), json!("Apache-2.0"));
         shared.provenance.insert("starter_set".into(), json!(VERSION));
         Function { shared, switched }
     });
-    let stored = SURVEYS.iter().find(|(own, _)| *own == name);
+
+    let stored = SURVEYS.iter().find(|(survey_name, _)| *survey_name == name);
     if let Some(survey) = stored.and_then(|(_, stored)| stored.strip_prefix(first_line(text).as_bytes())) {
         let _ = source.survey.set(Some(Packed(survey.into())));
     }

@@ -1,9 +1,11 @@
-//! Records which settings of a function have the same result on each of some calls. With this table, the examples that
-//! rule out all other settings are chosen without running any of them again.
+//! Records which settings of a function have the same result on each of some calls, the *surveyed calls*.
+//!
+//! A result is stored as one byte, its *class*. With the classes, the examples that rule out all other settings can be
+//! chosen without running any code again.
 
 use std::{
     borrow::Cow,
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeSet, HashSet},
     ops::RangeInclusive,
 };
 
@@ -15,18 +17,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    check::{Calls, Checked, Fault, check},
+    check::{Calls, Checked, Effect, Fault, check},
     lab::{CLASSES, Workshop},
     switches::Switched,
 };
 
-/// Beside the telling calls, the table has so many from the shorter two thirds, and so many longer ones.
+/// Besides the calls on which a switch acts, a survey runs this many of the shortest two thirds of the calls.
 const SHORT_CALLS: usize = 30;
+/// A survey also runs this many of the longest third.
 const LONG_CALLS: usize = 4;
-/// With at most so many settings, a table is cheap. It then has so many times more calls, and prompts repeat them less.
+/// With at most this many settings a survey is cheap, so it runs `MORE_CALLS` times as many calls. Prompts then repeat
+/// each call less often.
 const FEW_SETTINGS: usize = 32;
 const MORE_CALLS: usize = 5;
-/// So many further ordinary calls are kept for tests.
+/// The number of ordinary calls that are not surveyed, but kept for tests.
 const FURTHER_CALLS: usize = 48;
 /// The results of a step must fit into one frame of the sandbox.
 const SETTINGS_PER_STEP: usize = 4_096;
@@ -38,21 +42,41 @@ const CRASH: u8 = 0;
 /// All that the variants of a function are chosen from.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub struct Survey {
-    /// It draws ordinary and wide calls.
+    /// The Python code that draws ordinary and wide calls.
     pub generator: String,
-    /// Those of the table come first among the ordinary ones.
+    /// The surveyed calls come first among the ordinary ones.
     pub calls: Calls,
-    /// The number of calls in the table.
-    pub tabled: usize,
-    /// For each setting, a byte for each of these calls. Equal results have the same byte, and others nearly never.
+    /// The number of surveyed calls.
+    #[serde(rename = "tabled")]
+    pub surveyed: usize,
+    /// For each setting, the class of each surveyed call. Different results nearly never share a class.
     #[serde(skip)]
     classes: Vec<u8>,
 }
 
-/// `count` indices that are spread evenly over a range.
+/// Picks up to `count` of the indices, at even distances.
 fn spread(indices: &[usize], count: usize) -> impl Iterator<Item = usize> {
     let count = count.min(indices.len());
     (0..count).map(move |at| indices[at * indices.len() / count])
+}
+
+/// Returns the calls that a survey keeps, and how many of them it runs. The calls that it runs come first.
+fn choose_calls(drawn: &Calls, effects: Vec<Effect>, settings: usize) -> (Calls, usize) {
+    let ordinary = Vec::from_iter(0..drawn.ordinary);
+    let (short, long) = ordinary.split_at(2 * ordinary.len() / 3);
+    let factor = if settings <= FEW_SETTINGS { MORE_CALLS } else { 1 };
+    let mut chosen: BTreeSet<usize> = effects.into_iter().flat_map(|effect| effect.telling).collect();
+    chosen.extend(spread(short, factor * SHORT_CALLS).chain(spread(long, factor * LONG_CALLS)));
+    let surveyed = chosen.len();
+
+    let others = Vec::from_iter(ordinary.iter().copied().filter(|index| !chosen.contains(index)));
+    let mut kept = Vec::from_iter(chosen);
+    kept.extend(spread(&others, FURTHER_CALLS));
+    let kept_ordinary = kept.len();
+
+    let wide = drawn.ordinary..drawn.all.len();
+    let all = kept.into_iter().chain(wide).map(|index| drawn.all[index].clone()).collect();
+    (Calls { all, ordinary: kept_ordinary }, surveyed)
 }
 
 impl Survey {
@@ -66,68 +90,74 @@ impl Survey {
             Ok(checked) => checked,
             Err(fault) => return Ok(Err(fault)),
         };
-        let ordinary = Vec::from_iter(0..drawn.ordinary);
-        let (short, long) = ordinary.split_at(2 * ordinary.len() / 3);
-        let mut chosen: BTreeSet<usize> = effects.into_iter().flat_map(|it| it.telling).collect();
         let settings = 1_usize << switched.switches.len();
-        let times = if settings <= FEW_SETTINGS { MORE_CALLS } else { 1 };
-        chosen.extend(spread(short, times * SHORT_CALLS).chain(spread(long, times * LONG_CALLS)));
-        let others = Vec::from_iter(ordinary.iter().copied().filter(|at| !chosen.contains(at)));
-        let (tabled, mut kept) = (chosen.len(), Vec::from_iter(chosen));
-        kept.extend(spread(&others, FURTHER_CALLS));
-        let (ordinary, wide) = (kept.len(), drawn.ordinary..drawn.all.len());
-        let calls = Calls { all: kept.into_iter().chain(wide).map(|at| drawn.all[at].clone()).collect(), ordinary };
+        let (calls, surveyed) = choose_calls(&drawn, effects, settings);
 
+        // A step runs one call with `per_step` consecutive settings.
         let per_step = settings.min(SETTINGS_PER_STEP);
-        let starts = |call| (0..settings).step_by(per_step).map(move |first| (call, first));
-        let steps: Vec<(usize, usize)> = (0..tabled).flat_map(starts).collect();
+        let steps_of_call = |call| (0..settings).step_by(per_step).map(move |first_setting| (call, first_setting));
+        let steps: Vec<(usize, usize)> = (0..surveyed).flat_map(steps_of_call).collect();
         let mut jobs = Vec::new();
-        for own in steps.chunks(STEPS_PER_JOB) {
-            let needed = calls.at(BTreeSet::from_iter(own.iter().map(|(call, _)| *call)));
-            let inputs = own.iter().map(|(call, first)| json!([call, first, first + per_step])).collect();
+        for job_steps in steps.chunks(STEPS_PER_JOB) {
+            let needed = calls.at(BTreeSet::from_iter(job_steps.iter().map(|(call, _)| *call)));
+            let inputs = job_steps.iter().map(|(call, first)| json!([call, first, first + per_step])).collect();
             jobs.push(workshop.run::<String>(&CLASSES, switched, needed, inputs));
         }
-        let mut classes = vec![CRASH; settings * tabled];
-        for ((call, first), found) in steps.iter().zip(try_join_all(jobs).await?.into_iter().flatten()) {
-            let found = match found {
-                Ok(found) => found,
+        let outputs = try_join_all(jobs).await?.into_iter().flatten();
+
+        // The output of a step has two hexadecimal digits for each of its settings.
+        let mut classes = vec![CRASH; settings * surveyed];
+        for ((call, first_setting), output) in steps.iter().zip(outputs) {
+            let output = match output {
+                Ok(output) => output,
                 Err(cause) => return Ok(Err(format!("its settings cannot be compared: {cause}").into())),
             };
-            for at in 0..per_step {
-                let class = found.get(2 * at..2 * at + 2).and_then(|digits| u8::from_str_radix(digits, 16).ok());
-                classes[(first + at) * tabled + call] = class.unwrap_or(CRASH);
+            for offset in 0..per_step {
+                let digits = output.get(2 * offset..2 * offset + 2);
+                let class = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
+                classes[(first_setting + offset) * surveyed + call] = class.unwrap_or(CRASH);
             }
         }
-        Ok(Ok(Self { generator, calls, tabled, classes }))
+        Ok(Ok(Self { generator, calls, surveyed, classes }))
     }
 
     /// The number of settings.
     pub fn settings(&self) -> Setting {
-        (self.classes.len() / self.tabled) as Setting
+        (self.classes.len() / self.surveyed) as Setting
     }
 
-    /// The classes of a setting's results, one for each call of the table.
+    /// The classes of a setting's results, one for each surveyed call.
     pub fn results(&self, setting: Setting) -> &[u8] {
-        &self.classes[setting as usize * self.tabled..][..self.tabled]
+        &self.classes[setting as usize * self.surveyed..][..self.surveyed]
     }
 
-    /// The settings that give a variant. They never crash, and no lower one has the same results. So each of their rules acts.
+    /// Returns the settings that give a variant: they never crash, and no lower setting has the same results. So each rule
+    /// that is on in such a setting changes some result.
     pub fn distinct_settings(&self) -> Vec<Setting> {
-        let mut first = HashMap::new();
-        let is_distinct = |setting: &Setting| {
-            let results = self.results(*setting);
-            !results.contains(&CRASH) && *first.entry(results).or_insert(*setting) == *setting
-        };
-        (0..self.settings()).filter(is_distinct).collect()
+        let mut seen_results = HashSet::new();
+        let mut distinct = Vec::new();
+        for setting in 0..self.settings() {
+            let results = self.results(setting);
+            if results.contains(&CRASH) {
+                continue;
+            }
+            let is_new = seen_results.insert(results);
+            if is_new {
+                distinct.push(setting);
+            }
+        }
+        distinct
     }
 }
 
-/// A survey in about 13 KB. The first line has a letter for each setting, and the rest is compressed.
+/// A survey in about 13 KB. The first line has a letter for each setting. The rest is compressed, and holds a line with
+/// the survey as JSON, and then the classes.
 #[derive(Clone, Debug)]
 pub struct Packed(pub Cow<'static, [u8]>);
 
-/// The letter of a setting without a variant, and of one without a rule. Each rule that is on gives the next letter.
+/// The letter of a setting that gives no variant.
 const NO_VARIANT: u8 = b'-';
+/// The letter of a variant with no rule on. `b` stands for one rule, `c` for two, and so on.
 const NO_RULE: u8 = b'a';
 
 impl Packed {
@@ -136,34 +166,47 @@ impl Packed {
         for setting in survey.distinct_settings() {
             letters[setting as usize] = NO_RULE + switched.rules_on(setting) as u8;
         }
-        // Neighbouring settings mostly have the same result on a call, so this order compresses best.
+
+        // The classes are stored call by call. That compresses best, because neighbouring settings mostly agree on a call.
         let mut rest = serde_json::to_vec(survey)?;
         rest.push(b'\n');
-        for call in 0..survey.tabled {
-            rest.extend(survey.classes.iter().skip(call).step_by(survey.tabled));
+        for call in 0..survey.surveyed {
+            rest.extend(survey.classes.iter().skip(call).step_by(survey.surveyed));
         }
         let rest = zstd::encode_all(&rest[..], COMPRESSION_LEVEL)?;
         Ok(Self([letters, rest].join(&b'\n').into()))
     }
 
+    /// Part 0 is the line of letters, and part 1 is the compressed rest.
     fn part(&self, number: usize) -> &[u8] {
         self.0.splitn(2, |byte| *byte == b'\n').nth(number).unwrap_or_default()
     }
 
-    /// Those of [`Survey::distinct_settings`] that have so many rules on.
+    /// Returns those of [`Survey::distinct_settings`] whose number of rules that are on is in the range.
     pub fn settings_with(&self, rules: &RangeInclusive<u32>) -> Vec<Setting> {
-        let is_wanted = |letter: u8| letter.checked_sub(NO_RULE).is_some_and(|on| rules.contains(&on.into()));
-        (0..).zip(self.part(0)).filter(|(_, letter)| is_wanted(**letter)).map(|(setting, _)| setting).collect()
+        let mut settings = Vec::new();
+        for (setting, letter) in (0..).zip(self.part(0)) {
+            let Some(rules_on) = letter.checked_sub(NO_RULE) else { continue };
+            if rules.contains(&rules_on.into()) {
+                settings.push(setting);
+            }
+        }
+        settings
     }
 
     pub fn unpack(&self) -> anyhow::Result<Survey> {
         let rest = zstd::decode_all(self.part(1))?;
         let end = rest.iter().position(|byte| *byte == b'\n').context("a survey has no table")?;
-        let (mut survey, by_call): (Survey, _) = (serde_json::from_slice(&rest[..end])?, &rest[end + 1..]);
-        let settings = by_call.len() / survey.tabled;
+        let mut survey: Survey = serde_json::from_slice(&rest[..end])?;
+
+        // The classes are stored call by call, and a survey holds them setting by setting.
+        let by_call = &rest[end + 1..];
+        let settings = by_call.len() / survey.surveyed;
         survey.classes = vec![CRASH; by_call.len()];
-        for (at, class) in by_call.iter().enumerate() {
-            survey.classes[at % settings * survey.tabled + at / settings] = *class;
+        for (index, class) in by_call.iter().enumerate() {
+            let call = index / settings;
+            let setting = index % settings;
+            survey.classes[setting * survey.surveyed + call] = *class;
         }
         Ok(survey)
     }

@@ -1,4 +1,7 @@
 //! Reads and writes a function with switches: names in capitals that are `True` or `False`, each with a sentence.
+//!
+//! A switch is a *rule* if it adds a behaviour when it is on. It is a *choice* if it picks one of two behaviours.
+//! In the Python source, the dicts `RULES` and `CHOICES` hold the sentences, and `SUMMARY` says what all variants do.
 
 use python::{
     answer::{functions_in, value_in},
@@ -23,6 +26,17 @@ pub struct Switch {
     pub off: Option<String>,
 }
 
+impl Switch {
+    pub(crate) fn is_choice(&self) -> bool {
+        self.off.is_some()
+    }
+}
+
+/// Whether the switch with the index `bit` is on in a setting.
+pub(crate) fn has_bit(setting: u32, bit: usize) -> bool {
+    (setting >> bit) & 1 == 1
+}
+
 /// A function with switches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Switched {
@@ -38,16 +52,18 @@ pub struct Switched {
     pub fixed: Vec<(String, bool)>,
 }
 
-/// The entries of the dict `table` in a text.
-fn entries(text: &str, table: &str) -> Vec<(String, Literal)> {
-    let Some(Literal::Dict(pairs)) = value_in(text, table) else { return Vec::new() };
+/// Returns the entries with string keys of the dict that a text assigns to `dict_name`.
+fn entries(text: &str, dict_name: &str) -> Vec<(String, Literal)> {
+    let Some(Literal::Dict(pairs)) = value_in(text, dict_name) else { return Vec::new() };
     let named = |(key, value)| if let Literal::Str(name) = key { Some((name, value)) } else { None };
     pairs.into_iter().filter_map(named).collect()
 }
 
+/// Returns a string literal with its white space collapsed, unless it is empty or too long.
 fn words(value: &Literal) -> Option<String> {
     let Literal::Str(text) = value else { return None };
-    Some(text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|it| (1..=MAX_TEXT_CHARS).contains(&it.len()))
+    let collapsed = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    (1..=MAX_TEXT_CHARS).contains(&collapsed.len()).then_some(collapsed)
 }
 
 /// The rules and the choices in a text.
@@ -60,7 +76,7 @@ fn switches_in(text: &str) -> Result<Vec<Switch>, String> {
         let both = words(&value).unwrap_or_default();
         let (on, off) = both
             .strip_prefix("On:")
-            .and_then(|it| it.split_once("Off:"))
+            .and_then(|rest| rest.split_once("Off:"))
             .ok_or_else(|| format!("the choice {name} needs a text in the form \"On: ... Off: ...\""))?;
         Ok(Switch { name, on: on.trim().into(), off: Some(off.trim().into()) })
     };
@@ -77,7 +93,7 @@ impl Switched {
         let mut switched = Self { switches, ..Self::default() };
         switched.summary = value_in(text, "SUMMARY").as_ref().and_then(words).unwrap_or_default();
         switched.fixed =
-            entries(text, "FIXED").into_iter().map(|(name, it)| (name, it == Literal::Bool(true))).collect();
+            entries(text, "FIXED").into_iter().map(|(name, value)| (name, value == Literal::Bool(true))).collect();
         switched.with_function_of(text)
     }
 
@@ -92,14 +108,20 @@ impl Switched {
         if self.switches.len() > MAX_SWITCHES {
             return Err(format!("it has {} switches, and at most {MAX_SWITCHES} are allowed", self.switches.len()));
         }
-        let names: Vec<&str> =
-            self.switches.iter().map(|it| &*it.name).chain(self.fixed.iter().map(|it| &*it.0)).collect();
+
+        let names: Vec<&str> = self.names().collect();
+
+        // The function is the one that uses the most switches, and then the one with the most helpers.
         let mut functions = functions_in(text);
-        functions.retain(|it| it.name != "generate" && !it.name.starts_with("test_") && !it.parameters.is_empty());
-        let used = |program: &str| names.iter().filter(|name| program.contains(**name)).count();
-        let function = functions.into_iter().max_by_key(|it| (used(&it.program), it.helpers.len()));
+        functions.retain(|function| {
+            function.name != "generate" && !function.name.starts_with("test_") && !function.parameters.is_empty()
+        });
+        let switches_used = |program: &str| names.iter().filter(|name| program.contains(**name)).count();
+        let function =
+            functions.into_iter().max_by_key(|function| (switches_used(&function.program), function.helpers.len()));
         let function = function.ok_or("it has no valid Python function with parameters")?;
-        // An answer may give its switches values, to show the function at work.
+
+        // An answer may give its switches values, to show the function at work. Such lines are removed.
         let sets_switch = |line: &&str| line.split_once('=').is_some_and(|(left, _)| names.contains(&left.trim_end()));
         let program: String = function.program.split_inclusive('\n').filter(|line| !sets_switch(line)).collect();
         match with_module(&program, |module| misuse(&Nodes::of_module(module), &names)) {
@@ -109,28 +131,51 @@ impl Switched {
         }
     }
 
-    /// Takes the new sentences and the fixed switches of a reviewer's answer. A switch that is fixed joins the summary.
+    /// Takes the new sentences and the fixed switches of a reviewer's answer.
     pub fn amend(&mut self, answer: &str) {
-        self.summary = value_in(answer, "SUMMARY").as_ref().and_then(words).unwrap_or_else(|| self.summary.clone());
-        for new in switches_in(answer).unwrap_or_default() {
-            let old = self.switches.iter_mut().find(|it| it.name == new.name && it.off.is_some() == new.off.is_some());
-            old.into_iter().for_each(|old| *old = new.clone());
+        if let Some(summary) = value_in(answer, "SUMMARY").as_ref().and_then(words) {
+            self.summary = summary;
         }
+
+        for new in switches_in(answer).unwrap_or_default() {
+            let old = self.switches.iter_mut().find(|old| old.name == new.name && old.is_choice() == new.is_choice());
+            if let Some(old) = old {
+                *old = new;
+            }
+        }
+
         for (name, value) in entries(answer, "FIXED") {
-            let (Some(at), Literal::Bool(is_on)) = (self.switches.iter().position(|it| it.name == name), value) else {
-                continue;
-            };
-            if self.switches[at].off.is_some() || self.rule_count() > 1 {
-                let Switch { on, off, .. } = self.switches.remove(at);
-                self.summary.extend(if is_on { Some(on) } else { off }.map(|it| format!(" {}", capitalised(&it))));
-                self.fixed.push((name, is_on));
+            if let Literal::Bool(is_on) = value {
+                self.fix_switch(name, is_on);
             }
         }
     }
 
-    /// So many of the switches are rules.
+    /// Gives a switch the same value in all variants, and moves its sentence to the summary. The last rule stays a switch.
+    fn fix_switch(&mut self, name: String, is_on: bool) {
+        let Some(index) = self.switches.iter().position(|switch| switch.name == name) else { return };
+        let is_last_rule = !self.switches[index].is_choice() && self.rule_count() <= 1;
+        if is_last_rule {
+            return;
+        }
+
+        let Switch { on, off, .. } = self.switches.remove(index);
+        let true_sentence = if is_on { Some(on) } else { off };
+        if let Some(sentence) = true_sentence {
+            self.summary += &format!(" {}", capitalised(&sentence));
+        }
+        self.fixed.push((name, is_on));
+    }
+
+    /// The names of the switches, and then those of the fixed switches.
+    fn names(&self) -> impl Iterator<Item = &str> {
+        let fixed = self.fixed.iter().map(|(name, _)| name.as_str());
+        self.switches.iter().map(|switch| switch.name.as_str()).chain(fixed)
+    }
+
+    /// The number of switches that are rules.
     pub fn rule_count(&self) -> usize {
-        self.switches.iter().filter(|it| it.off.is_none()).count()
+        self.switches.iter().filter(|switch| !switch.is_choice()).count()
     }
 
     /// The number of rules that are on in a setting.
@@ -140,17 +185,18 @@ impl Switched {
 
     /// The sentences and the code, as one Python source.
     pub fn source(&self) -> String {
-        let table = |is_choice: bool| -> String {
-            let text = |it: &Switch| it.off.as_ref().map_or(it.on.clone(), |off| format!("On: {} Off: {off}", it.on));
-            let own = self.switches.iter().filter(|it| it.off.is_some() == is_choice);
-            own.map(|it| format!("    {}: {},\n", quote(&it.name), quote(&text(it)))).collect()
-        };
-        let mut source = format!(
-            "SUMMARY = {}\nRULES = {{\n{}}}\nCHOICES = {{\n{}}}\n",
-            quote(&self.summary),
-            table(false),
-            table(true)
-        );
+        let mut rules = String::new();
+        let mut choices = String::new();
+        for Switch { name, on, off } in &self.switches {
+            let entry = |text: &str| format!("    {}: {},\n", quote(name), quote(text));
+            match off {
+                None => rules += &entry(on),
+                Some(off) => choices += &entry(&format!("On: {on} Off: {off}")),
+            }
+        }
+
+        let summary = quote(&self.summary);
+        let mut source = format!("SUMMARY = {summary}\nRULES = {{\n{rules}}}\nCHOICES = {{\n{choices}}}\n");
         if !self.fixed.is_empty() {
             let pairs = self.fixed.iter().map(|(name, is_on)| (Literal::Str(name.clone()), Literal::Bool(*is_on)));
             source += &format!("FIXED = {}\n", Literal::Dict(pairs.collect()).source());
@@ -160,8 +206,8 @@ impl Switched {
 
     /// A program that runs alone, with all switches on.
     pub fn with_all_on(&self) -> String {
-        let names = self.switches.iter().map(|it| &it.name).chain(self.fixed.iter().map(|it| &it.0));
-        names.map(|name| format!("{name} = True\n")).chain([self.program.clone()]).collect()
+        let assignments: String = self.names().map(|name| format!("{name} = True\n")).collect();
+        assignments + &self.program
     }
 }
 
@@ -181,39 +227,54 @@ pub fn capitalised(text: &str) -> String {
     characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect()
 }
 
-/// Says why deleting dead code could not remove the switches.
+/// Checks that each switch has its own name, is used, and is used only as a condition. Only then does deleting dead
+/// code remove the switches from a variant. Returns the first problem.
 fn misuse(nodes: &Nodes, names: &[&str]) -> Option<String> {
-    let mut tests: Vec<&Expr> = Vec::new();
+    let conditions = conditions_in(nodes);
+
+    for (index, name) in names.iter().enumerate() {
+        if names[..index].contains(name) {
+            return Some(format!("two switches have the name {name}"));
+        }
+
+        let uses_in =
+            |expressions: &[&Expr]| expressions.iter().filter(|expression| variable(expression) == Some(name)).count();
+        let uses = uses_in(&nodes.expressions);
+        if uses == 0 {
+            return Some(format!("the function does not use the switch {name}"));
+        }
+        if uses > uses_in(&conditions) {
+            return Some(format!("the switch {name} is used as a value, and not only as a test"));
+        }
+    }
+    None
+}
+
+/// Returns the expressions that are tested for truth.
+fn conditions_in<'a>(nodes: &'a Nodes) -> Vec<&'a Expr> {
+    let mut conditions: Vec<&Expr> = Vec::new();
     for statement in nodes.statements.iter().copied() {
         match statement {
-            Stmt::If(it) => {
-                tests.extend(it.elif_else_clauses.iter().filter_map(|it| it.test.as_ref()).chain([&*it.test]))
+            Stmt::If(branch) => {
+                conditions.extend(branch.elif_else_clauses.iter().filter_map(|clause| clause.test.as_ref()));
+                conditions.push(&branch.test);
             }
-            Stmt::While(it) => tests.push(&it.test),
+            Stmt::While(while_loop) => conditions.push(&while_loop.test),
             _ => {}
         }
     }
+
     for expression in nodes.expressions.iter().copied() {
         match expression {
-            Expr::If(it) => tests.push(&it.test),
-            Expr::BoolOp(it) => tests.extend(&it.values),
-            Expr::UnaryOp(it) if it.op == UnaryOp::Not => tests.push(&it.operand),
-            Expr::ListComp(it) => tests.extend(it.generators.iter().flat_map(|it| &it.ifs)),
-            Expr::Generator(it) => tests.extend(it.generators.iter().flat_map(|it| &it.ifs)),
+            Expr::If(conditional) => conditions.push(&conditional.test),
+            Expr::BoolOp(operation) => conditions.extend(&operation.values),
+            Expr::UnaryOp(operation) if operation.op == UnaryOp::Not => conditions.push(&operation.operand),
+            Expr::ListComp(list) => conditions.extend(list.generators.iter().flat_map(|clause| &clause.ifs)),
+            Expr::Generator(generator) => conditions.extend(generator.generators.iter().flat_map(|clause| &clause.ifs)),
             _ => {}
         }
     }
-    names.iter().enumerate().find_map(|(at, name)| {
-        let count = |all: &[&Expr]| all.iter().filter(|it| variable(it) == Some(name)).count();
-        match count(&nodes.expressions) {
-            _ if names[..at].contains(name) => Some(format!("two switches have the name {name}")),
-            0 => Some(format!("the function does not use the switch {name}")),
-            uses if uses > count(&tests) => {
-                Some(format!("the switch {name} is used as a value, and not only as a test"))
-            }
-            _ => None,
-        }
-    })
+    conditions
 }
 
 #[cfg(test)]

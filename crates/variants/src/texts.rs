@@ -4,36 +4,38 @@ use python::{literals::Literal, with_module};
 use ruff_python_ast::{Expr, Stmt};
 
 const TEXTS: [&str; 2] = ["SUMMARY", "INPUTS"];
-const TABLES: [&str; 3] = ["RULES", "CHOICES", "FIXED"];
+const DICTS: [&str; 3] = ["RULES", "CHOICES", "FIXED"];
 
 /// The line of the first text that is computed or changed, and a message about it.
 pub(crate) fn first_computed(source: &str) -> Option<(usize, String)> {
-    let found = with_module(source, |module| module.statements.iter().find_map(|it| computed(it.node)));
+    let found = with_module(source, |module| module.statements.iter().find_map(|statement| computed(statement.node)));
     let (offset, name) = found.ok()??;
     let form = if TEXTS.contains(&name.as_str()) { "a string in quotes" } else { "a dict in braces" };
     let line = 1 + source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
     Some((line, format!("{name} must be one literal: {form}, without f-strings, names, calls or later changes")))
 }
 
-/// The offset and the name of a text that this statement does not simply assign.
+/// If the statement sets or changes one of `TEXTS` or `DICTS` other than by a literal, returns its offset and name.
 fn computed(statement: &Stmt) -> Option<(usize, String)> {
     let (mut target, value) = match statement {
-        Stmt::Assign(it) => (it.targets.first()?, Some(&*it.value)),
-        Stmt::AnnAssign(it) => (&*it.target, Some(it.value.as_deref()?)),
-        Stmt::AugAssign(it) => (&*it.target, None),
-        Stmt::Expr(it) => (&*it.value.as_call_expr()?.func.as_attribute_expr()?.value, None),
+        Stmt::Assign(assignment) => (assignment.targets.first()?, Some(&*assignment.value)),
+        Stmt::AnnAssign(assignment) => (&*assignment.target, Some(assignment.value.as_deref()?)),
+        Stmt::AugAssign(assignment) => (&*assignment.target, None),
+        // A call of a method, such as `RULES.update(...)`.
+        Stmt::Expr(expression) => (&*expression.value.as_call_expr()?.func.as_attribute_expr()?.value, None),
         _ => return None,
     };
-    let literal = value.filter(|_| target.is_name_expr()).and_then(Literal::of);
+    let literal = if target.is_name_expr() { value.and_then(Literal::of) } else { None };
+
     if let Expr::Subscript(entry) = target {
         target = &entry.value;
     }
     let variable = target.as_name_expr()?;
     let name = variable.id.as_str();
     let is_wrong = match literal {
-        Some(Literal::Str(_)) => TABLES.contains(&name),
+        Some(Literal::Str(_)) => DICTS.contains(&name),
         Some(Literal::Dict(_)) => TEXTS.contains(&name),
-        _ => TEXTS.contains(&name) || TABLES.contains(&name),
+        _ => TEXTS.contains(&name) || DICTS.contains(&name),
     };
     is_wrong.then(|| (variable.range.start().to_usize(), name.to_owned()))
 }

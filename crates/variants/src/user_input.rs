@@ -8,7 +8,7 @@ use std::{
 
 use dataset::input::Dataset;
 use inputs::wide;
-use records::Sample;
+use records::{Sample, variants::Setting};
 use runtime::{error::Failure, output_folder::is_written_by_us, print_note};
 
 use crate::{
@@ -47,91 +47,132 @@ impl Inputs {
         Ok(inputs)
     }
 
-    /// The functions of the files, and then those of the datasets in the order of their first samples. Each comes once.
+    /// Returns each function once: first those of the files, then those of the datasets in the order of their samples.
     ///
     /// # Errors
     /// A file has a fault, a dataset cannot be read, or there is no function.
     pub fn sources(&self) -> Result<Vec<Source>, Failure> {
-        let mut found = Found::default();
+        let mut distinct = DistinctSources::default();
         for file in &self.files {
-            let id = Path::new(&file.path).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-            let function = Function::read(file)?;
-            let code = function.switched.source();
-            if !wide::is_wide(function.generator()) {
-                tracing::warn!("{} has no `generate_wide`, so its wide tests are stretched from `generate`", file.path);
-            }
-            found.place_of(&code, || Ok(Source { file: Some(file.clone()), ..Source::new(id, false, || function) }))?;
+            distinct.add_file(file)?;
         }
-        let mut others = 0;
+
+        let mut unused_samples = 0;
         for sample in self.datasets.iter().flat_map(Dataset::samples) {
             let (sample, is_for_validation) = sample?;
-            let invalid = |problem: String| Failure::Usage(format!("{}: {problem}", sample.id));
-            let (Some(code), Some(_)) = (&sample.traits.switched_code, &sample.traits.generator) else {
-                others += 1;
-                continue;
-            };
-            let Source { function, taken, .. } = found.place_of(code, || {
-                let switched = Switched::read(&python::normalize(code))
-                    .map_err(|problem| invalid(format!("`switched_code`: {problem}")))?;
-                let (id, Sample { traits, meta, provenance, .. }) = (sample.function_id().to_owned(), sample.clone());
-                let shared = Sample { traits, meta, provenance, ..Sample::default() };
-                Ok(Source::new(id, is_for_validation, || Function { shared, switched }))
-            })?;
-            let values = sample.traits.switches.as_ref().ok_or_else(|| invalid("`switches` is empty".into()))?;
-            let switched = &function.switched;
-            let mut setting = 0;
-            for (bit, switch) in switched.switches.iter().enumerate() {
-                let unclear = || invalid(format!("`switches`: {} is neither true nor false", switch.name));
-                setting |= u32::from(values.get(&switch.name).map_or(Some(false), is_on).ok_or_else(unclear)?) << bit;
+            if let Some(code) = &sample.traits.switched_code
+                && sample.traits.generator.is_some()
+            {
+                distinct.add_variant(&sample, code, is_for_validation)?;
+            } else {
+                unused_samples += 1;
             }
-            taken.insert(setting);
         }
-        if found.sources.is_empty() {
+
+        if distinct.sources.is_empty() {
             let remedy = "`case2code run INPUT --derive --variants N` makes such samples";
             return Err(Failure::Usage(format!("no sample has `switched_code` and `generator`; {remedy}")));
         }
-        if others > 0 {
-            print_note!("{others} samples are no variants, and are not used");
+        if unused_samples > 0 {
+            print_note!("{unused_samples} samples are no variants, and are not used");
         }
-        Ok(found.sources)
+        Ok(distinct.sources)
     }
 }
 
-/// The file itself, or the files directly in a folder that is no output. Their names begin with neither `_` nor a dot.
+/// Returns `path` if it is a Python file, or else the Python files directly in this folder. In a folder, names that
+/// begin with `_` or a dot are skipped. An output folder of this program gives no files.
 fn python_files(path: &Path) -> Vec<PathBuf> {
-    let is_python = |path: &Path| path.extension().is_some_and(|it| it == "py") && !path.is_dir();
+    let is_python = |path: &Path| path.extension().is_some_and(|extension| extension == "py") && !path.is_dir();
     if is_python(path) {
         return vec![path.to_owned()];
     }
+
     let entries = fs::read_dir(path).into_iter().flatten().flatten();
-    let visible = entries.filter(|it| !it.file_name().to_string_lossy().starts_with(['_', '.']));
-    let mut files: Vec<PathBuf> = visible.map(|it| it.path()).filter(|it| is_python(it)).collect();
+    let visible = entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with(['_', '.']));
+    let mut files: Vec<PathBuf> = visible.map(|entry| entry.path()).filter(|file| is_python(file)).collect();
     files.sort();
+
     if is_written_by_us(path) { Vec::new() } else { files }
 }
 
-/// The functions so far.
+/// The different functions that have been read so far.
 #[derive(Default)]
-struct Found {
+struct DistinctSources {
     sources: Vec<Source>,
-    /// By the hash of `switched_code`.
-    places: HashMap<blake3::Hash, usize>,
+    /// The index in `sources` of each function, by the hash of its code.
+    index_by_code: HashMap<blake3::Hash, usize>,
     ids: HashSet<String>,
 }
 
-impl Found {
-    fn place_of(&mut self, code: &str, read: impl FnOnce() -> Result<Source, Failure>) -> Result<&mut Source, Failure> {
-        // Other programs change line ends, and trim cells.
+impl DistinctSources {
+    fn add_file(&mut self, file: &File) -> Result<(), Failure> {
+        let id = Path::new(&file.path).file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        let function = Function::read(file)?;
+        let code = function.switched.source();
+        if !wide::is_wide(function.generator()) {
+            tracing::warn!("{} has no `generate_wide`, so its wide tests are stretched from `generate`", file.path);
+        }
+
+        self.get_or_read(&code, || Ok(Source { file: Some(file.clone()), ..Source::new(id, false, || function) }))?;
+        Ok(())
+    }
+
+    /// Adds the function of a sample, and notes that the sample's setting is taken. `code` is its `switched_code`.
+    fn add_variant(&mut self, sample: &Sample, code: &str, is_for_validation: bool) -> Result<(), Failure> {
+        let source = self.get_or_read(code, || {
+            let switched = Switched::read(&python::normalize(code))
+                .map_err(|problem| invalid(sample, &format!("`switched_code`: {problem}")))?;
+            let id = sample.function_id().to_owned();
+            let Sample { traits, meta, provenance, .. } = sample.clone();
+            let shared = Sample { traits, meta, provenance, ..Sample::default() };
+            Ok(Source::new(id, is_for_validation, || Function { shared, switched }))
+        })?;
+
+        let setting = setting_of(sample, &source.function.switched)?;
+        source.taken.insert(setting);
+        Ok(())
+    }
+
+    /// Returns the function with this code. Calls `read` only if the code is new.
+    fn get_or_read(
+        &mut self,
+        code: &str,
+        read: impl FnOnce() -> Result<Source, Failure>,
+    ) -> Result<&mut Source, Failure> {
+        // The hash ignores line ends and trailing space, because other programs change them when they save a dataset.
         let lines = Vec::from_iter(code.trim().split(['\r', '\n']).map(str::trim_end).filter(|line| !line.is_empty()));
-        let place = *self.places.entry(blake3::hash(lines.join("\n").as_bytes())).or_insert(self.sources.len());
-        if place == self.sources.len() {
+        let hash = blake3::hash(lines.join("\n").as_bytes());
+        let index = *self.index_by_code.entry(hash).or_insert(self.sources.len());
+
+        let is_new = index == self.sources.len();
+        if is_new {
             let mut source = read()?;
             // Two runs or folders may have given one id to different functions.
             if !self.ids.insert(source.id.clone()) {
-                source.id += &format!("@{place}");
+                source.id += &format!("@{index}");
             }
             self.sources.push(source);
         }
-        Ok(&mut self.sources[place])
+        Ok(&mut self.sources[index])
     }
+}
+
+fn invalid(sample: &Sample, problem: &str) -> Failure {
+    Failure::Usage(format!("{}: {problem}", sample.id))
+}
+
+/// Reads the column `switches` of a sample. A switch that the column does not name is off.
+fn setting_of(sample: &Sample, switched: &Switched) -> Result<Setting, Failure> {
+    let values = sample.traits.switches.as_ref().ok_or_else(|| invalid(sample, "`switches` is empty"))?;
+
+    let mut setting = 0;
+    for (bit, switch) in switched.switches.iter().enumerate() {
+        let Some(value) = values.get(&switch.name) else { continue };
+        let Some(is_set) = is_on(value) else {
+            return Err(invalid(sample, &format!("`switches`: {} is neither true nor false", switch.name)));
+        };
+        setting |= u32::from(is_set) << bit;
+    }
+    Ok(setting)
 }

@@ -1,4 +1,4 @@
-//! A few thousand rows of a table, which can be read without the others.
+//! Divides the file of a table into *blocks*: a few thousand rows that can be read without the others.
 
 use std::{
     fs::File,
@@ -14,8 +14,9 @@ use records::Rejection;
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
-/// A multiple of the rows in one of our row groups.
+/// The number of rows in a block of Parquet. It is a multiple of the rows in one of our row groups.
 const PARQUET_ROWS: u64 = 4_000;
+/// A block of JSON Lines ends with the line that reaches this size.
 const MAX_LINE_BYTES: u64 = 4 << 20;
 
 /// The columns of a rejection that its table has as they are shown.
@@ -23,56 +24,62 @@ const STORED_REJECTION_COLUMNS: [&str; 4] = ["id", "stage", "reason", "detail"];
 
 /// What the rows of a file are.
 #[derive(Clone, Copy)]
-pub(crate) enum Kind {
+pub(crate) enum RowKind {
     Samples {
         is_for_validation: bool,
     },
     Rejections,
-    /// They are shown as they are.
+    /// Any other rows, which are shown as they are.
     Plain,
 }
 
-struct Source {
+struct TableFile {
     path: PathBuf,
-    kind: Kind,
-    /// Its columns. Only Parquet has them.
+    kind: RowKind,
+    /// The names of the columns. It is `None` unless the file is Parquet.
     header: Option<Vec<String>>,
 }
 
 pub(crate) struct Block {
-    source: Arc<Source>,
+    file: Arc<TableFile>,
     /// Rows of a Parquet file, or bytes of JSON Lines.
     range: Range<u64>,
     pub rows: usize,
 }
 
 impl Block {
-    /// The blocks of a file of Parquet or JSON Lines. This reads only the footer of the first.
-    pub fn all_in(path: &Path, kind: Kind) -> Result<Vec<Self>, Failure> {
-        let unreadable = |error| unreadable(path, error);
-        let source = |header| Arc::new(Source { path: path.to_owned(), kind, header });
-        if path.extension().is_none_or(|extension| extension != "parquet") {
-            let (source, ranges) = (source(None), line_ranges(path).map_err(unreadable)?);
-            return Ok(ranges
-                .into_iter()
-                .map(|(range, rows)| Self { source: Arc::clone(&source), range, rows })
-                .collect());
-        }
-        let table = tables::open_path(path, &tables::Options::new(&["id"])).map_err(unreadable)?;
-        let (length, source) = (table.length.unwrap_or(0), source(table.header));
+    /// Returns the blocks of a file of Parquet or JSON Lines.
+    pub fn all_in(path: &Path, kind: RowKind) -> Result<Vec<Self>, Failure> {
+        let is_parquet = path.extension().is_some_and(|extension| extension == "parquet");
+        let blocks = if is_parquet { Self::all_in_parquet(path, kind) } else { Self::all_in_lines(path, kind) };
+        blocks.map_err(|error| unreadable(path, error))
+    }
+
+    /// Reads only the footer of the file.
+    fn all_in_parquet(path: &Path, kind: RowKind) -> io::Result<Vec<Self>> {
+        let table = tables::open_path(path, &tables::Options::new(&["id"]))?;
+        let length = table.length.unwrap_or(0);
+        let file = Arc::new(TableFile { path: path.to_owned(), kind, header: table.header });
+
         let block = |start: u64| {
             let end = length.min(start + PARQUET_ROWS);
-            Self { source: Arc::clone(&source), range: start..end, rows: (end - start) as usize }
+            Self { file: Arc::clone(&file), range: start..end, rows: (end - start) as usize }
         };
         Ok((0..length).step_by(PARQUET_ROWS as usize).map(block).collect())
+    }
+
+    fn all_in_lines(path: &Path, kind: RowKind) -> io::Result<Vec<Self>> {
+        let file = Arc::new(TableFile { path: path.to_owned(), kind, header: None });
+        let block = |(range, rows)| Self { file: Arc::clone(&file), range, rows };
+        Ok(line_ranges(path)?.into_iter().map(block).collect())
     }
 
     /// The names of the columns, as far as its first row and its header show them.
     pub fn columns(&self) -> Result<Vec<String>, Failure> {
         let mut names: Vec<String> = self.whole_rows(&[0])?.into_iter().flatten().map(|(name, _)| name).collect();
-        if let Kind::Samples { .. } = self.source.kind {
+        if let RowKind::Samples { .. } = self.file.kind {
             let is_shown = |name: &&String| !["output", "messages"].contains(&name.as_str());
-            names.extend(self.source.header.iter().flatten().filter(is_shown).cloned());
+            names.extend(self.file.header.iter().flatten().filter(is_shown).cloned());
         }
         Ok(names)
     }
@@ -86,17 +93,19 @@ impl Block {
 
     /// All rows, with at least these columns.
     pub fn cells(&self, names: &[&str]) -> Result<impl Iterator<Item = Result<Columns, Failure>>, Failure> {
-        let kind = self.source.kind;
-        let in_header = |name: &&str| *name == SPLIT || self.source.header.iter().flatten().any(|it| it == name);
+        let kind = self.file.kind;
+        let in_header = |name: &&str| *name == SPLIT || self.file.header.iter().flatten().any(|column| column == name);
+        // If the file has all these columns in the form in which they are shown, the others need not be read.
         let are_stored = match kind {
-            Kind::Samples { .. } => names.iter().all(in_header) && self.source.header.is_some(),
-            Kind::Rejections => names.iter().all(|name| STORED_REJECTION_COLUMNS.contains(name)),
-            Kind::Plain => false,
+            RowKind::Samples { .. } => names.iter().all(in_header) && self.file.header.is_some(),
+            RowKind::Rejections => names.iter().all(|name| STORED_REJECTION_COLUMNS.contains(name)),
+            RowKind::Plain => false,
         };
-        // Without any column, there would be no rows.
+
+        // `id` is always read, because without any column there would be no rows.
         let only = are_stored.then(|| [names, &["id"]].concat());
         Ok(self.stored(only.as_deref(), 0..self.rows)?.map(move |row| match kind {
-            Kind::Samples { is_for_validation } if are_stored => {
+            RowKind::Samples { is_for_validation } if are_stored => {
                 let mut row = input::plain_cells(row?);
                 row.insert(SPLIT.into(), input::split_name(is_for_validation).into());
                 Ok(row)
@@ -106,15 +115,18 @@ impl Block {
         }))
     }
 
+    /// Reads the rows at these positions as the file has them, with all columns or `only` some.
     fn stored(
         &self,
         only: Option<&[&str]>,
         positions: Range<usize>,
     ) -> Result<impl Iterator<Item = Result<Columns, Failure>> + use<'_>, Failure> {
-        let path = &self.source.path;
+        let path = &self.file.path;
         let options = tables::Options { reads_all: only.is_none(), ..tables::Options::new(only.unwrap_or_default()) };
+
+        // Returns the rows, and how many of them stand before the first wanted one.
         let open = || {
-            if self.source.header.is_some() {
+            if self.file.header.is_some() {
                 let rows = self.range.start + positions.start as u64..self.range.start + positions.end as u64;
                 return Ok((tables::open_path(path, &tables::Options { rows: Some(rows), ..options })?, 0));
             }
@@ -131,20 +143,20 @@ impl Block {
 
     /// A stored row as pages and conditions see it.
     fn shown(&self, row: Columns) -> Result<Columns, Failure> {
-        let shown = match self.source.kind {
-            Kind::Samples { is_for_validation } => {
+        let shown = match self.file.kind {
+            RowKind::Samples { is_for_validation } => {
                 input::sample_of(row.into()).map(|sample| input::as_row(&sample, is_for_validation))
             }
-            Kind::Rejections => shown_rejection(row, self.source.header.is_some()),
-            Kind::Plain => Ok(row),
+            RowKind::Rejections => shown_rejection(row, self.file.header.is_some()),
+            RowKind::Plain => Ok(row),
         };
-        shown.map_err(|error| Failure::Usage(format!("{}: {error}", self.source.path.display())))
+        shown.map_err(|error| Failure::Usage(format!("{}: {error}", self.file.path.display())))
     }
 }
 
-/// The record of a rejection gives the columns `code`, `function_name` and `meta`.
+/// Converts a stored rejection to the columns that a page shows. `code`, `function_name` and `meta` come from its record.
 fn shown_rejection(mut row: Columns, has_record_as_text: bool) -> anyhow::Result<Columns> {
-    if let Some(text) = row.get("record").and_then(Value::as_str).filter(|_| has_record_as_text) {
+    if has_record_as_text && let Some(text) = row.get("record").and_then(Value::as_str) {
         row["record"] = serde_json::from_str(text)?;
     }
     let rejection: Rejection = serde_json::from_value(row.into())?;
@@ -161,20 +173,29 @@ fn shown_rejection(mut row: Columns, has_record_as_text: bool) -> anyhow::Result
     Ok(row.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
-/// Divides a file at the ends of lines. Each range comes with the number of its lines that are not empty.
+/// Divides a file at the ends of lines. Each range of bytes comes with the number of its lines that are not empty.
 fn line_ranges(path: &Path) -> io::Result<Vec<(Range<u64>, usize)>> {
-    let (mut file, mut line) = (BufReader::with_capacity(1 << 20, File::open(path)?), Vec::new());
-    let (mut ranges, mut start, mut end, mut rows) = (Vec::new(), 0, 0, 0);
+    let mut file = BufReader::with_capacity(1 << 20, File::open(path)?);
+    let mut line = Vec::new();
+    let mut ranges = Vec::new();
+    let mut start = 0;
+    let mut end = 0;
+    let mut rows = 0;
+
     loop {
         line.clear();
         let bytes = file.read_until(b'\n', &mut line)?;
         end += bytes as u64;
         rows += usize::from(!line.trim_ascii().is_empty());
-        if rows > 0 && (bytes == 0 || end - start >= MAX_LINE_BYTES) {
-            ranges.push((start..end, std::mem::take(&mut rows)));
+
+        let is_end_of_file = bytes == 0;
+        let is_full = end - start >= MAX_LINE_BYTES;
+        if rows > 0 && (is_end_of_file || is_full) {
+            ranges.push((start..end, rows));
             start = end;
+            rows = 0;
         }
-        if bytes == 0 {
+        if is_end_of_file {
             return Ok(ranges);
         }
     }

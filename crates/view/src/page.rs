@@ -15,9 +15,9 @@ use crate::{
 };
 
 const PAGE_ROWS: usize = 20;
-/// A run has up to a hundred million rejections. So a search looks at about so many, unless it asks for all.
+/// A run has up to a hundred million rejections. So a search looks at about this many, unless it asks for all.
 const MAX_SEARCHED_REJECTIONS: usize = 500_000;
-/// More of a text is not shown.
+/// A longer text is cut off.
 const MAX_TEXT_BYTES: usize = 100_000;
 /// The columns that are shown as blocks, and whether each is Python code as a whole.
 const TEXTS: [(&str, bool); 4] = [("prompt", false), ("completion", false), ("answer", false), ("code", true)];
@@ -27,7 +27,7 @@ const TEXTS: [(&str, bool); 4] = [("prompt", false), ("completion", false), ("an
 pub(crate) struct Query {
     search: String,
     condition: String,
-    /// From 1.
+    /// The number of the page, counted from 1.
     page: usize,
     searches_all: bool,
 }
@@ -50,16 +50,26 @@ impl Query {
     /// The words of the search in lower case. Those in double quotes count as one.
     fn words(&self) -> Vec<String> {
         let search = self.search.to_lowercase();
-        let parts = search.split('"').enumerate();
-        let words =
-            parts.flat_map(|(at, part)| if at % 2 == 1 { vec![part] } else { part.split_whitespace().collect() });
-        words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
+        let mut words = Vec::new();
+        for (index, part) in search.split('"').enumerate() {
+            let is_quoted = index % 2 == 1;
+            if is_quoted {
+                words.push(part);
+            } else {
+                words.extend(part.split_whitespace());
+            }
+        }
+        words.into_iter().filter(|word| !word.is_empty()).map(str::to_owned).collect()
     }
 
     fn find(&self, table: &str, store: &Store) -> Result<Matches, Failure> {
-        let condition = Some(&self.condition).filter(|text| !text.is_empty() && store.len() > 0);
-        let condition =
-            condition.map(|text| Condition::new(text, &store.columns())).transpose().map_err(Failure::Usage)?;
+        // An empty table has no columns that a condition could name.
+        let condition = if self.condition.is_empty() || store.len() == 0 {
+            None
+        } else {
+            Some(Condition::new(&self.condition, &store.columns()).map_err(Failure::Usage)?)
+        };
+
         let wanted = (self.page - 1) * PAGE_ROWS..self.page * PAGE_ROWS;
         let max_rows = if table == "rejections" && !self.searches_all { MAX_SEARCHED_REJECTIONS } else { usize::MAX };
         store.find(&Filter { words: self.words(), condition: condition.as_ref() }, wanted, max_rows)
@@ -81,6 +91,7 @@ pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query)
         Err(Failure::Usage(message)) => (Matches { rows: Vec::new(), total: 0, searched: 0 }, Some(message)),
         Err(failure) => return Err(failure),
     };
+
     let pages = total.div_ceil(PAGE_ROWS);
     let link_to = |page, searches_all| {
         let link = link(table, &query.search, &query.condition, page);
@@ -88,6 +99,7 @@ pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query)
     };
     let to_page = |page| link_to(page, query.searches_all);
     let tab = |(name, store): &(&str, Store)| json!({"name": name, "rows": store.len(), "link": link(name, "", "", 1)});
+
     let values = json!({
         "name": viewer.name,
         "table": table,
@@ -117,19 +129,10 @@ fn sentences_that_hold(row: &Columns) -> Option<Vec<String>> {
     Some(variants::samples::sentences_that_hold(row.get("switched_code")?.as_str()?, &values))
 }
 
-/// Gives these sentences the kind `on`. A choice has them after a colon, and a rule after a dash.
+/// Splits a piece of a prompt so that each of the `sentences` becomes a piece of its own, with the CSS class `on`.
 fn marked<'a>((kind, mut rest): Piece<'a>, sentences: &[String]) -> Vec<Piece<'a>> {
     let mut pieces = Vec::new();
-    loop {
-        let place = |sentence: &String| {
-            let is_whole = |at: &usize| {
-                let after = &rest[at + sentence.len()..];
-                (rest[..*at].ends_with("- ") || rest[..*at].ends_with(": "))
-                    && (after.starts_with('\n') || after.starts_with(" Or: "))
-            };
-            Some((rest.match_indices(sentence.as_str()).map(|(at, _)| at).find(is_whole)?, sentence.len()))
-        };
-        let Some((start, length)) = sentences.iter().filter(|it| !it.is_empty()).filter_map(place).min() else { break };
+    while let Some((start, length)) = first_listed(rest, sentences) {
         pieces.extend([(kind, &rest[..start]), ("on", &rest[start..start + length])]);
         rest = &rest[start + length..];
     }
@@ -137,27 +140,71 @@ fn marked<'a>((kind, mut rest): Piece<'a>, sentences: &[String]) -> Vec<Piece<'a
     pieces
 }
 
-fn card(viewer: &Viewer, table: &str, row: &Columns) -> Value {
-    let (mut texts, holding) = (Columns::new(), sentences_that_hold(row).unwrap_or_default());
-    for (name, is_code) in TEXTS {
-        if let Some(whole) = row.get(name).and_then(Value::as_str) {
-            let text = whole[..whole.floor_char_boundary(MAX_TEXT_BYTES)].trim_end();
-            let is_code = is_code || name != "prompt" && !text.contains("```") && text.contains("def ");
-            let mut pieces = if is_code { highlight::of_code(text) } else { highlight::of_text(text) };
-            if name == "prompt" {
-                pieces = pieces.into_iter().flat_map(|piece| marked(piece, &holding)).collect();
-            }
-            pieces.extend((whole.len() > MAX_TEXT_BYTES).then_some(("comment", "\n… the rest is not shown")));
-            texts.insert(name.into(), json!(pieces));
-        }
-    }
-    let with_same = |table: &str, column: &str| {
-        let value = row
-            .get(column)
-            .filter(|value| !value.is_null() && *value != "" && viewer.tables.iter().any(|(name, _)| *name == table));
-        value.map(|value| link(table, "", &format!("{column} == {value}"), 1))
+/// Returns the start and the length of the first of the `sentences` that the text lists as a rule or in a choice.
+fn first_listed(text: &str, sentences: &[String]) -> Option<(usize, usize)> {
+    let find = |sentence: &String| {
+        let mut starts = text.match_indices(sentence.as_str()).map(|(start, _)| start);
+        let start = starts.find(|start| is_whole_entry(&text[..*start], &text[start + sentence.len()..]))?;
+        Some((start, sentence.len()))
     };
-    let links = match table {
+    sentences.iter().filter(|sentence| !sentence.is_empty()).filter_map(find).min()
+}
+
+/// Whether the text between `before` and `after` is a whole rule, which follows a dash, or one half of a choice, which
+/// follows a colon.
+fn is_whole_entry(before: &str, after: &str) -> bool {
+    let begins_entry = before.ends_with("- ") || before.ends_with(": ");
+    let ends_entry = after.starts_with('\n') || after.starts_with(" Or: ");
+    begins_entry && ends_entry
+}
+
+/// Returns all that the template needs to show one row.
+fn card(viewer: &Viewer, table: &str, row: &Columns) -> Value {
+    let texts = highlighted_texts(row);
+    let links = related_links(viewer, table, row);
+
+    let is_plain = |name: &&String| !texts.contains_key(*name) && *name != "examples" && *name != "turns";
+    let as_text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    let cells: Vec<_> = row.keys().filter(is_plain).map(|name| (name, as_text(&row[name]))).collect();
+    json!({"row": row, "texts": texts, "links": links, "cells": cells})
+}
+
+/// Splits each of the row's `TEXTS` into pieces for highlighting.
+fn highlighted_texts(row: &Columns) -> Columns {
+    let true_sentences = sentences_that_hold(row).unwrap_or_default();
+
+    let mut texts = Columns::new();
+    for (name, is_always_code) in TEXTS {
+        let Some(whole) = row.get(name).and_then(Value::as_str) else { continue };
+        let text = whole[..whole.floor_char_boundary(MAX_TEXT_BYTES)].trim_end();
+
+        let is_code = is_always_code || (name != "prompt" && is_bare_code(text));
+        let mut pieces = if is_code { highlight::of_code(text) } else { highlight::of_text(text) };
+        if name == "prompt" {
+            pieces = pieces.into_iter().flat_map(|piece| marked(piece, &true_sentences)).collect();
+        }
+        if whole.len() > MAX_TEXT_BYTES {
+            pieces.push(("comment", "\n… the rest is not shown"));
+        }
+        texts.insert(name.into(), json!(pieces));
+    }
+    texts
+}
+
+/// Whether a text looks like Python code without a Markdown fence.
+fn is_bare_code(text: &str) -> bool {
+    !text.contains("```") && text.contains("def ")
+}
+
+/// Returns the label and the address of each link to related rows. A link that would lead nowhere has no address.
+fn related_links(viewer: &Viewer, table: &str, row: &Columns) -> Vec<(&'static str, Option<String>)> {
+    let with_same = |target: &str, column: &str| {
+        let value = row.get(column).filter(|value| !value.is_null() && *value != "")?;
+        let target_exists = viewer.tables.iter().any(|(name, _)| *name == target);
+        target_exists.then(|| link(target, "", &format!("{column} == {value}"), 1))
+    };
+
+    match table {
         "samples" => vec![
             ("twins", with_same(table, "behaviour")),
             ("family", with_same(table, "family")),
@@ -165,9 +212,5 @@ fn card(viewer: &Viewer, table: &str, row: &Columns) -> Value {
         ],
         "rejections" => vec![("same reason", with_same(table, "reason"))],
         _ => vec![("sample", with_same("samples", "id")), ("all its answers", with_same(table, "id"))],
-    };
-    let is_plain = |name: &&String| !texts.contains_key(*name) && *name != "examples" && *name != "turns";
-    let as_text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let cells: Vec<_> = row.keys().filter(is_plain).map(|name| (name, as_text(&row[name]))).collect();
-    json!({"row": row, "texts": texts, "links": links, "cells": cells})
+    }
 }

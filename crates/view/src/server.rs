@@ -32,10 +32,15 @@ pub async fn serve(viewer: Viewer, listener: TcpListener, stop: &CancellationTok
 async fn answer(State(viewer): State<Arc<Viewer>>, request: Request) -> Response {
     // Another site could point its own name to this machine, and then read the pages.
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    let name = host.rsplit_once(':').filter(|(_, port)| !port.ends_with(']')).map_or(host, |(name, _)| name);
+    let name = match host.rsplit_once(':') {
+        // The colons inside an IPv6 address, such as `[::1]`, begin no port.
+        Some((name, port)) if !port.ends_with(']') => name,
+        _ => host,
+    };
     if !["localhost", "127.0.0.1", "[::1]"].contains(&name) {
         return (StatusCode::FORBIDDEN, "open this page as localhost or 127.0.0.1").into_response();
     }
+
     let uri = request.uri().clone();
     let work = tokio::task::spawn_blocking(move || respond(&viewer, uri.path(), uri.query().unwrap_or_default()));
     let response = work.await.map_err(Failure::from).and_then(|response| response);
@@ -45,20 +50,27 @@ async fn answer(State(viewer): State<Arc<Viewer>>, request: Request) -> Response
 
 fn respond(viewer: &Viewer, path: &str, query: &str) -> Result<Response, Failure> {
     let table = viewer.tables.iter().find(|(name, _)| path.strip_prefix('/') == Some(name));
-    Ok(match (path, table, &viewer.report) {
-        (_, Some((name, store)), _) => {
-            let (page, is_valid) = page::render(viewer, name, store, &Query::parse(query))?;
-            (if is_valid { StatusCode::OK } else { StatusCode::BAD_REQUEST }, Html(page)).into_response()
-        }
-        ("/report.html", _, Some(report)) => Html(std::fs::read(report)?).into_response(),
-        ("/", ..) => Redirect::temporary(&viewer.first_page(query)).into_response(),
-        _ => (StatusCode::NOT_FOUND, "there is no such page").into_response(),
-    })
+    if let Some((name, store)) = table {
+        let (page, is_valid) = page::render(viewer, name, store, &Query::parse(query))?;
+        let status = if is_valid { StatusCode::OK } else { StatusCode::BAD_REQUEST };
+        return Ok((status, Html(page)).into_response());
+    }
+
+    if path == "/report.html"
+        && let Some(report) = &viewer.report
+    {
+        return Ok(Html(std::fs::read(report)?).into_response());
+    }
+    if path == "/" {
+        return Ok(Redirect::temporary(&viewer.first_page(query)).into_response());
+    }
+    Ok((StatusCode::NOT_FOUND, "there is no such page").into_response())
 }
 
 impl Viewer {
     fn first_page(&self, query: &str) -> String {
-        let table = self.tables.iter().find(|(_, store)| store.len() > 0).map_or(self.tables[0].0, |(name, _)| name);
+        let first_with_rows = self.tables.iter().find(|(_, store)| store.len() > 0);
+        let (table, _) = first_with_rows.unwrap_or(&self.tables[0]);
         format!("/{table}?{query}").trim_end_matches('?').to_owned()
     }
 

@@ -14,7 +14,7 @@ use runtime::{error::Failure, parallel};
 use serde_json::Value;
 use tempfile::TempPath;
 
-use crate::block::{Block, Kind};
+use crate::block::{Block, RowKind};
 
 /// The rows of a table.
 pub(crate) struct Store {
@@ -22,14 +22,22 @@ pub(crate) struct Store {
     columns: BTreeSet<String>,
     /// The columns that a search looks at.
     searched: &'static [&'static str],
-    /// The last query, and its number of matches in each of the first blocks. So turning a page does not search again.
-    last: Mutex<(String, Vec<usize>)>,
+    /// The last search is remembered, so that turning a page does not search again.
+    last_search: Mutex<RememberedSearch>,
+    /// The temporary file, if the rows were copied. Dropping this deletes it.
     _copy: Option<TempPath>,
+}
+
+#[derive(Clone, Default)]
+struct RememberedSearch {
+    query: String,
+    /// The number of matches in each block that has been searched.
+    counts: Vec<usize>,
 }
 
 /// Which rows are wanted.
 pub(crate) struct Filter<'a> {
-    /// In lower case.
+    /// The words that a row must all contain, in lower case.
     pub words: Vec<String>,
     pub condition: Option<&'a Condition>,
 }
@@ -44,25 +52,28 @@ pub(crate) struct Matches {
 
 impl Store {
     /// The rows of Parquet files and JSON Lines that we have written.
-    pub fn of_files(files: Vec<(PathBuf, Kind)>, searched: &'static [&'static str]) -> Result<Self, Failure> {
-        let (mut files, mut blocks) = (files.into_iter(), Vec::new());
+    pub fn of_files(files: Vec<(PathBuf, RowKind)>, searched: &'static [&'static str]) -> Result<Self, Failure> {
+        let mut files = files.into_iter();
+        let mut blocks = Vec::new();
         parallel::for_each_in_order(
             || files.next(),
             |(path, kind)| Block::all_in(&path, kind),
             |more| more.map(|more| blocks.extend(more)),
         )?;
         let columns = blocks.first().map(Block::columns).transpose()?.into_iter().flatten().collect();
-        Ok(Self { blocks, columns, searched, last: Mutex::default(), _copy: None })
+        Ok(Self { blocks, columns, searched, last_search: Mutex::default(), _copy: None })
     }
 
-    /// Copies any rows.
+    /// Copies rows of any origin to a temporary file, and reads them from there.
     pub fn of_rows(
         rows: impl Iterator<Item = Result<Columns, Failure>>,
         searched: &'static [&'static str],
     ) -> Result<Self, Failure> {
         let no_room = |error| Failure::Unavailable(format!("cannot write a temporary file (TMPDIR): {error}"));
         let (file, path) = tempfile::NamedTempFile::with_prefix("case2code-").map_err(no_room)?.into_parts();
-        let (mut file, mut columns) = (BufWriter::new(file), BTreeSet::new());
+        let mut file = BufWriter::new(file);
+
+        let mut columns = BTreeSet::new();
         for row in rows {
             let row = row?;
             let new: Vec<String> = row.keys().filter(|name| !columns.contains(*name)).cloned().collect();
@@ -70,8 +81,8 @@ impl Store {
             writeln!(file, "{}", Value::Object(row)).map_err(no_room)?;
         }
         file.flush().map_err(no_room)?;
-        let blocks = Block::all_in(&path, Kind::Plain)?;
-        Ok(Self { blocks, columns, searched, last: Mutex::default(), _copy: Some(path) })
+        let blocks = Block::all_in(&path, RowKind::Plain)?;
+        Ok(Self { blocks, columns, searched, last_search: Mutex::default(), _copy: Some(path) })
     }
 
     pub fn len(&self) -> usize {
@@ -87,10 +98,11 @@ impl Store {
         let counts = self.counts(filter, max_rows)?;
         let mut matches = Matches { rows: Vec::new(), total: 0, searched: 0 };
         for (block, count) in self.blocks.iter().zip(counts) {
-            let own = wanted.start.saturating_sub(matches.total)..wanted.end.saturating_sub(matches.total).min(count);
-            if !own.is_empty() {
+            let wanted_here =
+                wanted.start.saturating_sub(matches.total)..wanted.end.saturating_sub(matches.total).min(count);
+            if !wanted_here.is_empty() {
                 let positions = self.find_in(block, filter)?;
-                matches.rows.extend(block.whole_rows(positions.get(own).unwrap_or_default())?);
+                matches.rows.extend(block.whole_rows(positions.get(wanted_here).unwrap_or_default())?);
             }
             matches.total += count;
             matches.searched += block.rows;
@@ -103,19 +115,32 @@ impl Store {
         if filter.is_empty() {
             return Ok(self.blocks.iter().map(|block| block.rows).collect());
         }
-        let last = || self.last.lock();
-        let query = format!("{:?}", (&filter.words, filter.condition.map(|it| &it.text)));
-        let mut counts = Some(last().clone()).filter(|(text, _)| *text == query).map(|it| it.1).unwrap_or_default();
-        let rows_before = self.blocks.iter().scan(0, |rows, block| Some(std::mem::replace(rows, *rows + block.rows)));
-        let mut blocks =
-            self.blocks.iter().take(rows_before.take_while(|rows| *rows < max_rows).count()).skip(counts.len());
+
+        let query = format!("{:?}", (&filter.words, filter.condition.map(|condition| &condition.text)));
+        let last_search = self.last_search.lock().clone();
+        let mut counts = if last_search.query == query { last_search.counts } else { Vec::new() };
+
+        let mut blocks = self.first_blocks(max_rows).iter().skip(counts.len());
         parallel::for_each_in_order(
             || blocks.next(),
             |block| self.find_in(block, filter),
             |positions| positions.map(|positions| counts.push(positions.len())),
         )?;
-        *last() = (query, counts.clone());
+
+        *self.last_search.lock() = RememberedSearch { query, counts: counts.clone() };
         Ok(counts)
+    }
+
+    /// Returns the blocks that begin within the first `max_rows` rows.
+    fn first_blocks(&self, max_rows: usize) -> &[Block] {
+        let mut rows_before = 0;
+        for (index, block) in self.blocks.iter().enumerate() {
+            if rows_before >= max_rows {
+                return &self.blocks[..index];
+            }
+            rows_before += block.rows;
+        }
+        &self.blocks
     }
 
     /// The positions of the matches in a block.
@@ -127,7 +152,9 @@ impl Store {
         let searched = if words.is_empty() { &[] } else { self.searched };
         let mut names: Vec<&str> = searched.iter().copied().filter(|name| self.columns.contains(*name)).collect();
         names.extend(filter.condition.iter().flat_map(|condition| &condition.columns).map(String::as_str));
-        let (mut found, mut text) = (Vec::new(), String::new());
+
+        let mut found = Vec::new();
+        let mut text = String::new();
         for (position, row) in block.cells(&names)?.enumerate() {
             let row = row?;
             text.clear();
@@ -135,9 +162,12 @@ impl Store {
             if !words.iter().all(|word| word.find(text.as_bytes()).is_some()) {
                 continue;
             }
-            let verdict =
-                filter.condition.map(|condition| condition.check(&row)).transpose().map_err(Failure::Usage)?;
-            found.extend(verdict.is_none_or(|verdict| verdict == ConditionResult::Met).then_some(position));
+            if let Some(condition) = filter.condition
+                && condition.check(&row).map_err(Failure::Usage)? != ConditionResult::Met
+            {
+                continue;
+            }
+            found.push(position);
         }
         Ok(found)
     }
@@ -149,9 +179,10 @@ impl Filter<'_> {
     }
 }
 
+/// Appends all strings in a value in lower case. A tab ends each, so that a phrase does not match across two of them.
 fn add_text(value: &Value, text: &mut String) {
     match value {
-        Value::String(own) => text.extend([own.to_lowercase().replace('\n', " ").as_str(), "\t"]),
+        Value::String(string) => text.extend([string.to_lowercase().replace('\n', " ").as_str(), "\t"]),
         Value::Array(items) => items.iter().for_each(|item| add_text(item, text)),
         Value::Object(fields) => fields.values().for_each(|field| add_text(field, text)),
         _ => {}

@@ -17,7 +17,7 @@ use runtime::{
 };
 use serde_json::{Value, json};
 
-use crate::{block::Kind, store::Store};
+use crate::{block::RowKind, store::Store};
 
 type Rows = Box<dyn Iterator<Item = Result<Columns, Failure>>>;
 
@@ -35,23 +35,14 @@ impl Viewer {
     /// # Errors
     /// `path` holds neither samples nor an evaluation, or a row cannot be read.
     pub fn load(path: &Path) -> Result<Self, Failure> {
-        let mut tables = Vec::new();
-        if is_evaluation(path) {
-            tables.push(("verdicts", copied(verdicts(path), &["id", "answer", "problem", "first_difference"])?));
-        } else if path.is_file() && input::episode_log(path)?.next().is_some_and(|(_, row)| row.contains_key("turns")) {
-            tables.push(("episodes", copied(episodes(path), &["id", "answer", "failure", "turns"])?));
+        let tables = if is_evaluation(path) {
+            vec![("verdicts", copied(verdicts(path), &["id", "answer", "problem", "first_difference"])?)]
+        } else if is_episode_log(path)? {
+            vec![("episodes", copied(episodes(path), &["id", "answer", "failure", "turns"])?)]
         } else {
-            let dataset = Dataset::open(path)?;
-            tables.push(("samples", samples(&dataset)?));
-            if dataset.is_whole_folder {
-                let rejections = read::parts::<Rejection>(path)?.into_iter().map(|part| (part, Kind::Rejections));
-                tables
-                    .push(("rejections", Store::of_files(rejections.collect(), &["id", "reason", "detail", "code"])?));
-                let answers = read::parts::<ScoredAnswer>(path)?.into_iter().flat_map(typed::<ScoredAnswer>);
-                tables.push(("answers", copied(answers, &["id", "answer", "failure"])?));
-                tables.retain(|(name, store)| *name == "samples" || store.len() > 0);
-            }
-        }
+            tables_of_dataset(path)?
+        };
+
         let report = Some(path.join("report.html")).filter(|file| file.is_file());
         Ok(Self { name: path.display().to_string(), tables, report })
     }
@@ -67,6 +58,28 @@ impl Viewer {
     }
 }
 
+fn is_episode_log(path: &Path) -> Result<bool, Failure> {
+    Ok(path.is_file() && input::episode_log(path)?.next().is_some_and(|(_, first_row)| first_row.contains_key("turns")))
+}
+
+/// Returns the samples of a dataset. For a whole output folder, it adds the rejections and answers if there are any.
+fn tables_of_dataset(path: &Path) -> Result<Vec<(&'static str, Store)>, Failure> {
+    let dataset = Dataset::open(path)?;
+    let mut tables = vec![("samples", samples(&dataset)?)];
+    if !dataset.is_whole_folder {
+        return Ok(tables);
+    }
+
+    let rejections = read::parts::<Rejection>(path)?.into_iter().map(|part| (part, RowKind::Rejections));
+    tables.push(("rejections", Store::of_files(rejections.collect(), &["id", "reason", "detail", "code"])?));
+    let answers = read::parts::<ScoredAnswer>(path)?.into_iter().flat_map(typed::<ScoredAnswer>);
+    tables.push(("answers", copied(answers, &["id", "answer", "failure"])?));
+
+    tables.retain(|(name, store)| *name == "samples" || store.len() > 0);
+    Ok(tables)
+}
+
+/// Copies rows to a store, and shows the progress. `searched` names the columns that a search looks at.
 fn copied(
     rows: impl Iterator<Item = Result<Columns, Failure>>,
     searched: &'static [&'static str],
@@ -81,16 +94,18 @@ fn copied(
     Store::of_rows(counted, searched)
 }
 
+/// Files that this program has written are read where they are. Any other samples are copied.
 fn samples(dataset: &Dataset) -> Result<Store, Failure> {
     let searched = &["id", "prompt", "completion", "code", "meta", "behaviour"];
-    let is_own = |file: &SampleFile| {
-        let (name, folder) = (file.path.file_name().unwrap_or_default(), file.path.parent().unwrap_or(&file.path));
+    let is_our_part = |file: &SampleFile| {
+        let name = file.path.file_name().unwrap_or_default();
+        let folder = file.path.parent().unwrap_or(&file.path);
         name.to_string_lossy().starts_with("part-")
             && file.path.extension().is_some_and(|extension| extension == "parquet" || extension == "jsonl")
-            && Sample::FOLDERS.iter().any(|own| folder.ends_with(own))
+            && Sample::FOLDERS.iter().any(|split| folder.ends_with(split))
     };
-    if dataset.folder.is_some() && dataset.files.iter().all(is_own) {
-        let kind = |file: &SampleFile| Kind::Samples { is_for_validation: file.is_for_validation };
+    if dataset.folder.is_some() && dataset.files.iter().all(is_our_part) {
+        let kind = |file: &SampleFile| RowKind::Samples { is_for_validation: file.is_for_validation };
         return Store::of_files(dataset.files.iter().map(|file| (file.path.clone(), kind(file))).collect(), searched);
     }
     copied(
@@ -115,20 +130,34 @@ fn typed<R: Row + 'static>(part: PathBuf) -> Rows {
 
 /// The verdicts of an evaluation, with the answers if a model was asked.
 fn verdicts(folder: &Path) -> Rows {
-    let (file, mut answers) = (folder.join("completions.jsonl"), HashMap::<String, Vec<Value>>::new());
-    for row in file.exists().then(|| input::rows(&file, None)).into_iter().flatten() {
-        let row = match row {
-            Ok((_, row)) => Value::from(row),
-            Err(failure) => return Box::new(std::iter::once(Err(failure))),
-        };
-        answers.entry(row["gen_answer_id"].to_string()).or_default().push(row["completions"].clone());
-    }
+    let answers = match answers_by_id(&folder.join("completions.jsonl")) {
+        Ok(answers) => answers,
+        Err(failure) => return Box::new(std::iter::once(Err(failure))),
+    };
+
     Box::new(input::rows(&folder.join("verdicts.jsonl"), None).map(move |row| {
         let (_, mut row) = row?;
         let id = row.remove("gen_answer_id").or_else(|| row.remove("id")).unwrap_or_default();
         let index = row.get("index").and_then(Value::as_u64).unwrap_or(0) as usize;
-        row.extend(answers.get(&id.to_string()).and_then(|all| Some(("answer".to_owned(), all.get(index)?.clone()))));
+        if let Some(answer) = answers.get(&id.to_string()).and_then(|answers| answers.get(index)) {
+            row.insert("answer".to_owned(), answer.clone());
+        }
         row.insert("id".into(), id);
         Ok(row)
     }))
+}
+
+/// Reads the answers of an evaluation, by the id of their task as JSON. There are none if the file does not exist.
+fn answers_by_id(file: &Path) -> Result<HashMap<String, Vec<Value>>, Failure> {
+    let mut answers = HashMap::<String, Vec<Value>>::new();
+    if !file.exists() {
+        return Ok(answers);
+    }
+
+    for row in input::rows(file, None) {
+        let (_, columns) = row?;
+        let row = Value::from(columns);
+        answers.entry(row["gen_answer_id"].to_string()).or_default().push(row["completions"].clone());
+    }
+    Ok(answers)
 }

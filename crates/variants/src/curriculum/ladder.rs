@@ -10,7 +10,7 @@ pub struct Level {
     pub form: Form,
     /// The number of rules that are on.
     pub rules: u32,
-    /// A prompt lists at most so many rules that are off.
+    /// A prompt lists at most this many rules that are off.
     pub distractors: usize,
 }
 
@@ -18,8 +18,9 @@ const fn level(form: Form, rules: u32, distractors: usize) -> Level {
     Level { form, rules, distractors }
 }
 
+/// A number of distractors that lists all rules, because no function has more switches.
 const ALL: usize = 16;
-/// So many levels have small functions.
+/// The number of levels with small functions. They come first.
 pub const SMALL_LEVELS: usize = 6;
 pub const LEVELS: [Level; 15] = [
     level(Form::Small, 1, 0),

@@ -1,6 +1,6 @@
 //! Chooses tasks that a trainee solves about half of the time, by the rewards that come back.
 //!
-//! The trainee's skill is a place on the ladder, and decides the size of a task. The level of a function is that skill
+//! The trainee's skill is a position in `LEVELS`, and decides the size of a task. The level of a function is that skill
 //! plus an offset for the function. A group of rewards moves both. So a function that has not come up yet begins near
 //! the right level.
 
@@ -13,21 +13,22 @@ use super::ladder::{LEVELS, SMALL_LEVELS, levels_of};
 use crate::form::Size;
 
 const TOP: f64 = (LEVELS.len() - 1) as f64;
-/// If all answers to a task are right, the trainee is taken to be so many levels above it. If none is, so many below.
+/// If all answers to a task are right, the trainee is taken to be this many levels above it. If none is, this many below.
 const REACH: f64 = 2.0;
-/// The shares of an error by which the skill and the offset move.
+/// The share of a level's estimated error by which the skill moves.
 const SKILL_RATE: f64 = 0.1;
+/// The share of that error by which the offset of the function moves.
 const OFFSET_RATE: f64 = 0.3;
-/// So many tasks are remembered, for the processes that ask for them later, and for their rewards.
+/// The number of tasks that are remembered, so that other processes can ask for them and their rewards can be counted.
 const REMEMBERED: usize = 4_096;
 
 /// The ids of the functions that a server has. Only the small ones may be missing.
-pub struct Functions<'a> {
+pub struct FunctionIds<'a> {
     pub small: Vec<&'a str>,
     pub normal: Vec<&'a str>,
 }
 
-impl Functions<'_> {
+impl FunctionIds<'_> {
     pub fn of(&self, size: Size) -> &[&str] {
         if size == Size::Small { &self.small } else { &self.normal }
     }
@@ -40,8 +41,9 @@ impl Functions<'_> {
 /// What is known about a trainee.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Curriculum {
+    /// The level at which the trainee solves about half of the tasks of a typical function.
     skill: f64,
-    /// By the id of the function.
+    /// For the id of each function, how far its level lies above `skill`.
     offsets: BTreeMap<String, f64>,
     /// The number of tasks so far.
     issued: u64,
@@ -75,16 +77,18 @@ fn bounds(size: Size) -> (f64, f64) {
     (levels.start as f64, (levels.end - 1) as f64)
 }
 
-/// One of the two nearest whole levels. The nearer one is the likelier.
+/// Rounds a level up or down at random. The nearer whole level is the likelier one.
 fn rounded(level: f64, mut random: Random) -> usize {
     level as usize + usize::from(random.with_probability(level.fract()))
 }
 
 impl Curriculum {
-    /// Keeps the meaning of levels that were counted from the first one of normal size.
-    pub fn put_small_levels_below(&mut self) {
-        self.skill += SMALL_LEVELS as f64;
-        self.latest.iter_mut().for_each(|it| it.level += SMALL_LEVELS);
+    /// Raises the skill and the levels of the remembered tasks by `count`.
+    pub fn shift_levels(&mut self, count: usize) {
+        self.skill += count as f64;
+        for task in &mut self.latest {
+            task.level += count;
+        }
     }
 
     /// The level at which the trainee solves about half of the tasks of a function.
@@ -93,21 +97,27 @@ impl Curriculum {
         (self.skill + self.offsets.get(function).unwrap_or(&0.0)).clamp(lowest, highest)
     }
 
-    fn find(&self, key: &str, functions: &Functions) -> Option<&Assignment> {
-        self.latest.iter().rfind(|it| it.key == key && functions.of(it.size()).contains(&&*it.function))
+    /// Returns the latest task with this key whose function this server has.
+    fn find(&self, key: &str, functions: &FunctionIds) -> Option<&Assignment> {
+        self.latest.iter().rfind(|task| task.key == key && functions.of(task.size()).contains(&task.function.as_str()))
     }
 
     /// The task that has this key, or else a new one. The functions of a size take turns.
-    pub fn assign(&mut self, key: &str, functions: &Functions) -> Assignment {
+    pub fn assign(&mut self, key: &str, functions: &FunctionIds) -> Assignment {
         if let Some(known) = self.find(key, functions) {
             return known.clone();
         }
-        let (seed, skill) = (self.issued, self.skill.clamp(functions.lowest_level(), TOP));
+
+        let seed = self.issued;
+        let skill = self.skill.clamp(functions.lowest_level(), TOP);
         let size = LEVELS[rounded(skill, Random::new(seed, "size"))].form.size();
+
+        // Each round goes through all functions of the size, in an order of its own.
         let mut order = functions.of(size).to_vec();
         let count = order.len() as u64;
         Random::new(seed / count, "round").shuffle(&mut order);
         let function = order[(seed % count) as usize].to_owned();
+
         let level = rounded(self.level_of(&function, size), Random::new(seed, "level"));
         let assignment = Assignment { key: key.to_owned(), seed, function, level };
         self.issued += 1;
@@ -118,22 +128,29 @@ impl Curriculum {
 
     /// Notes that another function or level was given than the assigned one, so that the rewards count for it.
     pub fn replace(&mut self, given: &Assignment) {
-        self.latest.iter_mut().filter(|it| it.seed == given.seed).for_each(|it| it.clone_from(given));
+        for task in self.latest.iter_mut().filter(|task| task.seed == given.seed) {
+            task.clone_from(given);
+        }
     }
 
     /// Learns from the mean reward of some answers to a task. Returns false if the key is not known.
-    pub fn learn(&mut self, key: &str, mean_reward: f64, functions: &Functions) -> bool {
+    pub fn learn(&mut self, key: &str, mean_reward: f64, functions: &FunctionIds) -> bool {
         let Some(task) = self.find(key, functions).cloned() else {
             return false;
         };
-        let (floor, size) = (functions.lowest_level(), task.size());
+        let floor = functions.lowest_level();
+        let size = task.size();
         self.skill = self.skill.max(floor);
-        // The task may be some steps old, so its own level counts, and not today's.
+
+        // The function's level may have moved since the task was given, so the estimate starts from the level of the task.
         let estimate = task.level as f64 + REACH * (2.0 * mean_reward - 1.0);
         let error = estimate.clamp(floor, TOP) - self.level_of(&task.function, size);
         self.skill = (self.skill + SKILL_RATE * error).clamp(floor, TOP);
+
+        // The offset must not push the function beyond the levels of its size. An offset of 0 is always allowed.
         let (lowest, highest) = bounds(size);
-        let (least, most) = ((lowest - self.skill).min(0.0), (highest - self.skill).max(0.0));
+        let least = (lowest - self.skill).min(0.0);
+        let most = (highest - self.skill).max(0.0);
         let offset = self.offsets.entry(task.function).or_default();
         *offset = (*offset + OFFSET_RATE * error).clamp(least, most);
         self.scored += 1;
@@ -146,7 +163,7 @@ mod tests {
     use super::*;
 
     /// Trains for 20 steps, in which the rewards come after 16 tasks. Half of the answers win at the `limit` of a function.
-    fn train(curriculum: &mut Curriculum, functions: &Functions, limit: impl Fn(&str) -> f64) -> Vec<Assignment> {
+    fn train(curriculum: &mut Curriculum, functions: &FunctionIds, limit: impl Fn(&str) -> f64) -> Vec<Assignment> {
         let mut batch = Vec::new();
         for _ in 0..20 {
             let first = curriculum.issued;
@@ -163,7 +180,7 @@ mod tests {
     #[test]
     fn each_function_finds_its_level_although_rewards_come_late() {
         let mut curriculum = Curriculum::default();
-        let functions = Functions { small: Vec::new(), normal: vec!["easy", "hard"] };
+        let functions = FunctionIds { small: Vec::new(), normal: vec!["easy", "hard"] };
         for limits in [[13.0, 9.0], [8.0, 6.0]] {
             train(&mut curriculum, &functions, |function| limits[usize::from(function == "hard")]);
             assert_eq!(["easy", "hard"].map(|it| curriculum.level_of(it, Size::Normal).round()), limits);
@@ -174,7 +191,7 @@ mod tests {
     #[test]
     fn a_trainee_climbs_from_the_small_functions_and_sinks_back_to_them() {
         let mut curriculum = Curriculum::default();
-        let functions = Functions { small: vec!["a", "b"], normal: vec!["c", "d"] };
+        let functions = FunctionIds { small: vec!["a", "b"], normal: vec!["c", "d"] };
         assert_eq!(curriculum.assign("first", &functions).level, 0);
         for limit in [10, 2, 0] {
             let last = train(&mut curriculum, &functions, |_| limit as f64);
@@ -185,11 +202,11 @@ mod tests {
     #[test]
     fn rewards_count_for_the_task_that_was_given() {
         let mut curriculum = Curriculum::default();
-        let functions = Functions { small: vec!["a", "b"], normal: vec!["c"] };
+        let functions = FunctionIds { small: vec!["a", "b"], normal: vec!["c"] };
         let assigned = curriculum.assign("key", &functions);
         let other = if assigned.function == "a" { "b" } else { "a" };
         curriculum.replace(&Assignment { function: other.into(), level: 1, ..assigned });
-        assert!(!curriculum.learn("key", 0.5, &Functions { small: Vec::new(), normal: vec!["own"] }));
+        assert!(!curriculum.learn("key", 0.5, &FunctionIds { small: Vec::new(), normal: vec!["own"] }));
         assert!(curriculum.learn("key", 0.5, &functions));
         assert_eq!(curriculum.offsets, BTreeMap::from([(other.to_owned(), OFFSET_RATE)]));
     }

@@ -1,5 +1,6 @@
 //! Gives tasks whose difficulty follows the trainee. `levels` decides, and this module keeps its state in a file.
 
+mod compat;
 mod ladder;
 mod levels;
 mod rounds;
@@ -19,7 +20,7 @@ use serde::{Deserialize, Serialize};
 pub use self::rounds::{Groups, Reporter};
 use self::{
     ladder::{LEVELS, Level, levels_of},
-    levels::{Assignment, Curriculum, Functions},
+    levels::{Assignment, Curriculum, FunctionIds},
     rounds::Rounds,
 };
 use crate::{
@@ -30,7 +31,7 @@ use crate::{
     starter::{self, Split},
 };
 
-/// Format 1 had no small functions.
+/// The version of the file's format.
 const FORMAT: u64 = 2;
 
 /// Functions, and the file that says how hard their tasks should be. Several servers may share that file.
@@ -40,6 +41,7 @@ pub struct Tasks {
     file: PathBuf,
 }
 
+/// The content of the file.
 #[derive(Serialize, Deserialize)]
 struct Saved {
     format: u64,
@@ -58,14 +60,22 @@ pub struct Status {
     pub round: u64,
     /// The number of small functions at each of their levels.
     pub small_functions_by_level: Vec<u64>,
-    /// The same for the functions of normal size.
+    /// The number of functions of normal size at each of their levels.
     pub functions_by_level: Vec<u64>,
 }
 
-/// The file at the end of any links, which need not exist yet. Saving replaces a file, and would replace a link.
+/// The number of symbolic links that are followed at most, in case they form a loop.
+const MAX_LINKS: usize = 39;
+
+/// Follows symbolic links to the real file, which need not exist yet. Saving to a link would replace the link itself.
 fn behind_links(file: &Path) -> PathBuf {
-    let follow = |link: &PathBuf| Some(link.parent()?.join(fs::read_link(link).ok()?));
-    std::iter::successors(Some(file.to_owned()), follow).take(40).last().unwrap_or_default()
+    let mut path = file.to_owned();
+    for _ in 0..MAX_LINKS {
+        let Some(folder) = path.parent() else { break };
+        let Ok(target) = fs::read_link(&path) else { break };
+        path = folder.join(target);
+    }
+    path
 }
 
 impl Tasks {
@@ -85,6 +95,7 @@ impl Tasks {
         if normal.is_empty() {
             return Err(Failure::Usage("--curriculum-from: all functions are in the validation split".into()));
         }
+
         let tasks = Self { small, normal, file: behind_links(file) };
         let folder = fs::create_dir_all(tasks.file.parent().unwrap_or(file));
         let opened = folder.map_err(Into::into).and_then(|()| tasks.update(|_, _| ()));
@@ -93,18 +104,19 @@ impl Tasks {
     }
 
     /// Changes the file under a lock.
-    fn update<T>(&self, change: impl FnOnce(&mut Saved, &Functions) -> T) -> anyhow::Result<T> {
+    fn update<T>(&self, change: impl FnOnce(&mut Saved, &FunctionIds) -> T) -> anyhow::Result<T> {
         let lock = File::create(self.file.with_added_extension("lock")).context("creating its lock")?;
         lock.lock()?;
+
         let new = || Saved { format: FORMAT, curriculum: Curriculum::default(), rounds: Rounds::default() };
         let mut saved = saved_state::read_json::<Saved>(&self.file)?.unwrap_or_else(new);
         anyhow::ensure!(saved.format <= FORMAT, "a newer version has written it");
-        if saved.format == 1 {
-            saved.curriculum.put_small_levels_below();
-        }
+        compat::upgrade(&mut saved.curriculum, saved.format);
         saved.format = FORMAT;
-        let [small, normal] = [&self.small, &self.normal].map(|sources| sources.iter().map(|it| &*it.id).collect());
-        let result = change(&mut saved, &Functions { small, normal });
+
+        let small = self.small.iter().map(|source| source.id.as_str()).collect();
+        let normal = self.normal.iter().map(|source| source.id.as_str()).collect();
+        let result = change(&mut saved, &FunctionIds { small, normal });
         saved_state::replace(&self.file, &serde_json::to_vec(&saved)?)?;
         Ok(result)
     }
@@ -115,12 +127,17 @@ impl Tasks {
     /// The file cannot be read or written.
     pub fn status(&self, training: &str) -> anyhow::Result<Status> {
         self.update(|Saved { curriculum, rounds, .. }, functions| {
-            let [small_functions_by_level, functions_by_level] = [Size::Small, Size::Normal].map(|size| {
+            let count_by_level = |size| {
                 let levels = Vec::from_iter(functions.of(size).iter().map(|id| curriculum.level_of(id, size).round()));
-                levels_of(size).map(|level| levels.iter().filter(|it| **it == level as f64).count() as u64).collect()
-            });
-            let (scored, round) = (curriculum.scored, rounds.next(training));
-            Status { scored, round, small_functions_by_level, functions_by_level }
+                let count_at = |wanted: usize| levels.iter().filter(|level| **level == wanted as f64).count() as u64;
+                levels_of(size).map(count_at).collect()
+            };
+            Status {
+                scored: curriculum.scored,
+                round: rounds.next(training),
+                small_functions_by_level: count_by_level(Size::Small),
+                functions_by_level: count_by_level(Size::Normal),
+            }
         })
     }
 
@@ -164,7 +181,9 @@ impl Tasks {
         let sources = if assigned.size() == Size::Small { &self.small } else { &self.normal };
         let mut levels = Vec::from_iter(levels_of(assigned.size()));
         levels.sort_by_key(|other| other.abs_diff(assigned.level));
-        let (before, after) = sources.split_at(sources.iter().position(|it| it.id == assigned.function).unwrap_or(0));
+        let assigned_index = sources.iter().position(|source| source.id == assigned.function).unwrap_or(0);
+        let (before, after) = sources.split_at(assigned_index);
+
         for source in after.iter().chain(before) {
             for level in levels.iter().copied() {
                 let Level { form, rules, distractors } = LEVELS[level];

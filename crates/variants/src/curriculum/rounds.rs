@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
-/// So many rounds are remembered.
+/// The number of rounds that are remembered.
 const REMEMBERED: usize = 256;
-/// A round that is so many behind the newest one of its training counts as it is. Some process has failed to report.
+/// An incomplete round counts anyway once its training is this many rounds ahead, because some process has failed to report.
 const PATIENCE: u64 = 2;
 
 /// The rewards of answers, by the keys of their tasks.
@@ -24,45 +24,52 @@ pub struct Reporter {
     pub round: u64,
     /// The number of the process, from 0.
     pub rank: usize,
-    /// So many processes report.
+    /// The number of processes that report.
     pub processes: usize,
 }
 
 /// The latest rounds of all trainings.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Rounds(VecDeque<Round>);
+#[serde(transparent)]
+pub struct Rounds {
+    latest: VecDeque<Round>,
+}
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Round {
     training: String,
     number: u64,
-    /// By the rank. `None` once the round has counted.
+    /// The report of each process, by its rank. `None` once the round has counted.
     shares: Option<BTreeMap<usize, Groups>>,
 }
 
 impl Rounds {
     /// The round with which a training begins. Its processes agree on it, because no round counts before all have begun.
     pub fn next(&self, training: &str) -> u64 {
-        let counted = self.0.iter().filter(|it| it.training == training && it.shares.is_none());
-        counted.map(|it| it.number.saturating_add(1)).max().unwrap_or(0)
+        let counted = self.latest.iter().filter(|round| round.training == training && round.shares.is_none());
+        counted.map(|round| round.number.saturating_add(1)).max().unwrap_or(0)
     }
 
     /// Stores one report. Returns the joined groups of each round that is now complete, or has waited too long.
     pub fn add(&mut self, reporter: &Reporter, share: Groups) -> Vec<Groups> {
         let Reporter { training, round: number, rank, processes } = reporter;
-        let at = self.0.iter().position(|it| it.training == *training && it.number == *number).unwrap_or_else(|| {
-            self.0.push_back(Round { training: training.clone(), number: *number, shares: Some(BTreeMap::new()) });
-            self.0.len() - 1
-        });
-        if let Some(shares) = &mut self.0[at].shares {
+        let known = self.latest.iter().position(|round| round.training == *training && round.number == *number);
+        let index = known.unwrap_or(self.latest.len());
+        if known.is_none() {
+            self.latest.push_back(Round { training: training.clone(), number: *number, shares: Some(BTreeMap::new()) });
+        }
+        if let Some(shares) = &mut self.latest[index].shares {
             shares.insert(*rank, share);
         }
+
         let mut counting = Vec::new();
-        for round in self.0.iter_mut().filter(|it| it.training == *training) {
+        for round in self.latest.iter_mut().filter(|round| round.training == *training) {
             let is_late = number.saturating_sub(round.number) >= PATIENCE;
-            counting.extend(round.shares.take_if(|shares| is_late || shares.len() >= *processes).map(joined));
+            if let Some(shares) = round.shares.take_if(|shares| is_late || shares.len() >= *processes) {
+                counting.push(joined(shares));
+            }
         }
-        self.0.drain(..self.0.len().saturating_sub(REMEMBERED));
+        self.latest.drain(..self.latest.len().saturating_sub(REMEMBERED));
         counting
     }
 }

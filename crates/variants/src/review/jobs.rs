@@ -1,12 +1,12 @@
 //! Runs the jobs of the machine.
 
 use evaluate::{DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls, reward::Task, runner::NotRun};
-use records::variants::Variant;
+use records::{Comparison, Sample, variants::Variant};
 use runtime::{error::Failure, random::Random};
 
 use super::{
     machine::Machine,
-    step::{Event, Next, Step, VariantStep},
+    step::{Next, SwitchStep, VariantJob, VariantJobResult},
 };
 use crate::{
     check::check,
@@ -26,36 +26,48 @@ impl Machine<'_> {
         let mut step = self.first();
         loop {
             let (phase, job) = match step {
-                Step::Leave(next) => return Ok(next),
-                Step::Run(phase, job) => (*phase, *job),
+                SwitchStep::Leave(next) => return Ok(next),
+                SwitchStep::Run(phase, job) => (*phase, *job),
             };
-            let event = match job {
-                VariantStep::Check(switched, generator) => {
-                    Event::Checked(check(workshop, &switched, &generator).await?.map_err(|fault| fault.to_string()))
-                }
-                VariantStep::Make(switched, generator, count) => {
-                    Event::Made(match Survey::of(workshop, &switched, &generator).await? {
-                        Ok(survey) => {
-                            let (id, size) = (self.id(), Size::Normal);
-                            make(Maker { workshop, id, switched: &switched, survey: &survey, size, seed }, count)
-                                .await?
-                        }
-                        Err(fault) => Err(fault.to_string()),
-                    })
-                }
-                VariantStep::Compare(sample, answer) => {
-                    let fresh = fresh_calls(workshop.runner, &sample, 0).await?;
-                    let fresh = fresh.ok_or_else(|| anyhow::anyhow!("{}", NotRun::SandboxFailed))?.calls;
-                    let referee = Referee { runner: workshop.runner, float_tolerance: DEFAULT_TOLERANCE };
-                    let task = Task::of(&sample, &answer);
-                    Event::Compared(referee.compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await?.1)
-                }
-            };
-            step = self.next(phase, event);
+            let result = self.run_job(job, workshop, seed).await?;
+            step = self.next(phase, result);
+        }
+    }
+
+    async fn run_job(&self, job: VariantJob, workshop: Workshop<'_>, seed: u64) -> Result<VariantJobResult, Failure> {
+        match job {
+            VariantJob::Check(switched, generator) => {
+                let checked = check(workshop, &switched, &generator).await?;
+                Ok(VariantJobResult::Checked(checked.map_err(|fault| fault.to_string())))
+            }
+            VariantJob::Make(switched, generator, count) => {
+                let survey = match Survey::of(workshop, &switched, &generator).await? {
+                    Ok(survey) => survey,
+                    Err(fault) => return Ok(VariantJobResult::Made(Err(fault.to_string()))),
+                };
+                let maker =
+                    Maker { workshop, id: self.id(), switched: &switched, survey: &survey, size: Size::Normal, seed };
+                Ok(VariantJobResult::Made(make(maker, count).await?))
+            }
+            VariantJob::Compare(sample, answer) => {
+                Ok(VariantJobResult::Compared(compare(workshop, &sample, &answer).await?))
+            }
         }
     }
 }
 
+/// Compares an answer with the function of a sample, also on newly drawn calls.
+async fn compare(workshop: Workshop<'_>, sample: &Sample, answer: &str) -> Result<Comparison, Failure> {
+    let fresh = fresh_calls(workshop.runner, sample, 0).await?;
+    let fresh = fresh.ok_or_else(|| anyhow::anyhow!("{}", NotRun::SandboxFailed))?.calls;
+
+    let referee = Referee { runner: workshop.runner, float_tolerance: DEFAULT_TOLERANCE };
+    let task = Task::of(sample, answer);
+    let (_, comparison) = referee.compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await?;
+    Ok(comparison)
+}
+
+/// Makes up to `count` variants, or with `None` the one with most rules. The inner error says why there is none.
 async fn make(maker: Maker<'_>, count: Option<usize>) -> Result<Result<Vec<Variant>, String>, Failure> {
     let switched: &Switched = maker.switched;
     let mut settings = maker.survey.distinct_settings();
@@ -65,17 +77,20 @@ async fn make(maker: Maker<'_>, count: Option<usize>) -> Result<Result<Vec<Varia
         settings.sort_by_key(|setting| std::cmp::Reverse(switched.rules_on(*setting)));
     }
     settings.truncate(count.unwrap_or(1));
-    let (mut variants, mut cause) = (Vec::new(), "each setting with a rule crashes".to_owned());
+
+    let mut variants = Vec::new();
+    let mut last_cause = "each setting with a rule crashes".to_owned();
     for batch in settings.chunks(BATCH) {
         for made in maker.make(batch).await? {
             match made {
                 Ok(variant) => variants.push(variant),
-                Err(own) => {
-                    tracing::warn!(id = maker.id, "a variant cannot be made: {own}");
-                    cause = own;
+                Err(cause) => {
+                    tracing::warn!(id = maker.id, "a variant cannot be made: {cause}");
+                    last_cause = cause;
                 }
             }
         }
     }
-    Ok(if variants.is_empty() { Err(format!("it gives no variant: {cause}")) } else { Ok(variants) })
+
+    Ok(if variants.is_empty() { Err(format!("it gives no variant: {last_cause}")) } else { Ok(variants) })
 }

@@ -1,4 +1,7 @@
-//! The order of the steps. Each method is one step, and they stand in that order.
+//! Decides the steps of the review of a function with switches. It runs nothing itself.
+//!
+//! Each method is one step, and the methods stand in the order of the steps. A *draft* is a function that has passed its
+//! checks. The *blind reader* is a model that tries to solve a variant from its prompt alone.
 
 use assemble::{Assembler, Task};
 use inputs::wide;
@@ -14,12 +17,12 @@ use records::{
 };
 use review::{Collect, generator_source};
 
-use super::step::{Event, Next, Phase, Step, VariantStep};
+use super::step::{Next, SwitchPhase, SwitchStep, VariantJob, VariantJobResult};
 use crate::{
     check::{Checked, Effect},
     form::Form,
     samples::{Wording, shared_columns},
-    switches::{Switch, Switched},
+    switches::{Switched, has_bit},
 };
 
 const MAX_NOTES_CHARS: usize = 2_000;
@@ -38,152 +41,164 @@ pub struct Machine<'a> {
 
 impl Machine<'_> {
     /// The step that follows the answer.
-    pub(super) fn first(&self) -> Step {
+    pub(super) fn first(&self) -> SwitchStep {
         let SwitchReply { request, answer, opinion, .. } = self.reply;
-        match (&request.question, answer, opinion) {
-            (SwitchQuestion::Write | SwitchQuestion::Repair { .. }, Some(answer), _) => match Switched::read(answer) {
-                Ok(switched) => self.check(Phase::Written(switched.clone()), switched, answer),
-                Err(problem) => self.refuse_function(problem),
+        match &request.question {
+            SwitchQuestion::Write | SwitchQuestion::Repair { .. } => match answer {
+                Some(answer) => self.read_function(answer),
+                None => self.refuse_function("it was cut off at the token limit (--max-tokens)".into()),
             },
-            (SwitchQuestion::Write | SwitchQuestion::Repair { .. }, None, _) => {
-                self.refuse_function("it was cut off at the token limit (--max-tokens)".into())
-            }
-            (SwitchQuestion::Review { draft, .. }, _, Some(opinion)) => self.take_review(draft, opinion.fault.clone()),
-            (SwitchQuestion::Attempt { draft, variant, .. }, Some(answer), _) => match self.sample(draft, variant) {
-                Some(sample) => {
-                    run(Phase::Comparing(draft.clone(), sample.clone()), VariantStep::Compare(sample, answer.clone()))
-                }
+            SwitchQuestion::Review { draft, .. } => match opinion {
+                Some(opinion) => self.take_review(draft, opinion.fault.clone()),
                 None => self.finish(draft.clone()),
             },
-            (SwitchQuestion::Review { draft, .. } | SwitchQuestion::Attempt { draft, .. }, ..) => {
-                self.finish(draft.clone())
-            }
-            (SwitchQuestion::Clarify { draft, .. }, ..) => self.finish(self.amended(draft)),
+            SwitchQuestion::Attempt { draft, variant, .. } => match answer {
+                Some(answer) => self.compare_attempt(draft, variant, answer),
+                None => self.finish(draft.clone()),
+            },
+            SwitchQuestion::Clarify { draft, .. } => self.finish(self.amended(draft)),
         }
     }
 
     /// The step that follows a job.
-    pub(super) fn next(&self, phase: Phase, event: Event) -> Step {
+    pub(super) fn next(&self, phase: SwitchPhase, event: VariantJobResult) -> SwitchStep {
         match (phase, event) {
-            (Phase::Written(switched), Event::Checked(Ok(checked))) => self.take_function(&switched, &checked),
-            (Phase::Written(_), Event::Checked(Err(problem))) => self.refuse_function(problem),
-            (Phase::FallingBack(switched, _), Event::Checked(Ok(checked))) => self.take_function(&switched, &checked),
-            (Phase::FallingBack(_, problem), Event::Checked(Err(_))) => {
+            (SwitchPhase::Written(switched), VariantJobResult::Checked(Ok(checked))) => {
+                self.take_function(&switched, &checked)
+            }
+            (SwitchPhase::Written(_), VariantJobResult::Checked(Err(problem))) => self.refuse_function(problem),
+            (SwitchPhase::FallingBack(switched, _), VariantJobResult::Checked(Ok(checked))) => {
+                self.take_function(&switched, &checked)
+            }
+            (SwitchPhase::FallingBack(_, problem), VariantJobResult::Checked(Err(_))) => {
                 self.reject(&format!("the model's answer: {problem}"))
             }
-            (Phase::NewGenerator(draft, fault), Event::Checked(checked)) => {
-                let generator = checked.map_or(draft.generator.clone(), |it| it.generator);
+            (SwitchPhase::NewGenerator(draft, fault), VariantJobResult::Checked(checked)) => {
+                let generator = checked.map_or(draft.generator.clone(), |checked| checked.generator);
                 self.take_verdict(Draft { generator, ..draft }, fault)
             }
-            (Phase::Mending(switched, ..), Event::Checked(Ok(checked))) => {
+            (SwitchPhase::Mending(switched, ..), VariantJobResult::Checked(Ok(checked))) => {
                 self.ask_for_review(&switched, &checked, true)
             }
-            (Phase::Mending(_, draft, fault), Event::Checked(Err(_))) => self.done(&draft, Vec::new(), Some(fault)),
-            (Phase::Choosing(draft), Event::Made(Ok(variants))) => self.ask_for_attempt(draft, variants),
-            (Phase::Comparing(draft, sample), Event::Compared(comparison)) => {
+            (SwitchPhase::Mending(_, draft, fault), VariantJobResult::Checked(Err(_))) => {
+                self.done(&draft, Vec::new(), Some(fault))
+            }
+            (SwitchPhase::Choosing(draft), VariantJobResult::Made(Ok(variants))) => {
+                self.ask_for_attempt(draft, variants)
+            }
+            (SwitchPhase::Comparing(draft, sample), VariantJobResult::Compared(comparison)) => {
                 self.take_attempt(draft, &sample, comparison)
             }
-            (Phase::Finishing(draft), Event::Made(Ok(variants))) => self.take_variants(&draft, variants),
-            (_, Event::Made(Err(problem))) => self.reject(&problem),
+            (SwitchPhase::Finishing(draft), VariantJobResult::Made(Ok(variants))) => {
+                self.take_variants(&draft, variants)
+            }
+            (_, VariantJobResult::Made(Err(problem))) => self.reject(&problem),
             (_, _) => self.reject("a step of its review got a wrong event"),
         }
     }
 
     // 1. The function.
 
-    /// Checks a function with the generator in `text`. What the syntax tree shows needs no job.
-    fn check(&self, phase: Phase, switched: Switched, text: &str) -> Step {
-        let function = (self.collect)(&switched.with_all_on(), &switched.name, &self.reply.request.imports);
-        let generator = function.map_err(|(reason, problem)| format!("{reason}: {problem}")).and_then(|function| {
-            let source = generator_in(text, &switched.name).ok_or("it has no function `generate`")?;
-            // Variants have neither the switches nor, perhaps, the imports of the function.
-            generator_source::checked(&source, &Function { context: String::new(), ..function }, "")
-                .map_err(|problem| format!("`generate` is of no use: {problem}"))
-        });
-        match generator {
-            Ok(generator) => run(phase, VariantStep::Check(switched, generator)),
-            Err(problem) => self.next(phase, Event::Checked(Err(problem))),
+    fn read_function(&self, answer: &str) -> SwitchStep {
+        match Switched::read(answer) {
+            Ok(switched) => self.check(SwitchPhase::Written(switched.clone()), switched, answer),
+            Err(problem) => self.refuse_function(problem),
         }
     }
 
-    /// Asks for the repair. If that has failed, the first answer may do, because it may have been only too narrow.
-    fn refuse_function(&self, problem: String) -> Step {
+    /// Checks a function with the generator in `text`. A fault that the syntax tree shows needs no job.
+    fn check(&self, phase: SwitchPhase, switched: Switched, text: &str) -> SwitchStep {
+        match self.check_syntax(&switched, text) {
+            Ok(generator) => run(phase, VariantJob::Check(switched, generator)),
+            Err(problem) => self.next(phase, VariantJobResult::Checked(Err(problem))),
+        }
+    }
+
+    /// Checks the function and the generator in `text` without running them. Returns the source of the generator.
+    fn check_syntax(&self, switched: &Switched, text: &str) -> Result<String, String> {
+        let function = (self.collect)(&switched.with_all_on(), &switched.name, &self.reply.request.imports)
+            .map_err(|(reason, problem)| format!("{reason}: {problem}"))?;
+        let source = generator_in(text, &switched.name).ok_or("it has no function `generate`")?;
+
+        // The generator must work without the function's context, because a variant lacks the switches and may lack imports.
+        generator_source::checked(&source, &Function { context: String::new(), ..function }, "")
+            .map_err(|problem| format!("`generate` is of no use: {problem}"))
+    }
+
+    /// Asks the model to repair its function. If the repair itself is refused, the first answer is checked again: its only
+    /// problem may have been a narrow generator, which is now accepted.
+    fn refuse_function(&self, problem: String) -> SwitchStep {
         let SwitchQuestion::Repair { answer: first, .. } = &self.reply.request.question else {
             return self.ask(SwitchQuestion::Repair { answer: self.answer().to_owned(), problem });
         };
         match Switched::read(first) {
-            Ok(switched) => self.check(Phase::FallingBack(switched.clone(), problem), switched, first),
+            Ok(switched) => self.check(SwitchPhase::FallingBack(switched.clone(), problem), switched, first),
             Err(_) => self.reject(&format!("the model's answer: {problem}")),
         }
     }
 
-    fn take_function(&self, switched: &Switched, checked: &Checked) -> Step {
-        match narrowness(switched, checked) {
-            Some(problem) if self.reply.request.question == SwitchQuestion::Write => self.refuse_function(problem),
-            _ if self.reply.wants_review => self.ask_for_review(switched, checked, false),
-            _ => self.finish(draft_of(switched, checked)),
+    /// Goes on with a function that has passed its checks. A narrow generator is refused only in the first answer.
+    fn take_function(&self, switched: &Switched, checked: &Checked) -> SwitchStep {
+        if let Some(problem) = narrowness(switched, checked)
+            && self.reply.request.question == SwitchQuestion::Write
+        {
+            return self.refuse_function(problem);
         }
+        if self.reply.wants_review {
+            return self.ask_for_review(switched, checked, false);
+        }
+        self.finish(draft_of(switched, checked))
     }
 
     // 2. The review.
 
-    fn ask_for_review(&self, switched: &Switched, checked: &Checked, is_mended: bool) -> Step {
-        let Checked { calls, effects, generator, .. } = checked;
-        let line = |(switch, Effect { base, call, off, on, .. }): (&Switch, &Effect)| {
-            let others = switched.switches.iter().enumerate().filter(|(at, _)| base >> at & 1 == 1);
-            let others: Vec<&str> = others.map(|(_, it)| &*it.name).collect();
-            let beside = if others.is_empty() { String::new() } else { format!(" (with {})", others.join(", ")) };
-            let arguments = keyword_arguments(calls.all.get(*call)?);
-            Some(format!("{}{beside}: {arguments} gives {on}, and without it {off}", switch.name))
-        };
-        let mut evidence = switched.switches.iter().zip(effects).filter_map(line).collect::<Vec<_>>().join("\n");
-        if let Some(sentence) = wide::inputs_sentence(generator) {
-            evidence += &format!("\n\nINPUTS: {sentence}");
-        }
-        let mut wide = Vec::from_iter(calls.all[calls.ordinary..].iter().map(|call| keyword_arguments(call)));
-        wide.sort_by_key(String::len);
-        if let Some(call) = wide.get(wide.len() / 3) {
-            evidence += &format!("\n\nA test: {call}");
-        }
+    fn ask_for_review(&self, switched: &Switched, checked: &Checked, is_mended: bool) -> SwitchStep {
+        let evidence = evidence_for_review(switched, checked);
         self.ask(SwitchQuestion::Review { draft: Draft { is_mended, ..draft_of(switched, checked) }, evidence })
     }
 
-    fn take_review(&self, draft: &Draft, fault: Option<Fault>) -> Step {
+    fn take_review(&self, draft: &Draft, fault: Option<Fault>) -> SwitchStep {
         let draft = Draft { is_reviewed: true, ..self.amended(draft) };
         let switched = switched_of(&draft);
-        if generator_in(self.answer(), &switched.name).is_some_and(|it| wide::is_wide(&it)) {
-            return self.check(Phase::NewGenerator(draft, fault), switched, self.answer());
+        if generator_in(self.answer(), &switched.name).is_some_and(|generator| wide::is_wide(&generator)) {
+            return self.check(SwitchPhase::NewGenerator(draft, fault), switched, self.answer());
         }
         self.take_verdict(draft, fault)
     }
 
-    fn take_verdict(&self, draft: Draft, fault: Option<Fault>) -> Step {
-        let (switched, generator) = (switched_of(&draft), draft.generator.clone());
+    fn take_verdict(&self, draft: Draft, fault: Option<Fault>) -> SwitchStep {
+        let switched = switched_of(&draft);
+        let generator = draft.generator.clone();
         let Some(fault) = fault else {
-            return run(Phase::Choosing(draft), VariantStep::Make(switched, generator, None));
+            return run(SwitchPhase::Choosing(draft), VariantJob::Make(switched, generator, None));
         };
+
+        // The reviewer may mend a bug once, by writing the function again in its answer.
         let may_mend = fault.reason == Reason::Buggy && !draft.is_mended;
         if may_mend
             && program_in(self.answer(), &switched.name).is_some()
             && let Ok(mended) = switched.with_function_of(self.answer())
         {
-            return self.check(Phase::Mending(mended.clone(), draft, fault), mended, &generator);
+            return self.check(SwitchPhase::Mending(mended.clone(), draft, fault), mended, &generator);
         }
         self.done(&draft, Vec::new(), Some(fault))
     }
 
     // 3. The blind reader.
 
-    fn ask_for_attempt(&self, draft: Draft, mut variants: Vec<Variant>) -> Step {
-        let chosen =
-            variants.pop().and_then(|variant| Some((self.sample(&draft, &variant)?.prompt, Box::new(variant))));
-        match chosen {
-            Some((prompt, variant)) => self.ask(SwitchQuestion::Attempt { draft, variant, prompt }),
-            None => self.finish(draft),
-        }
+    fn ask_for_attempt(&self, draft: Draft, mut variants: Vec<Variant>) -> SwitchStep {
+        let Some(variant) = variants.pop() else { return self.finish(draft) };
+        let Some(sample) = self.sample(&draft, &variant) else { return self.finish(draft) };
+        self.ask(SwitchQuestion::Attempt { draft, variant: Box::new(variant), prompt: sample.prompt })
     }
 
-    fn take_attempt(&self, mut draft: Draft, sample: &Sample, comparison: Comparison) -> Step {
+    fn compare_attempt(&self, draft: &Draft, variant: &Variant, answer: &str) -> SwitchStep {
+        let Some(sample) = self.sample(draft, variant) else { return self.finish(draft.clone()) };
+        run(SwitchPhase::Comparing(draft.clone(), sample.clone()), VariantJob::Compare(sample, answer.to_owned()))
+    }
+
+    /// Records how the blind reader did. If the prompt left something open, asks the reviewer to clarify the sentences.
+    fn take_attempt(&self, mut draft: Draft, sample: &Sample, comparison: Comparison) -> SwitchStep {
         let mut evidence = open_points(self.answer());
         draft.attempt = match comparison {
             Comparison::Equal { .. } => Attempt::Passed,
@@ -208,14 +223,14 @@ impl Machine<'_> {
 
     // 4. The variants.
 
-    fn finish(&self, draft: Draft) -> Step {
+    fn finish(&self, draft: Draft) -> SwitchStep {
         let job =
-            VariantStep::Make(switched_of(&draft), draft.generator.clone(), Some(self.reply.request.count as usize));
-        run(Phase::Finishing(draft), job)
+            VariantJob::Make(switched_of(&draft), draft.generator.clone(), Some(self.reply.request.count as usize));
+        run(SwitchPhase::Finishing(draft), job)
     }
 
-    /// Keeps as many as fit into a message.
-    fn take_variants(&self, draft: &Draft, mut variants: Vec<Variant>) -> Step {
+    /// Ends the review with as many of the variants as fit into one message.
+    fn take_variants(&self, draft: &Draft, mut variants: Vec<Variant>) -> SwitchStep {
         let mut bytes = 0;
         variants.retain(|variant| {
             bytes += serde_json::to_vec(variant).map_or(0, |json| json.len());
@@ -247,8 +262,9 @@ impl Machine<'_> {
     }
 
     fn executed(&self, draft: &Draft, all: Vec<Variant>, fault: Option<Fault>) -> ExecutedFunction {
-        let (Switched { name, program, summary, .. }, Draft { switched_code, generator, attempt, .. }) =
-            (switched_of(draft), draft.clone());
+        let Switched { name, program, summary, .. } = switched_of(draft);
+        let Draft { switched_code, generator, attempt, .. } = draft.clone();
+
         let request = &self.reply.request;
         let mut function = Function { name, code: program, ..request.function.clone() };
         function.lineage.get_or_insert_default().intent = summary;
@@ -263,23 +279,23 @@ impl Machine<'_> {
         }
     }
 
-    fn ask(&self, question: SwitchQuestion) -> Step {
-        Step::Leave(Next::Ask(Box::new(SwitchRequest { question, ..self.reply.request.clone() })))
+    fn ask(&self, question: SwitchQuestion) -> SwitchStep {
+        SwitchStep::Leave(Next::Ask(Box::new(SwitchRequest { question, ..self.reply.request.clone() })))
     }
 
-    fn done(&self, draft: &Draft, variants: Vec<Variant>, fault: Option<Fault>) -> Step {
-        Step::Leave(Next::Done(ItemOutcome::Executed(Box::new(self.executed(draft, variants, fault)))))
+    fn done(&self, draft: &Draft, variants: Vec<Variant>, fault: Option<Fault>) -> SwitchStep {
+        SwitchStep::Leave(Next::Done(ItemOutcome::Executed(Box::new(self.executed(draft, variants, fault)))))
     }
 
-    fn reject(&self, detail: &str) -> Step {
+    fn reject(&self, detail: &str) -> SwitchStep {
         let rejection = Rejection::of(&self.reply.request.function, Reason::BadSwitches, detail);
         let rejection = Rejection { stage: StageName::WriteInputs, ..rejection };
-        Step::Leave(Next::Done(ItemOutcome::Rejected(Box::new(rejection))))
+        SwitchStep::Leave(Next::Done(ItemOutcome::Rejected(Box::new(rejection))))
     }
 }
 
-fn run(phase: Phase, job: VariantStep) -> Step {
-    Step::Run(Box::new(phase), Box::new(job))
+fn run(phase: SwitchPhase, job: VariantJob) -> SwitchStep {
+    SwitchStep::Run(Box::new(phase), Box::new(job))
 }
 
 fn draft_of(switched: &Switched, checked: &Checked) -> Draft {
@@ -291,7 +307,34 @@ fn switched_of(draft: &Draft) -> Switched {
     Switched::read(&draft.switched_code).unwrap_or_default()
 }
 
-/// Says why the tests could not tell a rule from a list of cases.
+/// Shows the reviewer a call for each switch, the sentence about valid inputs, and one wide test.
+fn evidence_for_review(switched: &Switched, checked: &Checked) -> String {
+    let Checked { calls, effects, generator, .. } = checked;
+
+    let mut lines = Vec::new();
+    for (switch, Effect { base, call, off, on, .. }) in switched.switches.iter().zip(effects) {
+        let Some(call) = calls.all.get(*call) else { continue };
+        let others_on = switched.switches.iter().enumerate().filter(|(bit, _)| has_bit(*base, *bit));
+        let others_on: Vec<&str> = others_on.map(|(_, other)| other.name.as_str()).collect();
+        let beside = if others_on.is_empty() { String::new() } else { format!(" (with {})", others_on.join(", ")) };
+        let arguments = keyword_arguments(call);
+        lines.push(format!("{}{beside}: {arguments} gives {on}, and without it {off}", switch.name));
+    }
+    let mut evidence = lines.join("\n");
+
+    if let Some(sentence) = wide::inputs_sentence(generator) {
+        evidence += &format!("\n\nINPUTS: {sentence}");
+    }
+
+    let mut wide_calls = Vec::from_iter(calls.all[calls.ordinary..].iter().map(|call| keyword_arguments(call)));
+    wide_calls.sort_by_key(String::len);
+    if let Some(call) = wide_calls.get(wide_calls.len() / 3) {
+        evidence += &format!("\n\nA test: {call}");
+    }
+    evidence
+}
+
+/// Says why the generator is too narrow, if it is. Its tests could then not tell a general rule from a list of cases.
 fn narrowness(switched: &Switched, checked: &Checked) -> Option<String> {
     if checked.is_stretched {
         return Some("it has no function `generate_wide`".into());
@@ -305,10 +348,12 @@ fn narrowness(switched: &Switched, checked: &Checked) -> Option<String> {
     wide::inputs_sentence(&checked.generator).is_none().then(|| "it has no sentence INPUTS".into())
 }
 
-/// What the blind reader has listed after `open:`. Empty if that is nothing.
+/// Returns what the blind reader has listed after `open:`, below its code. The text is empty if it has listed nothing.
 fn open_points(answer: &str) -> String {
     let after_code = answer.rsplit("```").next().unwrap_or_default();
-    let start = after_code.to_ascii_lowercase().find("open").map(|at| &after_code[at + "open".len()..]);
-    let points = start.unwrap_or_default().trim_matches(|it: char| it.is_whitespace() || ":*-.".contains(it));
+    let Some(label_start) = after_code.to_ascii_lowercase().find("open") else { return String::new() };
+
+    let is_decoration = |character: char| character.is_whitespace() || ":*-.".contains(character);
+    let points = after_code[label_start + "open".len()..].trim_matches(is_decoration);
     if points.eq_ignore_ascii_case("none") { String::new() } else { points.chars().take(MAX_NOTES_CHARS).collect() }
 }

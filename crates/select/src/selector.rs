@@ -1,0 +1,177 @@
+//! Passes the samples of all inputs through the conditions and limits, and writes those that are kept.
+//!
+//! The screens look at one sample alone, and run on all cores. The limits depend on the samples that were kept before,
+//! so they see the samples in order.
+
+use std::{collections::HashMap, path::Path};
+
+use dataset::{
+    input::Dataset,
+    output::{Layout, credits::Credits},
+};
+use records::Sample;
+use runtime::{error::Failure, parallel, progress::Progress};
+
+use crate::{
+    copies::Copies,
+    counts::{Counts, Removal},
+    hashes,
+    ids::TakenIds,
+    output::SelectionWriter,
+    pass_rates::PassRates,
+    screens::{Objection, Screens},
+    settings::SelectSettings,
+    sources,
+    twins::TwinLimit,
+};
+
+/// A sample with all that can be found out without looking at other samples.
+struct ScreenedSample {
+    sample: Sample,
+    is_for_validation: bool,
+    objection: Option<Objection>,
+    /// The hashes that identify its function. Empty if no limit needs them.
+    function_keys: Vec<u64>,
+}
+
+/// A selection in progress.
+pub(crate) struct Selector<'a> {
+    inputs: &'a [Dataset],
+    settings: &'a SelectSettings,
+    screens: &'a Screens,
+
+    ids: TakenIds,
+    copies: Copies,
+    twin_limit: TwinLimit,
+    /// The number of kept samples for each key of a function. It is filled only with `--max-per-function`.
+    kept_per_function: HashMap<u64, u32>,
+
+    repeated: Removal,
+    over_function_limit: Removal,
+    counts: Counts,
+    credits: Credits,
+    output: SelectionWriter,
+    progress: Progress,
+}
+
+impl<'a> Selector<'a> {
+    pub fn new(
+        inputs: &'a [Dataset],
+        settings: &'a SelectSettings,
+        screens: &'a Screens,
+        layout: Layout,
+        out: &Path,
+    ) -> Result<Self, Failure> {
+        let mut counts = Counts::default();
+        counts.removed = screens.steps();
+
+        Ok(Self {
+            inputs,
+            settings,
+            screens,
+            ids: TakenIds::default(),
+            copies: Copies::default(),
+            twin_limit: TwinLimit::new(settings.max_per_behaviour),
+            kept_per_function: HashMap::new(),
+            repeated: Removal::new("the same as an earlier sample"),
+            over_function_limit: Removal::new("--max-per-function"),
+            counts,
+            credits: Credits::default(),
+            output: SelectionWriter::new(out, layout, inputs.iter().any(Dataset::has_episodes))?,
+            progress: Progress::start("samples"),
+        })
+    }
+
+    /// Writes the samples that are kept of the input at this position, and then their answers.
+    pub fn copy_input(&mut self, position: usize, pass_rates: Option<&PassRates>) -> Result<(), Failure> {
+        let input = &self.inputs[position];
+        let mut samples = input.samples();
+        let items_before = self.counts.items;
+
+        let screens = self.screens;
+        let needs_keys = self.inputs.len() > 1 || self.settings.max_per_function.is_some();
+        let screen = |row: Result<_, Failure>| {
+            let (mut sample, is_for_validation) = row?;
+            if let Some(rates) = pass_rates {
+                rates.apply(&mut sample);
+            }
+            let function_keys = if needs_keys { hashes::duplicate_keys(&sample) } else { Vec::new() };
+            let objection = screens.objection(&sample, is_for_validation, position)?;
+            Ok(ScreenedSample { sample, is_for_validation, objection, function_keys })
+        };
+
+        self.output.begin_input(input);
+        parallel::for_each_in_order(
+            || samples.next(),
+            screen,
+            |screened: Result<_, Failure>| self.decide(screened?, position),
+        )?;
+        self.output.add_answers(&mut self.counts)?;
+        self.counts.inputs.push((sources::public_name(&input.path), self.counts.items - items_before));
+        Ok(())
+    }
+
+    /// Keeps a sample, or counts it for the first condition or limit that removes it.
+    fn decide(&mut self, screened: ScreenedSample, position: usize) -> Result<(), Failure> {
+        self.counts.items += 1;
+        if self.counts.items.is_multiple_of(256) {
+            self.progress.update(self.counts.items, None, format!("{} kept", self.counts.samples));
+        }
+
+        let ScreenedSample { sample, objection, function_keys, .. } = &screened;
+        if let Some(objection) = objection {
+            self.counts.removed[objection.step].add(objection.is_for_empty_value);
+            return Ok(());
+        }
+        if function_keys.iter().any(|key| self.copies.is_copy(*key, position, sample)) {
+            self.copies.count_removed();
+            return Ok(());
+        }
+        let Some(id) = self.ids.free_id(sample) else {
+            self.repeated.add(false);
+            let has_answers = sample.difficulty.as_ref().is_some_and(|difficulty| difficulty.attempts > 0);
+            self.counts.repeated_with_answers += u64::from(has_answers);
+            return Ok(());
+        };
+        if self.has_reached_function_limit(function_keys) {
+            self.over_function_limit.add(false);
+            return Ok(());
+        }
+        if !self.twin_limit.try_admit(sample) {
+            return Ok(());
+        }
+
+        self.keep(screened, id, position)
+    }
+
+    fn has_reached_function_limit(&self, function_keys: &[u64]) -> bool {
+        let Some(limit) = self.settings.max_per_function else { return false };
+        function_keys.iter().filter_map(|key| self.kept_per_function.get(key)).any(|kept| *kept >= limit.get())
+    }
+
+    /// Writes a sample under this id, and notes it for the limits on later samples.
+    fn keep(&mut self, screened: ScreenedSample, id: String, position: usize) -> Result<(), Failure> {
+        let ScreenedSample { sample, is_for_validation, function_keys, .. } = screened;
+        for key in function_keys {
+            if self.settings.max_per_function.is_some() {
+                *self.kept_per_function.entry(key).or_default() += 1;
+            }
+            self.copies.keep(key, position, &sample);
+        }
+        self.ids.take(&id, &sample);
+
+        self.counts.add(&sample, &id, is_for_validation, self.inputs[position].identity.model.as_deref());
+        self.credits.count(&sample);
+        Ok(self.output.add(sample, id, is_for_validation)?)
+    }
+
+    /// Completes the files, and adds what the limits have removed to the counts.
+    pub fn finish(mut self) -> Result<(Counts, Credits), Failure> {
+        self.output.finish()?;
+
+        let removals = [self.repeated, self.copies.step(), self.over_function_limit];
+        self.counts.removed.extend(removals.into_iter().filter(|removal| removal.rows > 0));
+        self.counts.removed.extend(self.twin_limit.step());
+        Ok((self.counts, self.credits))
+    }
+}
