@@ -16,14 +16,14 @@ use evaluate::{
     prompt::QuestionTemplate,
     runner::ProgramRunner,
     scorecard::{Scorecard, version_of},
-    source::Source,
+    source::AnswerSource,
 };
 use llm::{budget::Usage, settings::LlmSettings};
 use records::Sample;
 use runtime::{
     error::Failure,
     output_folder::{Command, OutputFolder},
-    progress::Progress,
+    progress::ProgressDisplay,
     shutdown::unless_stopped,
 };
 use sandbox::ExecSettings;
@@ -81,7 +81,7 @@ impl BenchmarkShape {
 /// The model that is scored.
 struct ScoredModel {
     name: String,
-    answers: Source,
+    answers: AnswerSource,
 }
 
 impl BenchmarkArgs {
@@ -111,7 +111,7 @@ impl BenchmarkArgs {
         let connected = scoring::connect(&self.llm, template, 0, budget, context).await?;
 
         let name = connected.model.name().to_owned();
-        Ok(Some(ScoredModel { name, answers: Source::Model(Box::new(connected)) }))
+        Ok(Some(ScoredModel { name, answers: AnswerSource::Model(Box::new(connected)) }))
     }
 
     /// Makes the tasks, scores the model and the baselines on them, and saves both scores and tasks.
@@ -157,7 +157,7 @@ impl BenchmarkArgs {
         // each number of rules `repeats` times for each function.
         let count = functions.len() as u64 * u64::from(most_rules * repeats);
         let indexes = Vec::from_iter(0..count);
-        let mut progress = Progress::start("tasks made");
+        let mut progress = ProgressDisplay::start("tasks made");
         let variants = sequence.tasks(&indexes, |made| progress.update(made as u64, count, String::new())).await?;
 
         let mut tasks = Vec::new();

@@ -6,7 +6,7 @@ use queue::rabbitmq::BrokerSettings;
 use runtime::error::Failure;
 use sandbox::{
     settings::{ExecSettings, SandboxChoice},
-    survey::{self, State},
+    survey::{self, FindingSeverity},
 };
 use worker_llm::{roles::RoleArgs, settings::WriterSettings, trial::try_server};
 
@@ -57,7 +57,7 @@ async fn check_sandboxes(exec: &ExecSettings) -> Result<Option<&'static str>, Fa
         // The last finding says whether the backend works.
         if best_backend.is_none()
             && let Some(last) = findings.last()
-            && last.state != State::Missing
+            && last.state != FindingSeverity::Missing
         {
             best_backend = Some(last.backend);
         }
@@ -67,8 +67,10 @@ async fn check_sandboxes(exec: &ExecSettings) -> Result<Option<&'static str>, Fa
 
 async fn check_broker(broker: &BrokerSettings) -> Result<(), Failure> {
     match queue::rabbitmq::reach(broker).await {
-        Ok(version) => print_line("fleet", "broker", State::Fine, &version),
-        Err(failure) => print_line("fleet", "broker", State::Missing, &format!("only a fleet needs one; {failure}")),
+        Ok(version) => print_line("fleet", "broker", FindingSeverity::Fine, &version),
+        Err(failure) => {
+            print_line("fleet", "broker", FindingSeverity::Missing, &format!("only a fleet needs one; {failure}"))
+        }
     }
 }
 
@@ -82,12 +84,12 @@ async fn check_llm_servers(writer: &WriterSettings) -> Result<Option<Failure>, F
             match try_server(writer, llm, url).await {
                 Ok(findings) => {
                     for finding in findings {
-                        let state = if finding.is_fine { State::Fine } else { State::Weak };
+                        let state = if finding.is_fine { FindingSeverity::Fine } else { FindingSeverity::Weak };
                         print_line(role, finding.subject, state, &finding.explanation)?;
                     }
                 }
                 Err(failure) => {
-                    print_line(role, "server", State::Missing, &failure.to_string())?;
+                    print_line(role, "server", FindingSeverity::Missing, &failure.to_string())?;
                     last_failure = Some(failure);
                 }
             }
@@ -105,22 +107,22 @@ fn print_choice_of_sandbox(best_backend: Option<&str>, exec: &ExecSettings) -> R
     // Only Docker has runtimes, so no other backend can replace it here.
     if exec.runtime.is_some() && best != "docker" {
         let explanation = format!("takes nothing: without --runtime it would take {best}");
-        print_line("=>", "--sandbox auto", State::Missing, &explanation)?;
+        print_line("=>", "--sandbox auto", FindingSeverity::Missing, &explanation)?;
         return Err(Failure::Unavailable("this machine does not have the runtime given with --runtime".into()));
     }
 
     if best == "process" {
         let explanation = "takes process, which is weaker: install Docker, or allow user namespaces (see above)";
-        return print_line("=>", "--sandbox auto", State::Weak, explanation);
+        return print_line("=>", "--sandbox auto", FindingSeverity::Weak, explanation);
     }
-    print_line("=>", "--sandbox auto", State::Fine, &format!("takes {best}"))
+    print_line("=>", "--sandbox auto", FindingSeverity::Fine, &format!("takes {best}"))
 }
 
-fn print_line(backend: &str, subject: &str, state: State, explanation: &str) -> Result<(), Failure> {
+fn print_line(backend: &str, subject: &str, state: FindingSeverity, explanation: &str) -> Result<(), Failure> {
     let state = match state {
-        State::Fine => "ok",
-        State::Weak => "weak",
-        State::Missing => "missing",
+        FindingSeverity::Fine => "ok",
+        FindingSeverity::Weak => "weak",
+        FindingSeverity::Missing => "missing",
     };
     print(&format!("{backend:<10} {subject:<16} {state:<8} {explanation}\n"))
 }

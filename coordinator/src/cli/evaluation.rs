@@ -14,7 +14,7 @@ use dataset::input::{Columns, Dataset};
 use evaluate::{
     answer_index::AnswerFile, comparison::Referee, completion::read_completions, evaluation::Evaluation,
     generate::generate, item::read_items, model::Model, prompt::QuestionTemplate, runner::ProgramRunner,
-    score::Scoring, scorecard::Scorecard, source::Source,
+    score::Scoring, scorecard::Scorecard, source::AnswerSource,
 };
 use llm::budget::Usage;
 use queue::rabbitmq::BrokerSettings;
@@ -223,7 +223,7 @@ impl EvalArgs {
             return Ok(TaskAnswers {
                 author,
                 attempts: self.score.n.get(),
-                source: Source::Model(Box::new(connected)),
+                source: AnswerSource::Model(Box::new(connected)),
             });
         };
 
@@ -232,7 +232,11 @@ impl EvalArgs {
         if unknown > 0 {
             tracing::warn!(unknown, "ignoring completions that belong to no task");
         }
-        Ok(TaskAnswers { author: self.author_of(path), attempts: file.most_answers(), source: Source::File(file) })
+        Ok(TaskAnswers {
+            author: self.author_of(path),
+            attempts: file.most_answers(),
+            source: AnswerSource::File(file),
+        })
     }
 
     async fn score_test_set(&self, name: &str, float_tolerance: f64, context: &Context) -> Result<(), Failure> {
@@ -300,7 +304,7 @@ struct TaskAnswers {
     author: String,
     /// The number of answers to each task.
     attempts: u32,
-    source: Source,
+    source: AnswerSource,
 }
 
 /// Tells the rows of samples and episodes from those of a test set, by their columns.

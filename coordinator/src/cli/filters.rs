@@ -18,7 +18,7 @@ use queue::{
     filter::{self, ReadLine, Reading},
     stage::Stage,
 };
-use records::{Counts, Record, Rejection};
+use records::{FilterCounts, Record, Rejection};
 use runtime::{error::Failure, profile::ProfileArg, shutdown::CancellationToken, telemetry::register};
 use sandbox::{
     Executor,
@@ -307,7 +307,7 @@ async fn run_stage_filter<S: Stage<Output: Record>>(
     if stop.is_cancelled() { Err(Failure::InputCut) } else { Ok(()) }
 }
 
-fn log_counts(stage: &str, Counts { passed, rejected }: Counts, rejected_file: Option<&Path>) {
+fn log_counts(stage: &str, FilterCounts { passed, rejected }: FilterCounts, rejected_file: Option<&Path>) {
     if rejected > 0 && rejected_file.is_none() {
         tracing::warn!(stage, passed, rejected, "done; use --rejected FILE to save the rejected records");
     } else {

@@ -17,7 +17,7 @@ use dataset::{
         counts::{RunManifest, is_snapshot},
         read,
     },
-    shard::{Entry, ShardSummary},
+    shard::{ShardEntry, ShardSummary},
     stages,
 };
 use records::{ItemOutcome, RawRejection, Rejection, Sample};
@@ -211,7 +211,7 @@ impl Reassembly<'_> {
     /// Whether this is an executed function whose samples the user has deleted.
     fn is_deleted(&self, entry: &ItemEntry) -> bool {
         let Some(remaining) = &self.remaining else { return false };
-        let Ok((_item, Entry::Outcome(record))) = entry else { return false };
+        let Ok((_item, ShardEntry::Outcome(record))) = entry else { return false };
         let Ok(ItemOutcome::Executed(executed)) = ItemOutcome::read(record) else { return false };
 
         !remaining.contains(&blake3::hash(executed.function.id.as_bytes()))
@@ -269,7 +269,7 @@ fn items_of_shard(from: &Path, shard: u64, record_file: &Path) -> anyhow::Result
             return functions.next();
         }
         let rejection = rejections.next().with_context(|| format!("{} lacks rows", table.display())).flatten();
-        Some(rejection.map(|rejection| (item, Entry::Rejected(rejection))))
+        Some(rejection.map(|rejection| (item, ShardEntry::Rejected(rejection))))
     });
     Ok(ShardItems { entries: Box::new(entries), left_out: ShardSummary::default() })
 }

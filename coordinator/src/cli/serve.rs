@@ -8,7 +8,7 @@ use runtime::{error::Failure, settings::finite, shutdown::CancellationToken, tel
 use sandbox::settings::{ExecSettings, ImportsArg};
 use serve::{EpisodeLog, ServeMetrics, Server};
 use tokio::net::TcpListener;
-use variants::{curriculum::Tasks, source::Source, user_input::Inputs};
+use variants::{curriculum::Tasks, source::VariantSource, user_input::Inputs};
 
 use super::scoring::start_runner;
 use crate::command::{Context, print};
@@ -101,7 +101,7 @@ impl ServeArgs {
     }
 
     /// The functions of `--curriculum-from`, if it is given.
-    fn functions_of_user(&self) -> Result<Option<Vec<Source>>, Failure> {
+    fn functions_of_user(&self) -> Result<Option<Vec<VariantSource>>, Failure> {
         let Some(path) = &self.curriculum_from else { return Ok(None) };
         Inputs::open(std::slice::from_ref(path))?.sources().map(Some)
     }

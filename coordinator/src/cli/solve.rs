@@ -16,7 +16,7 @@ use dataset::{
     input::Dataset,
     output::{Format, Layout},
 };
-use evaluate::{answer_index::AnswerFile, runner::ProgramRunner, source::Source};
+use evaluate::{answer_index::AnswerFile, runner::ProgramRunner, source::AnswerSource};
 use llm::{budget::Budget, settings::Api};
 use queue::rabbitmq::BrokerSettings;
 use records::ExecutionEnvironment;
@@ -31,7 +31,7 @@ use sandbox::settings::{CheckArgs, ExecSettings, ImportsArg};
 use serde_json::json;
 use solve::{
     batch,
-    counts::Counts,
+    counts::SolveCounts,
     estimate,
     input::{self, Part},
     output::Output,
@@ -143,7 +143,7 @@ struct SolveSession<'a> {
     out: &'a Path,
     folder: OutputFolder,
     identity: Identity,
-    source: Source,
+    source: AnswerSource,
     /// The number of answers to each prompt.
     attempts: u32,
     budget: Budget,
@@ -247,13 +247,13 @@ impl SolveArgs {
         let budget = self.model.llm.budget(usage::saved(out)?)?;
         usage::note_prices(out, &budget)?;
         let source = match answer_file {
-            Some(file) => Source::File(file),
+            Some(file) => AnswerSource::File(file),
             None => {
                 let seed = self.seed.seed.unwrap_or(0);
                 let template = self.model.template()?;
                 let model = scoring::connect(&self.model.llm, template, seed, budget.clone(), context).await?;
                 identity = identity.with(&model.identity)?;
-                Source::Model(Box::new(model))
+                AnswerSource::Model(Box::new(model))
             }
         };
 
@@ -381,11 +381,16 @@ fn with_final_usage(failure: Failure, budget: &Budget) -> Failure {
 }
 
 /// Finishes the folder and prints a summary.
-fn finish(folder: OutputFolder, mut run: Manifest<Counts>, source: &Source, budget: &Budget) -> anyhow::Result<()> {
+fn finish(
+    folder: OutputFolder,
+    mut run: Manifest<SolveCounts>,
+    source: &AnswerSource,
+    budget: &Budget,
+) -> anyhow::Result<()> {
     let out = folder.path().to_owned();
     let notes = match source {
-        Source::Model(_) => record_usage(&mut run, budget),
-        Source::File(file) => record_unknown_ids(&mut run, file, &folder)?,
+        AnswerSource::Model(_) => record_usage(&mut run, budget),
+        AnswerSource::File(file) => record_unknown_ids(&mut run, file, &folder)?,
     };
     folder.finish(&run, &pages::report(&run, &out)?, &pages::card(&run, &out)?)?;
 
@@ -397,7 +402,7 @@ fn finish(folder: OutputFolder, mut run: Manifest<Counts>, source: &Source, budg
 }
 
 /// Puts the usage of the model into the manifest, and returns a line about it for the summary.
-fn record_usage(run: &mut Manifest<Counts>, budget: &Budget) -> String {
+fn record_usage(run: &mut Manifest<SolveCounts>, budget: &Budget) -> String {
     let total = budget.total();
     let cost = budget.cost();
     let line = usage::describe(&total, cost) + "\n";
@@ -408,7 +413,11 @@ fn record_usage(run: &mut Manifest<Counts>, budget: &Budget) -> String {
 
 /// Counts the answers that belong to no sample, and lists their ids in a file. Returns a line about them for the summary,
 /// or an empty text if there are none.
-fn record_unknown_ids(run: &mut Manifest<Counts>, file: &AnswerFile, folder: &OutputFolder) -> anyhow::Result<String> {
+fn record_unknown_ids(
+    run: &mut Manifest<SolveCounts>,
+    file: &AnswerFile,
+    folder: &OutputFolder,
+) -> anyhow::Result<String> {
     let mut ids: Vec<String> = file.unknown_ids().collect::<Result<_, _>>()?;
     let count = ids.len();
     run.counts.unknown_ids = count as u64;

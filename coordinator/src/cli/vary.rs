@@ -24,10 +24,10 @@ use serde_json::{Value, json};
 use variants::{
     Lab, Workshop,
     form::{Form, Size},
-    output::{self, Counts},
+    output::{self, VariantCounts},
     pages,
     sequence::Sequence,
-    source::Source,
+    source::VariantSource,
     starter::{self, Split},
     user_input::Inputs,
 };
@@ -114,7 +114,7 @@ impl VaryArgs {
     }
 
     /// Returns the functions to vary, and a value that changes if they do.
-    fn functions(&self, inputs: &Inputs) -> Result<(Vec<Source>, Value), Failure> {
+    fn functions(&self, inputs: &Inputs) -> Result<(Vec<VariantSource>, Value), Failure> {
         if self.inputs.is_empty() {
             let (split, name) = self.starter_split();
             return Ok((starter::functions(split, self.size), json!({ name: VERSION })));
@@ -167,7 +167,7 @@ impl VaryArgs {
         sequence: &Sequence<'_>,
         folder: &OutputFolder,
         identity: &Identity,
-    ) -> Result<Counts, Failure> {
+    ) -> Result<VariantCounts, Failure> {
         sequence.check_files().await?;
         let end = self.end_of_variants(sequence).await?;
 
@@ -199,7 +199,7 @@ impl VaryArgs {
     }
 
     /// Finishes the folder and prints a summary.
-    fn finish(&self, folder: OutputFolder, run: &Manifest<Counts>) -> Result<(), Failure> {
+    fn finish(&self, folder: OutputFolder, run: &Manifest<VariantCounts>) -> Result<(), Failure> {
         let layout = Layout::of(&self.assemble).for_run(&run.identity);
         folder.finish(run, &pages::report(run, &self.out)?, &pages::card(run, layout, &self.out)?)?;
 

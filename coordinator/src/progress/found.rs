@@ -2,7 +2,7 @@
 
 /// What the collector has found for a run or its part, including the work of earlier processes.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Found {
+pub struct CollectedCounts {
     pub functions: u64,
     /// The number of all items: the functions, and what the collector has rejected.
     pub items: u64,
@@ -10,7 +10,7 @@ pub struct Found {
     pub is_complete: bool,
 }
 
-impl Found {
+impl CollectedCounts {
     /// Estimates the number of all functions, assuming that the rest of the input has the same share of them. `None` if no
     /// function is found yet, or if `expected_items` is below the items that are found already.
     pub fn expected_functions(self, expected_items: u64) -> Option<u64> {

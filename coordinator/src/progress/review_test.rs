@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use llm::{batch::TEST_STEP, budget::Budget};
-use runtime::progress::Progress;
+use runtime::progress::ProgressDisplay;
 
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -13,7 +13,7 @@ pub async fn with_progress<T>(budget: &Budget, test: impl Future<Output = T>) ->
     let answers = || budget.total().steps.get(TEST_STEP).map_or(0, |step| step.answers);
     let answers_before = answers();
 
-    let mut progress = Progress::start("answers in the review test");
+    let mut progress = ProgressDisplay::start("answers in the review test");
     progress.waits_for(Some("the model"));
 
     tokio::pin!(test);

@@ -8,12 +8,12 @@ use assemble::Assembler;
 use collect::{KnownFunction, KnownFunctions};
 use dataset::{
     output::Layout,
-    shard::{ClosedShard, Entry, Screen, Screened, ShardSummary, Target, write_parts},
+    shard::{ClosedShard, Screen, Screened, ShardEntry, ShardSummary, Target, write_parts},
 };
 use records::{Rejection, Sample, reason::Reason};
 use runtime::{
     format::FORMAT,
-    output_folder::shard_manifest::{self, Head, ListedItem},
+    output_folder::shard_manifest::{self, ListedItem, ManifestHead},
     saved_state,
 };
 
@@ -27,7 +27,7 @@ use super::{
 use crate::items::item_keys;
 
 /// An item as the manifest lists it, together with its outcome or the collector's rejection.
-pub type ItemEntry = anyhow::Result<(ListedItem, Entry)>;
+pub type ItemEntry = anyhow::Result<(ListedItem, ShardEntry)>;
 
 /// Everything that is needed to write one shard, apart from its items.
 pub struct Assembly {
@@ -73,7 +73,7 @@ impl Assembly {
             of_collector: ShardSummary::sum([&written.of_collector, &self.left_out]),
             kept: KeptFunctions { reviewed: screen.reviewed.into_iter().collect(), derived: screen.derived },
         };
-        let head = Head { schema: FORMAT, files, notes };
+        let head = ManifestHead { schema: FORMAT, files, notes };
         self.save_manifest(&shard_manifest::encode(&head, &screen.known, &listed_items)?)?;
         for file in written.files {
             file.commit()?;
@@ -155,12 +155,12 @@ impl Screen for ShardScreen<'_> {
 
 /// Returns the entry for an outcome, which is given as JSON.
 pub fn entry_of(record: String) -> ItemEntry {
-    Ok((item_keys::of_outcome(&record)?, Entry::Outcome(record)))
+    Ok((item_keys::of_outcome(&record)?, ShardEntry::Outcome(record)))
 }
 
-fn entry_of_spooled((_index, key, rejection): SpooledRejection) -> (ListedItem, Entry) {
+fn entry_of_spooled((_index, key, rejection): SpooledRejection) -> (ListedItem, ShardEntry) {
     let item = ListedItem { key, is_unlicensed: rejection.reason == Reason::License };
-    (item, Entry::Rejected(rejection))
+    (item, ShardEntry::Rejected(rejection))
 }
 
 /// Merges the outcomes in a shard's journal with the collector's `rejections`, in the order of their items.

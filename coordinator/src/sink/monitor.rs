@@ -16,7 +16,7 @@ use queue::rabbitmq::RabbitQueue;
 use records::message::RunOpen;
 use runtime::{
     error::Failure,
-    progress::Progress,
+    progress::ProgressDisplay,
     telemetry::{Collectors, Telemetry, register},
 };
 use tokio::sync::watch;
@@ -25,7 +25,7 @@ use super::shards::Shards;
 use crate::{
     part::Part,
     progress::{
-        found::Found,
+        found::CollectedCounts,
         metrics::CoordinatorMetrics,
         run_metrics::CoordinatorState,
         run_status::{FunctionProgress, RunStatus, UsageStatus},
@@ -45,7 +45,7 @@ pub struct RunMonitor {
     /// The run and its workers. `None` until the run is open.
     pub run: watch::Sender<Option<RunWithWorkers>>,
     /// What the collector has found so far.
-    pub found: watch::Sender<Found>,
+    pub found: watch::Sender<CollectedCounts>,
     /// Whether [`Self::register_state`] was called.
     is_state_registered: Arc<AtomicBool>,
     /// The server may answer under another model name than at first. This counts the new names that the log has reported.
@@ -141,7 +141,11 @@ impl RunMonitor {
 
         let (resumed_functions, _) = shards.functions();
         let resumed_items = shards.run_status().outcomes;
-        self.found.send_replace(Found { functions: resumed_functions, items: resumed_items, is_complete: false });
+        self.found.send_replace(CollectedCounts {
+            functions: resumed_functions,
+            items: resumed_items,
+            is_complete: false,
+        });
 
         self.metrics.note_progress();
         self.metrics.note_known_items();
@@ -266,7 +270,7 @@ impl RunMonitor {
         waits_for: impl Fn() -> Option<&'static str>,
     ) -> Infallible {
         let unit = if self.counts_functions() { "functions" } else { "outcomes" };
-        let mut progress = Progress::start(unit);
+        let mut progress = ProgressDisplay::start(unit);
         loop {
             tokio::time::sleep(REDRAW_INTERVAL).await;
 
@@ -284,7 +288,7 @@ impl RunMonitor {
         }
     }
 
-    fn draw(&self, progress: &mut Progress) {
+    fn draw(&self, progress: &mut ProgressDisplay) {
         let RunStatus { items, outcomes, samples, functions, usage, .. } = *self.status.borrow();
         let note = match usage {
             Some(UsageStatus { cost: Some(cost), .. }) => format!("cost {cost:.2}, {samples} samples written"),

@@ -65,7 +65,7 @@ struct PromptStyle<'a> {
 }
 
 impl<'a> PromptStyle<'a> {
-    /// The choices are drawn in a fixed order, also those that this prompt will not use. Changing the order would
+    /// The choices are drawn in a fixed order. Changing the order, or when a choice is drawn, would
     /// change the prompts of every run.
     fn draw(wording: &'a Wording, given: &str, shown: &[&ExecutedExample], random: &mut Random) -> Self {
         let order = &wording.order;

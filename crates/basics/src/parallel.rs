@@ -27,7 +27,7 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
     let cores = || std::thread::available_parallelism().map_or(1, usize::from);
     let threads = threads.unwrap_or_else(cores).max(1);
 
-    let (job_sender, job_receiver) = mpsc::channel::<QueuedJob<J, R>>();
+    let (job_sender, job_receiver) = mpsc::channel::<PendingWork<J, R>>();
     let job_receiver = Mutex::new(job_receiver);
 
     std::thread::scope(|scope| {
@@ -45,7 +45,7 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
             {
                 let (result_sender, result_receiver) = mpsc::channel();
                 // Sending cannot fail, because `job_receiver` outlives the scope.
-                let _ = job_sender.send(QueuedJob { job, result_sender });
+                let _ = job_sender.send(PendingWork { job, result_sender });
                 result_receivers.push_back(result_receiver);
             }
 
@@ -58,17 +58,17 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
 }
 
 /// A job that waits for a thread, and the channel for its result.
-struct QueuedJob<J, R> {
+struct PendingWork<J, R> {
     job: J,
     result_sender: mpsc::Sender<R>,
 }
 
 /// Runs one job after the other, until the channel of jobs is closed and empty.
-fn work_on_jobs<J, R>(jobs: &Mutex<mpsc::Receiver<QueuedJob<J, R>>>, work: &impl Fn(J) -> R) {
+fn work_on_jobs<J, R>(jobs: &Mutex<mpsc::Receiver<PendingWork<J, R>>>, work: &impl Fn(J) -> R) {
     loop {
         // The lock is released at the end of this statement, so other threads can take jobs while this one works.
         let received = jobs.lock().recv();
-        let Ok(QueuedJob { job, result_sender }) = received else { break };
+        let Ok(PendingWork { job, result_sender }) = received else { break };
 
         // Sending fails if nobody needs the result any more.
         let _ = result_sender.send(work(job));

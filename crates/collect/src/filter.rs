@@ -3,7 +3,7 @@
 use std::{io::Write, path::PathBuf};
 
 use anyhow::Context as _;
-use records::{Counts, FlagCounts, Rejection, SkippedRows, UnreadFiles, line, reason::Reason};
+use records::{FilterCounts, FlagCounts, Rejection, SkippedRows, UnreadFiles, line, reason::Reason};
 use runtime::error::Failure;
 
 use super::{CollectSettings, Collector, record};
@@ -17,7 +17,7 @@ pub fn run_filter(
     settings: &CollectSettings,
     out: &mut dyn Write,
     mut rejected: Option<&mut dyn Write>,
-) -> Result<Counts, Failure> {
+) -> Result<FilterCounts, Failure> {
     let mut tally = CollectTally::default();
     let mut collector = Collector::new(arguments, settings)?;
     for item in &mut collector {
@@ -52,7 +52,7 @@ pub fn run_filter(
 /// What the command counts for the notes at its end.
 #[derive(Default)]
 struct CollectTally {
-    counts: Counts,
+    counts: FilterCounts,
     /// For each flag, the rejected functions that it would allow.
     flags: FlagCounts,
     unread_files: UnreadFiles,

@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Read as _, Write};
 
 use anyhow::Context as _;
 use assemble::Assembler;
-use records::{Counts, ExecutedFunction, ItemOutcome, Rejection, read_record};
+use records::{ExecutedFunction, FilterCounts, ItemOutcome, Rejection, read_record};
 use runtime::{error::Failure, parallel};
 
 use crate::{
@@ -26,7 +26,7 @@ struct LineChunk {
 /// What has become of a [`LineChunk`]. The samples and the rejections are JSON Lines.
 #[derive(Default)]
 struct AssembledChunk {
-    counts: Counts,
+    counts: FilterCounts,
     samples: Vec<u8>,
     rejections: Vec<u8>,
 }
@@ -41,8 +41,8 @@ pub fn run_filter(
     assembler: &Assembler,
     output: &mut dyn Write,
     mut rejected: Option<&mut dyn Write>,
-) -> Result<Counts, Failure> {
-    let mut counts = Counts::default();
+) -> Result<FilterCounts, Failure> {
+    let mut counts = FilterCounts::default();
     let mut next_line = 1;
 
     let read = || read_chunk(input, &mut next_line).transpose();

@@ -41,7 +41,7 @@ pub struct Target<'a> {
 }
 
 /// What has become of an item.
-pub enum Entry {
+pub enum ShardEntry {
     /// Any outcome, as JSON.
     Outcome(String),
     /// A rejection by the collector.
@@ -86,7 +86,7 @@ pub struct ClosedShard {
 /// Writes the files of a shard. `entries` are in the order of the items. The same entries always give the same bytes.
 pub fn write_parts(
     target: Target<'_>,
-    mut entries: impl Iterator<Item = anyhow::Result<Entry>>,
+    mut entries: impl Iterator<Item = anyhow::Result<ShardEntry>>,
     assembler: &Assembler,
     screen: &mut impl Screen,
 ) -> anyhow::Result<ClosedShard> {
@@ -125,12 +125,12 @@ struct AssembledBatch {
 
 impl EntryBatch {
     /// Takes the next batch from `entries`. Returns `None` if no entry is left.
-    fn read(entries: &mut impl Iterator<Item = anyhow::Result<Entry>>) -> anyhow::Result<Option<Self>> {
+    fn read(entries: &mut impl Iterator<Item = anyhow::Result<ShardEntry>>) -> anyhow::Result<Option<Self>> {
         let mut rejections = Vec::new();
         for entry in entries.take(MAX_BATCH_ENTRIES) {
             match entry? {
-                Entry::Rejected(rejection) => rejections.push(rejection),
-                Entry::Outcome(record) => return Ok(Some(Self { rejections, outcome: Some(record) })),
+                ShardEntry::Rejected(rejection) => rejections.push(rejection),
+                ShardEntry::Outcome(record) => return Ok(Some(Self { rejections, outcome: Some(record) })),
             }
         }
 

@@ -9,7 +9,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use runtime::{
     error::Failure,
     output_folder::OutputFolder,
-    progress::Progress,
+    progress::ProgressDisplay,
     saved_state::Journal,
     shutdown::{CancellationToken, unless_stopped},
 };
@@ -151,7 +151,7 @@ impl Evaluation {
         runner: &ProgramRunner,
         stop: &CancellationToken,
     ) -> Result<(), Failure> {
-        let mut progress = Progress::start("items");
+        let mut progress = ProgressDisplay::start("items");
         let remaining: Vec<&Item> = self.items.iter().filter(|item| !judged.contains_key(&item.id)).collect();
         let work = remaining.into_iter().map(async |item| {
             let text = |position: &usize| Some(self.completions[*position].completions.as_str());

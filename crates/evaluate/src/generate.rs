@@ -7,7 +7,7 @@ use llm::store::AnswerStore;
 use python::without_reasoning;
 use runtime::{
     error::Failure,
-    progress::Progress,
+    progress::ProgressDisplay,
     shutdown::{CancellationToken, unless_stopped},
 };
 
@@ -89,7 +89,7 @@ async fn ask_all(
     let mut requests = Box::pin(requests);
 
     let total = items.len() as u64 * u64::from(n);
-    let mut progress = Progress::start("answers");
+    let mut progress = ProgressDisplay::start("answers");
     progress.waits_for(Some("the model"));
     progress.update(0, total, String::new());
 

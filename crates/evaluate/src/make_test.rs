@@ -168,13 +168,14 @@ fn without_similar<'a>(
     }
 
     let candidates: Vec<(usize, &Sample)> = candidates.iter().map(|(draw, sample)| (draw.position, sample)).collect();
+    let varied_functions: Vec<Option<&str>> = candidates.iter().map(|(_, sample)| switched_function(sample)).collect();
     for (position, sample) in functions(dataset, |_, _| {}).enumerate() {
         let (sample, is_for_validation) = sample?;
         // Within a split, the variants of one function do not rule each other out.
         let varied_function = if is_for_validation == is_from_validation { switched_function(&sample) } else { None };
         let is_itself = |index: usize| {
-            let (candidate_position, candidate) = candidates[index];
-            let is_other_variant = varied_function.is_some() && switched_function(candidate) == varied_function;
+            let (candidate_position, _) = candidates[index];
+            let is_other_variant = varied_function.is_some() && varied_functions[index] == varied_function;
             candidate_position == position || is_other_variant
         };
         similarity.compare(&sample, is_itself);

@@ -15,14 +15,14 @@ use crate::{
 };
 
 /// Where the answers come from.
-pub enum Source {
+pub enum AnswerSource {
     /// A model is asked.
     Model(Box<Model>),
     /// The user has brought them.
     File(AnswerFile),
 }
 
-impl Source {
+impl AnswerSource {
     /// The model, if one is asked.
     pub fn model(&self) -> Option<&Model> {
         match self {

@@ -12,7 +12,7 @@ use records::Function;
 use crate::{
     Input,
     domain::elements,
-    search::{Candidate, Goal, Observation, Round, Status},
+    search::{CallStatus, Candidate, Goal, Observation, Round},
 };
 
 const INPUTS: usize = 96;
@@ -187,7 +187,7 @@ impl Probe {
         let mut by_round_index = BTreeMap::new();
         for Observation { index, status, result, .. } in observations {
             // `is_large_number` cuts off the first byte. The program may have forged a result for which that would panic.
-            if *status == Status::Returned && result.is_char_boundary(1) && !is_large_number(result) {
+            if *status == CallStatus::Returned && result.is_char_boundary(1) && !is_large_number(result) {
                 by_round_index.insert(*index, result.as_str());
             }
         }

@@ -15,7 +15,7 @@ use records::{Function, Origin};
 
 pub use self::{
     limits::{BUDGET, MAX_PROCESSES, MAX_PROGRAM_BYTES, VARIETY, trial_limit},
-    round::{Candidate, Goal, Observation, Round, Status},
+    round::{CallStatus, Candidate, Goal, Observation, Round},
 };
 use crate::{
     Input, Parameter, Variations,
@@ -28,7 +28,7 @@ use crate::{
 const WANTED_KILLS: u32 = 4;
 /// With [`Extent::Survivors`], a mutant needs only one example to show, and one to test with.
 const WANTED_KILLS_OF_SURVIVORS: u32 = 2;
-/// On the screened inputs of [`Extent::Table`], a mutant stops running after this many kills.
+/// On the screened inputs of [`Extent::Screened`], a mutant stops running after this many kills.
 const ENOUGH_KILLS: u32 = 6;
 /// The maximum number of rounds that explore changed inputs.
 const MAX_SEARCH_ROUNDS: usize = 6;
@@ -63,7 +63,7 @@ pub enum Extent {
     Fingerprint,
     /// Measures the first inputs fully. Among the next ones, it only finds some that kill each mutant. The rest are
     /// only called.
-    Table {
+    Screened {
         /// The number of inputs that run on all mutants.
         measured: usize,
         /// The number of further inputs, on which a mutant runs only until it has enough kills.
@@ -120,7 +120,7 @@ impl<'a> Search<'a> {
     /// `examples` is the code that builds the written inputs. `by_rules` says whether the builtin writer wrote it.
     pub fn new(function: &'a Function, examples: &str, by_rules: bool, mutant_count: usize, extent: Extent) -> Self {
         let mut written = written_inputs(&function.program(), examples);
-        if let Extent::Table { measured, screened } = extent {
+        if let Extent::Screened { measured, screened } = extent {
             written.truncate(measured + screened);
         }
         Self {
@@ -153,12 +153,14 @@ impl<'a> Search<'a> {
 
         let (max_steps, steps_left) = match goal {
             Goal::Measure if self.are_guessed => (GUESSED_STEPS, MEASURE_STEPS),
-            Goal::Measure if matches!(self.extent, Extent::Table { .. }) => (WRITTEN_STEPS, 2 * MEASURE_STEPS),
+            Goal::Measure if matches!(self.extent, Extent::Screened { .. }) => (WRITTEN_STEPS, 2 * MEASURE_STEPS),
             Goal::Measure => (WRITTEN_STEPS, MEASURE_STEPS),
             _ => (CANDIDATE_STEPS, self.steps_left),
         };
         let wanted_kills = match goal {
-            Goal::Measure if matches!(self.extent, Extent::Table { .. }) => vec![ENOUGH_KILLS; self.wanted_kills.len()],
+            Goal::Measure if matches!(self.extent, Extent::Screened { .. }) => {
+                vec![ENOUGH_KILLS; self.wanted_kills.len()]
+            }
             Goal::Measure => Vec::new(),
             _ => self.wanted_kills.clone(),
         };
@@ -202,14 +204,15 @@ impl<'a> Search<'a> {
     /// Returns the result and the path of each input so far that can be an example.
     fn seen_results_and_paths(&self) -> Vec<(String, String)> {
         let observations = self.measured.values().chain(self.finds.iter().map(|find| &find.observation));
-        let usable = observations.filter(|observation| matches!(observation.status, Status::Returned | Status::Raised));
+        let usable =
+            observations.filter(|observation| matches!(observation.status, CallStatus::Returned | CallStatus::Raised));
         usable.map(|observation| (observation.result.clone(), observation.path.clone())).collect()
     }
 
     /// Returns how many of the written inputs run on all mutants.
     fn fully_measured(&self) -> usize {
         match self.extent {
-            Extent::Table { measured, .. } => measured,
+            Extent::Screened { measured, .. } => measured,
             _ => u32::MAX as usize,
         }
     }
@@ -219,9 +222,9 @@ impl<'a> Search<'a> {
         let written = self
             .measured
             .range(..self.fully_measured())
-            .filter(|(_, observation)| observation.status == Status::Returned)
+            .filter(|(_, observation)| observation.status == CallStatus::Returned)
             .filter_map(|(index, _)| self.written_input(*index));
-        let found = self.finds.iter().filter(|find| find.observation.status == Status::Returned);
+        let found = self.finds.iter().filter(|find| find.observation.status == CallStatus::Returned);
         written.chain(found.map(|find| find.input.clone())).collect()
     }
 
@@ -369,8 +372,8 @@ impl<'a> Search<'a> {
     /// the ones that raise an exception, unless rules have only guessed them.
     fn start_variations(&mut self) {
         let is_variadic = python::Variadic::of(&self.function.code, &self.function.name).is_some();
-        let returning = self.changeable_inputs(Status::Returned, is_variadic);
-        let raising = self.changeable_inputs(Status::Raised, is_variadic);
+        let returning = self.changeable_inputs(CallStatus::Returned, is_variadic);
+        let raising = self.changeable_inputs(CallStatus::Raised, is_variadic);
 
         let parents = if returning.is_empty() && !self.are_guessed { raising.clone() } else { returning };
         self.variations.start_from(parents);
@@ -382,7 +385,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the written inputs with this status whose arguments all belong to parameters of the function.
-    fn changeable_inputs(&self, status: Status, is_variadic: bool) -> Vec<Input> {
+    fn changeable_inputs(&self, status: CallStatus, is_variadic: bool) -> Vec<Input> {
         let fits_parameters = |input: &Input| {
             let has_known_names = input.0.iter().all(|(name, _)| self.function.parameters.contains(name));
             has_known_names || (is_variadic && self.variations.can_vary(input))
@@ -407,7 +410,7 @@ impl<'a> Search<'a> {
     /// Keeps an input that an exploring round has reported, if it is in the domain and there is room for it.
     fn add_find(&mut self, input: Input, observation: Observation) {
         if self.variations.parents.is_empty() {
-            if observation.status != Status::Returned {
+            if observation.status != CallStatus::Returned {
                 return;
             }
             // The first guess that works decides the types.

@@ -108,7 +108,8 @@ fn read_format(folder: &Path) -> io::Result<u64> {
 fn write_format(folder: &Path) -> io::Result<()> {
     let mut file = NewFile::in_folder(folder)?;
     file.write_all(&serde_json::to_vec(&FormatFile { format: FORMAT })?)?;
-    file.commit(&folder.join(FORMAT_FILE))
+    file.sync_content()?;
+    file.commit_without_sync(&folder.join(FORMAT_FILE))
 }
 
 #[cfg(test)]

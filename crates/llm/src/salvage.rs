@@ -1,11 +1,7 @@
 //! Rescues the paid answers from the *state* of a run, which is its work folder, if the run cannot go on in that
 //! folder.
 
-use std::{
-    fs::{self, File},
-    io,
-    path::Path,
-};
+use std::{fs, io, path::Path};
 
 use runtime::{new_file::NewFile, saved_state::read_json};
 
@@ -55,11 +51,7 @@ pub fn copy_answers(state: &Path, new_state: &Path) -> anyhow::Result<()> {
             let new_path = new_state.join(path.strip_prefix(state)?);
             fs::create_dir_all(new_path.parent().unwrap_or(new_state))?;
 
-            let mut original = File::open(&path)?;
-            let mut copy = NewFile::in_folder(new_state)?;
-            io::copy(&mut original, &mut copy)?;
-            copy.commit_without_sync(&new_path)?;
-            fs::set_permissions(&new_path, original.metadata()?.permissions())?;
+            NewFile::copy_of(&path, new_state)?.commit_without_sync(&new_path)?;
         }
     }
     Ok(())

@@ -3,7 +3,7 @@
 use std::{io::Write, path::Path, pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{Stream, StreamExt, stream};
-use records::{Counts, Record, Rejection};
+use records::{FilterCounts, Record, Rejection};
 use runtime::{attempt::MAX_ATTEMPTS, error::Failure, log_throttle::LogThrottle, shutdown::CancellationToken};
 use tokio::{
     io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader, BufWriter},
@@ -89,7 +89,7 @@ pub async fn run<S: Stage<Output: Record>>(
     concurrency: usize,
     output: impl AsyncWrite + Send + Unpin,
     rejected: Option<&mut (dyn Write + Send)>,
-) -> Result<Counts, Failure> {
+) -> Result<FilterCounts, Failure> {
     let concurrency = concurrency.max(1);
     // The first failure also stops the reading. With a child token, that does not cancel the token of the caller.
     let reading = Reading { stop: reading.stop.child_token(), ..reading };
@@ -165,10 +165,10 @@ async fn write_outcomes<T: Record>(
     output: impl AsyncWrite + Send + Unpin,
     mut rejected: Option<&mut (dyn Write + Send)>,
     stop_reading: &CancellationToken,
-) -> Result<Counts, Failure> {
+) -> Result<FilterCounts, Failure> {
     let mut outcomes = pin!(outcomes);
     let mut output = BufWriter::with_capacity(OUTPUT_BUFFER_BYTES, output);
-    let mut counts = Counts::default();
+    let mut counts = FilterCounts::default();
     let mut first_failure = None;
 
     while let Some(outcome) = outcomes.next().await {

@@ -12,7 +12,8 @@
 //! - A *mutant* is a copy of a program with one small change. An input *kills* it if the results differ.
 //! - The *reviewer* is a model that judges a function and its calls. To *mend* a function is to fix its bug.
 //! - The *blind reader* is a model that sees only a finished prompt. Its answer is the *blind attempt*.
-//! - A *generator* is Python code that makes random inputs for a function. Its inputs are called *fresh*.
+//! - A *generator* is Python code that makes random inputs for a function.
+//! - A *fresh* input is in no sample, and only serves to compare an answer with the function.
 
 pub mod answering_models;
 mod benchmarks;
@@ -51,7 +52,7 @@ pub use execution::{
 };
 pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
-pub use lines::{Counts, line, read_record};
+pub use lines::{FilterCounts, line, read_record};
 pub use outcome::{ItemOutcome, StageDecision};
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, RawRejection, Rejection};

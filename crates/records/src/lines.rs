@@ -4,7 +4,7 @@ use crate::{MessageBody, Record, Rejection, reason::Reason};
 
 /// How many records a single-stage command, such as `execute`, has passed on and rejected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct FilterCounts {
     /// Records written to the output.
     pub passed: u64,
     /// Records rejected.

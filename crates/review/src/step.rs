@@ -26,7 +26,7 @@ pub enum Record {
 }
 
 impl Record {
-    /// Returns the id of the function, or of the parent from which one is being derived.
+    /// Returns the id of the function. A function that is being derived has its id already.
     pub fn id(&self) -> &str {
         match self {
             Self::Derived(derivation) => &derivation.seed.function.id,

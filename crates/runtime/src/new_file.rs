@@ -28,15 +28,27 @@ impl NewFile {
         Ok(tempfile::Builder::new().make_in(folder, |path| File::create_new(path))?.into())
     }
 
-    /// Replaces `path`. Even after a power cut, it has either its old content or the whole new one.
-    pub fn commit(self, path: &Path) -> io::Result<()> {
-        let file = self.writer.into_inner()?;
-        file.as_file().sync_all()?;
-        file.persist(path)?;
+    /// Like [`Self::in_folder`], with the content and the permissions of `original`.
+    pub fn copy_of(original: &Path, folder: &Path) -> io::Result<Self> {
+        let copy = Self::in_folder(folder)?;
+        fs::copy(original, copy.writer.get_ref())?;
+        Ok(copy)
+    }
+
+    /// Waits until the content is on disk.
+    pub fn sync_content(&mut self) -> io::Result<()> {
+        self.writer.flush()?;
+        self.writer.get_ref().as_file().sync_all()
+    }
+
+    /// Replaces `path`, and waits until the disk has the new content under that name.
+    pub fn commit(mut self, path: &Path) -> io::Result<()> {
+        self.sync_content()?;
+        self.commit_without_sync(path)?;
         sync_folder_of(path)
     }
 
-    /// Replaces `path` without waiting for the disk. After a power cut, it may be empty.
+    /// Replaces `path` without waiting for the disk. After a power cut, it may be empty, unless its content was synced.
     pub fn commit_without_sync(self, path: &Path) -> io::Result<()> {
         self.writer.into_inner()?.persist(path)?;
         Ok(())

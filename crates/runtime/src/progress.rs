@@ -17,14 +17,14 @@ const STALL: Duration = Duration::from_secs(4);
 
 /// A progress bar that disappears when dropped.
 #[derive(Debug)]
-pub struct Progress {
+pub struct ProgressDisplay {
     bar: ProgressBar,
     state: Arc<Mutex<WorkProgress>>,
     /// Dropping this sender ends the thread that logs.
     _logging: mpsc::Sender<()>,
 }
 
-impl Progress {
+impl ProgressDisplay {
     /// Starts a bar for work that is counted in `unit`s.
     pub fn start(unit: &'static str) -> Self {
         let bar = ProgressBar::no_length();
@@ -63,7 +63,7 @@ impl Progress {
     }
 }
 
-impl Drop for Progress {
+impl Drop for ProgressDisplay {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
     }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use inputs::{
     behaviour::Probe,
-    search::{Extent, Find, MAX_PROGRAM_BYTES, Observation, Search, Status},
+    search::{CallStatus, Extent, Find, MAX_PROGRAM_BYTES, Observation, Search},
 };
 use mutants::{Mutants, mutants_of};
 use records::{Function, GeneratedInputs, Mutant, Origin, WriteMethod};
@@ -155,7 +155,7 @@ fn collect_findings(mut search: Search<'_>, mutants: &[Mutant], mut measured_mut
     search.finds.truncate(room_for_finds);
 
     // Mutants do not run on an input for which the function itself fails.
-    let have_all_written_failed = search.measured.values().all(|observation| observation.status == Status::Failed);
+    let have_all_written_failed = search.measured.values().all(|observation| observation.status == CallStatus::Failed);
     if search.finds.is_empty() && have_all_written_failed {
         measured_mutants.clear();
     }

@@ -7,7 +7,7 @@ use crate::{
 
 /// How good a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum State {
+pub enum FindingSeverity {
     /// Nothing needs to change.
     Fine,
     /// The backend works, but with weaker isolation than possible.
@@ -24,7 +24,7 @@ pub struct Finding {
     /// The thing that was checked.
     pub subject: &'static str,
     /// Whether the thing is fine, weak or missing.
-    pub state: State,
+    pub state: FindingSeverity,
     /// Details, and how to fix what is missing.
     pub words: String,
 }
@@ -40,7 +40,12 @@ pub async fn of_backend(sandbox: SandboxChoice, settings: &ExecSettings) -> Vec<
     let executor = match Executor::start(&ExecSettings { sandbox, ..settings.clone() }).await {
         Ok(executor) => executor,
         Err(failure) => {
-            return vec![Finding { backend, subject: "sandbox", state: State::Missing, words: failure.to_string() }];
+            return vec![Finding {
+                backend,
+                subject: "sandbox",
+                state: FindingSeverity::Missing,
+                words: failure.to_string(),
+            }];
         }
     };
     executor.shutdown().await;
@@ -49,13 +54,13 @@ pub async fn of_backend(sandbox: SandboxChoice, settings: &ExecSettings) -> Vec<
     if !executor.has_landlock() {
         let words = "not available in the sandbox, so programs can read more files; all other protection still works. \
                      It needs Linux 5.13 or later with `landlock` in the kernel parameter lsm=";
-        findings.push(Finding { backend, subject: "landlock", state: State::Weak, words: words.to_owned() });
+        findings.push(Finding { backend, subject: "landlock", state: FindingSeverity::Weak, words: words.to_owned() });
     }
 
-    let mut state = State::Fine;
+    let mut state = FindingSeverity::Fine;
     let mut words = format!("opens and answers, Python {}", executor.info().python);
     if backend == "process" {
-        state = State::Weak;
+        state = FindingSeverity::Weak;
         words += "; it isolates less than the others, see docs/sandbox.md";
     }
     findings.push(Finding { backend, subject: "sandbox", state, words });

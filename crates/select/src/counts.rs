@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// What has become of the samples that were read.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Counts {
+pub struct SelectionCounts {
     /// Samples that were read.
     pub items: u64,
     /// Each input with the number of its samples.
@@ -73,7 +73,7 @@ impl Removal {
     }
 }
 
-impl Counts {
+impl SelectionCounts {
     /// Counts a sample that is kept under this id.
     pub fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool, model_of_run: Option<&str>) {
         self.samples += 1;
@@ -92,7 +92,7 @@ impl Counts {
     }
 }
 
-impl fmt::Display for Counts {
+impl fmt::Display for SelectionCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, validation, renamed, sft_rows, dpo_rows, answers, .. } = self;
         write!(f, "{items} samples = {samples} kept ({validation} for validation) + {} removed", items - samples)?;

@@ -6,7 +6,7 @@
 //! 2. `ids` removes repeated samples, and renames those whose id is taken.
 //! 3. `selector` applies the limits that depend on earlier samples. `output` writes
 //!    the samples, and the answers that belong to them.
-//! 4. [`pages`] writes the report and the dataset card from the [`Counts`] and the [`sources`].
+//! 4. [`pages`] writes the report and the dataset card from the [`SelectionCounts`] and the [`sources`].
 
 mod compat;
 mod copies;
@@ -24,7 +24,7 @@ mod twins;
 
 use std::path::Path;
 
-pub use counts::{Counts, Removal};
+pub use counts::{Removal, SelectionCounts};
 use dataset::input::Dataset;
 use runtime::{
     error::Failure,
@@ -39,7 +39,7 @@ use crate::{pass_rates::PassRates, screens::Screens, selector::Selector};
 ///
 /// # Errors
 /// A condition is not valid, or `out` holds something else.
-pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Result<Option<Counts>, Failure> {
+pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Result<Option<SelectionCounts>, Failure> {
     let layout = settings.layout(inputs)?;
     let identity = settings.identity(inputs, layout)?;
     let screens = Screens::new(inputs, settings, layout)?;

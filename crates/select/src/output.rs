@@ -19,7 +19,7 @@ use dataset::{
 use records::{Difficulty, Sample};
 use runtime::output_folder::numbered_files;
 
-use crate::{Counts, hashes::hash};
+use crate::{SelectionCounts, hashes::hash};
 
 /// The number of rows in a file. With it, a folder of 10,000 files holds 100 million samples.
 const PART_ROWS: u64 = 10_000;
@@ -118,7 +118,7 @@ impl SelectionWriter {
     }
 
     /// Copies the rows of the current input that belong to its kept samples.
-    pub(crate) fn add_answers(&mut self, counts: &mut Counts) -> anyhow::Result<()> {
+    pub(crate) fn add_answers(&mut self, counts: &mut SelectionCounts) -> anyhow::Result<()> {
         let Some((folder, kept)) = self.solved.take() else { return Ok(()) };
         counts.sft_rows += copy(&folder, &kept, &mut self.demonstrations, |row| &mut row.id)?;
         counts.dpo_rows += copy(&folder, &kept, &mut self.preferences, |row| &mut row.id)?;

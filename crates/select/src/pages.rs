@@ -14,20 +14,20 @@ use dataset::output::{
 use runtime::{manifest::Manifest, output_folder::read_manifest};
 use serde_json::json;
 
-use crate::Counts;
+use crate::SelectionCounts;
 
 /// Returns the dataset card.
 ///
 /// # Errors
 /// The folder cannot be read.
 pub fn card(
-    run: &Manifest<Counts>,
+    run: &Manifest<SelectionCounts>,
     inputs: &[Dataset],
     credits: &Credits,
     layout: Layout,
     out: &Path,
 ) -> anyhow::Result<String> {
-    let Counts { samples, reviewed, sft_rows, .. } = run.counts;
+    let SelectionCounts { samples, reviewed, sft_rows, .. } = run.counts;
     let answers = match sft_rows {
         0 => String::new(),
         _ => format!(
@@ -64,7 +64,7 @@ pub fn card(
 }
 
 /// Returns the rows that say how much was removed for each benchmark, by this selection and by the runs that it reads.
-fn benchmark_rows(run: &Manifest<Counts>, inputs: &[Dataset]) -> String {
+fn benchmark_rows(run: &Manifest<SelectionCounts>, inputs: &[Dataset]) -> String {
     let removed_by =
         |flag: &str| run.counts.removed.iter().filter(|step| step.condition == flag).map(|step| step.rows).sum();
     let mut rows = benchmarks::rows(&run.identity, "all inputs", |name| removed_by(&format!("--decontaminate {name}")));
@@ -85,7 +85,7 @@ fn benchmark_rows(run: &Manifest<Counts>, inputs: &[Dataset]) -> String {
 ///
 /// # Errors
 /// The samples cannot be read.
-pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
+pub fn report(run: &Manifest<SelectionCounts>, out: &Path) -> anyhow::Result<String> {
     let mut left = run.counts.items;
     let mut funnel = vec![json!({"name": "samples read", "count": left})];
     for step in &run.counts.removed {

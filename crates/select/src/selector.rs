@@ -10,11 +10,11 @@ use dataset::{
     output::{Layout, credits::Credits},
 };
 use records::Sample;
-use runtime::{error::Failure, parallel, progress::Progress};
+use runtime::{error::Failure, parallel, progress::ProgressDisplay};
 
 use crate::{
     copies::Copies,
-    counts::{Counts, Removal},
+    counts::{Removal, SelectionCounts},
     hashes,
     ids::TakenIds,
     output::SelectionWriter,
@@ -48,10 +48,10 @@ pub(crate) struct Selector<'a> {
 
     repeated: Removal,
     over_function_limit: Removal,
-    counts: Counts,
+    counts: SelectionCounts,
     credits: Credits,
     output: SelectionWriter,
-    progress: Progress,
+    progress: ProgressDisplay,
 }
 
 impl<'a> Selector<'a> {
@@ -62,7 +62,7 @@ impl<'a> Selector<'a> {
         layout: Layout,
         out: &Path,
     ) -> Result<Self, Failure> {
-        let mut counts = Counts::default();
+        let mut counts = SelectionCounts::default();
         counts.removed = screens.steps();
 
         Ok(Self {
@@ -78,7 +78,7 @@ impl<'a> Selector<'a> {
             counts,
             credits: Credits::default(),
             output: SelectionWriter::new(out, layout, inputs.iter().any(Dataset::has_episodes))?,
-            progress: Progress::start("samples"),
+            progress: ProgressDisplay::start("samples"),
         })
     }
 
@@ -166,7 +166,7 @@ impl<'a> Selector<'a> {
     }
 
     /// Completes the files, and adds what the limits have removed to the counts.
-    pub fn finish(mut self) -> Result<(Counts, Credits), Failure> {
+    pub fn finish(mut self) -> Result<(SelectionCounts, Credits), Failure> {
         self.output.finish()?;
 
         let removals = [self.repeated, self.copies.step(), self.over_function_limit];

@@ -33,7 +33,7 @@ type Rewards = Vec<Option<f64>>;
 
 /// The rewards of all answers to one task.
 #[derive(Deserialize)]
-struct GroupReport {
+struct Group {
     key: String,
     rewards: Rewards,
 }
@@ -94,7 +94,7 @@ impl Server {
 /// Reads either form of a report. Returns the rewards by the keys of their tasks, and the process if it names one.
 fn read_report(message: Value) -> Result<(BTreeMap<String, Rewards>, Option<Reporter>), Refusal> {
     if message.get("groups").is_none() {
-        let GroupReport { key, rewards } = read(message).map_err(Refusal::invalid)?;
+        let Group { key, rewards } = read(message).map_err(Refusal::invalid)?;
         return Ok((BTreeMap::from([(key, rewards)]), None));
     }
 

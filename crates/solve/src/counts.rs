@@ -8,7 +8,7 @@ use llm::Answer;
 use records::Sample;
 use serde::{Deserialize, Serialize};
 
-/// The names of the bins of [`Counts::pass_rates`].
+/// The names of the bins of [`SolveCounts::pass_rates`].
 pub const BINS: [&str; 7] = ["0", "up to 0.25", "up to 0.5", "up to 0.75", "below 1", "1", "none"];
 const NEVER_SOLVED_BIN: usize = 0;
 const ALWAYS_SOLVED_BIN: usize = 5;
@@ -20,7 +20,7 @@ const CUT_OFF_SHARE: u64 = 10;
 /// What has become of some samples.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Counts {
+pub struct SolveCounts {
     /// Samples that were read.
     pub items: u64,
     /// Samples that are kept.
@@ -66,7 +66,7 @@ pub struct Counts {
     pub result: Option<Totals>,
 }
 
-impl Counts {
+impl SolveCounts {
     pub(crate) fn add(&mut self, other: &Self) {
         self.items += other.items;
         self.samples += other.samples;
@@ -160,7 +160,7 @@ impl Counts {
     }
 }
 
-impl fmt::Display for Counts {
+impl fmt::Display for SolveCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, rejected, answers, passed, exposed, prompts_changed, sft_rows, dpo_rows, .. } = self;
         if let Some(result) = &self.result {

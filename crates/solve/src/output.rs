@@ -7,14 +7,16 @@ use dataset::{
     input::{SPLIT, split_name},
     output::Layout,
 };
-use evaluate::{outcome::Outcome, scoreboard::Scoreboard, source::Source};
+use evaluate::{outcome::Outcome, scoreboard::Scoreboard, source::AnswerSource};
 use futures_util::{StreamExt as _, stream};
 use llm::store::AnswerStore;
 use records::{Rejection, Sample, reason::Reason};
-use runtime::{error::Failure, failpoint, output_folder::OutputFolder, progress::Progress, saved_state::Journal};
+use runtime::{
+    error::Failure, failpoint, output_folder::OutputFolder, progress::ProgressDisplay, saved_state::Journal,
+};
 
 use crate::{
-    counts::Counts,
+    counts::SolveCounts,
     input::Part,
     part_files::{FinishedPart, PartFiles},
     solver::{Solved, Solver},
@@ -52,7 +54,7 @@ struct WrittenParts {
     /// The number of parts that an earlier process has finished.
     finished_before: usize,
     /// The counts of all finished parts.
-    counts: Counts,
+    counts: SolveCounts,
     /// The outcomes of all finished parts.
     scoreboard: Scoreboard,
     /// The files of the part that is being written. They are opened for its first sample.
@@ -70,11 +72,11 @@ impl Output<'_> {
         parts: &[Part],
         total: u64,
         concurrency: usize,
-    ) -> Result<Counts, Failure> {
+    ) -> Result<SolveCounts, Failure> {
         let mut written = self.resume(parts)?;
         let old_answers = match solver.source {
-            Source::Model(_) => written.counts.answers + written.counts.revisions,
-            Source::File(_) => 0,
+            AnswerSource::Model(_) => written.counts.answers + written.counts.revisions,
+            AnswerSource::File(_) => 0,
         };
 
         let has_failed = Cell::new(false);
@@ -83,8 +85,8 @@ impl Output<'_> {
         let mut results =
             std::pin::pin!(stream::iter(events).map(|event| solve_event(solver, event)).buffered(concurrency));
 
-        let mut progress = Progress::start("samples");
-        progress.waits_for(matches!(solver.source, Source::Model(_)).then_some("the model"));
+        let mut progress = ProgressDisplay::start("samples");
+        progress.waits_for(matches!(solver.source, AnswerSource::Model(_)).then_some("the model"));
         progress.update(written.counts.items, total, String::new());
 
         let mut failure = None;
@@ -117,7 +119,7 @@ impl Output<'_> {
         let mut written = WrittenParts {
             journal,
             finished_before: finished.len(),
-            counts: Counts::default(),
+            counts: SolveCounts::default(),
             scoreboard: Scoreboard::default(),
             open_part: None,
         };

@@ -12,7 +12,7 @@ use dataset::output::{
 use runtime::manifest::Manifest;
 use serde_json::json;
 
-use crate::counts::{BINS, Counts};
+use crate::counts::{BINS, SolveCounts};
 
 /// The titles of the report's sections with example answers, in the order of [`ReportSection`].
 const SECTIONS: [&str; 4] = ["Ambiguous prompts", "Sometimes solved", "Never solved", "Always solved"];
@@ -44,7 +44,7 @@ RECIPE
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
+pub fn card(run: &Manifest<SolveCounts>, out: &Path) -> anyhow::Result<String> {
     let layout = Layout { chat: run.identity.chat, has_difficulty: true, ..Layout::default() }.for_run(&run.identity);
     let credits = dataset::output::credits::Credits::in_folder(out)?;
     card::of_tables(run, layout, out, &credits, "Solved Case2Code samples", &CARD.replace("RECIPE", &recipe("solved")))
@@ -54,7 +54,7 @@ pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
 ///
 /// # Errors
 /// The answers cannot be read.
-pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
+pub fn report(run: &Manifest<SolveCounts>, out: &Path) -> anyhow::Result<String> {
     let sections: Vec<_> = SECTIONS.iter().zip(example_answers(out)?).collect();
     let identity = serde_json::to_string_pretty(&run.identity)?;
     let values = json!({

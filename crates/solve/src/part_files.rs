@@ -11,13 +11,13 @@ use evaluate::scoreboard::Scoreboard;
 use records::{Rejection, Sample};
 use serde::{Deserialize, Serialize};
 
-use crate::{counts::Counts, input::Part, solver::Solved};
+use crate::{counts::SolveCounts, input::Part, solver::Solved};
 
 /// A line of `parts.jsonl`.
 #[derive(Default, Serialize, Deserialize)]
 pub struct FinishedPart {
     #[serde(flatten)]
-    pub counts: Counts,
+    pub counts: SolveCounts,
     /// Empty in lines of version 0.6.0 and earlier.
     #[serde(default)]
     pub scoreboard: Scoreboard,
@@ -31,7 +31,7 @@ pub struct PartFiles {
     demonstrations: PartWriter<Demonstration>,
     preferences: PartWriter<Preference>,
     transcripts: PartWriter<Transcript>,
-    pub counts: Counts,
+    pub counts: SolveCounts,
     pub scoreboard: Scoreboard,
 }
 
@@ -57,7 +57,7 @@ impl PartFiles {
             demonstrations: writer(folder, part, plain)?,
             preferences: writer(folder, part, plain)?,
             transcripts: writer(folder, part, plain)?,
-            counts: Counts::default(),
+            counts: SolveCounts::default(),
             scoreboard: Scoreboard::default(),
         })
     }

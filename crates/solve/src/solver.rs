@@ -14,7 +14,7 @@ use evaluate::{
     outcome::Outcome,
     reward::Task,
     runner::ProgramRunner,
-    source::Source,
+    source::AnswerSource,
 };
 use futures_util::future::join_all;
 use llm::{Answer, store::AnswerStore};
@@ -23,7 +23,7 @@ use records::{Difficulty, Sample};
 use runtime::error::Failure;
 
 use crate::{
-    counts::Counts,
+    counts::SolveCounts,
     revise::{Conversation, Revision},
 };
 
@@ -37,7 +37,7 @@ pub struct Solver<'a> {
     /// Runs the answers and the true functions.
     pub runner: &'a ProgramRunner,
     /// Gives the answers.
-    pub source: &'a Source,
+    pub source: &'a AnswerSource,
     /// Words changed prompts.
     pub assembler: Assembler,
     /// The name of the model.
@@ -64,7 +64,7 @@ pub(crate) struct Solved {
     pub demonstrations: Vec<Demonstration>,
     pub preferences: Vec<Preference>,
     pub transcripts: Vec<Transcript>,
-    pub counts: Counts,
+    pub counts: SolveCounts,
 }
 
 /// A first answer to the prompt of some round.
@@ -118,7 +118,7 @@ impl Solver<'_> {
         log: &AnswerStore,
     ) -> Result<AllRounds, Failure> {
         // A file has no answers to a changed prompt.
-        let last_round = if matches!(self.source, Source::Model(_)) { self.reattempts } else { 0 };
+        let last_round = if matches!(self.source, AnswerSource::Model(_)) { self.reattempts } else { 0 };
         let mut attempts = Vec::new();
 
         for round in 0..=last_round {
@@ -205,8 +205,8 @@ impl Solver<'_> {
 
     fn question(&self, sample: &Sample) -> Result<Message, Failure> {
         let question = match self.source {
-            Source::Model(model) => model.question(sample)?,
-            Source::File(_) => sample.prompt.clone(),
+            AnswerSource::Model(model) => model.question(sample)?,
+            AnswerSource::File(_) => sample.prompt.clone(),
         };
         Ok(Message::user(question.trim_end().to_owned()))
     }
@@ -256,7 +256,7 @@ impl Solver<'_> {
         attempts: &[&RoundAnswer],
         log: &AnswerStore,
     ) -> Result<(), Failure> {
-        let Source::Model(model) = self.source else { return Ok(()) };
+        let AnswerSource::Model(model) = self.source else { return Ok(()) };
         let sample = &solved.sample;
 
         let revise = async |attempt: &&RoundAnswer| {
@@ -333,7 +333,7 @@ impl Solved {
             demonstrations: Vec::new(),
             preferences: Vec::new(),
             transcripts: Vec::new(),
-            counts: Counts::default(),
+            counts: SolveCounts::default(),
         }
     }
 

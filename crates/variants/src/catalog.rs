@@ -17,7 +17,7 @@ use crate::{
     form::{Form, Size},
     lab::Workshop,
     sequence::Sequence,
-    source::{File, Source},
+    source::{File, VariantSource},
     starter::{self, Split},
     user_input::Inputs,
 };
@@ -50,7 +50,7 @@ pub struct TaskSelection {
     indices: Vec<u64>,
 }
 
-type Functions = Arc<Vec<Source>>;
+type Functions = Arc<Vec<VariantSource>>;
 
 /// The functions that clients have asked for, with their surveys.
 #[derive(Default)]

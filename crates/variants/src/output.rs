@@ -8,7 +8,7 @@ use std::{
 
 use dataset::output::{Layout, PartWriter, rows::Row};
 use records::Sample;
-use runtime::{error::Failure, output_folder::OutputFolder, progress::Progress, saved_state::Journal};
+use runtime::{error::Failure, output_folder::OutputFolder, progress::ProgressDisplay, saved_state::Journal};
 use serde::{Deserialize, Serialize};
 
 use crate::sequence::{Sequence, Task};
@@ -19,7 +19,7 @@ const PART_TASKS: u64 = 1_000;
 /// The field `counts` of `run.json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Counts {
+pub struct VariantCounts {
     /// The number of samples, plus the number of tasks that could not be made.
     pub items: u64,
     /// The tasks that could not be made, by their causes.
@@ -47,7 +47,7 @@ pub struct Removed {
     pub rows: u64,
 }
 
-impl Counts {
+impl VariantCounts {
     fn add(&mut self, task: &Task) {
         let samples = task.samples.as_deref().unwrap_or_default();
         for sample in samples {
@@ -86,7 +86,7 @@ impl Counts {
     }
 }
 
-impl fmt::Display for Counts {
+impl fmt::Display for VariantCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { samples, functions_with_switches: functions, validation, .. } = self;
         let plural = if *functions == 1 { "" } else { "s" };
@@ -109,10 +109,10 @@ pub async fn write(
     folder: &OutputFolder,
     layout: Layout,
     on_first: impl FnOnce(&Sample) -> Result<(), Failure>,
-) -> Result<Counts, Failure> {
-    let (mut journal, finished) = Journal::open_records::<(u64, Counts)>(&folder.state_file("parts.jsonl"))?;
+) -> Result<VariantCounts, Failure> {
+    let (mut journal, finished) = Journal::open_records::<(u64, VariantCounts)>(&folder.state_file("parts.jsonl"))?;
     let finished_parts = BTreeSet::from_iter(finished.iter().map(|(part, _)| *part));
-    let mut counts = Counts::default();
+    let mut counts = VariantCounts::default();
     for (part, part_counts) in finished {
         folder.ensure_has_shard(part, part_counts.samples, 0)?;
         counts.merge(part_counts);
@@ -125,7 +125,7 @@ pub async fn write(
         }
     }
 
-    let mut bar = Progress::start("variants");
+    let mut bar = ProgressDisplay::start("variants");
     let parts = indices.start / PART_TASKS..indices.end.div_ceil(PART_TASKS);
     for part in parts.filter(|part| !finished_parts.contains(part)) {
         let start = (part * PART_TASKS).max(indices.start);
@@ -145,13 +145,18 @@ pub async fn write(
 }
 
 /// Writes the samples of one part, each to the folder of its split, and counts them.
-fn write_part(tasks: Vec<Task<'_>>, part: u64, folder: &OutputFolder, layout: Layout) -> Result<Counts, Failure> {
+fn write_part(
+    tasks: Vec<Task<'_>>,
+    part: u64,
+    folder: &OutputFolder,
+    layout: Layout,
+) -> Result<VariantCounts, Failure> {
     let mut writers = Vec::new();
     for split in Sample::FOLDERS {
         writers.push(PartWriter::new(&folder.path().join(split), part, layout)?);
     }
 
-    let mut counts = Counts::default();
+    let mut counts = VariantCounts::default();
     for task in tasks {
         counts.add(&task);
         let writer = &mut writers[usize::from(task.source.is_for_validation)];

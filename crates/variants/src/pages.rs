@@ -6,7 +6,7 @@ use dataset::output::{Layout, card, pages, report::with_samples};
 use runtime::manifest::Manifest;
 use serde_json::json;
 
-use crate::output::Counts;
+use crate::output::VariantCounts;
 
 /// The report lists at most this many functions.
 const MAX_FUNCTIONS: usize = 1_000;
@@ -15,7 +15,7 @@ const MAX_FUNCTIONS: usize = 1_000;
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+pub fn card(run: &Manifest<VariantCounts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
     let split = if out.join("data").exists() { "train" } else { "validation" };
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
@@ -32,7 +32,7 @@ pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Resul
 ///
 /// # Errors
 /// The samples cannot be read.
-pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
+pub fn report(run: &Manifest<VariantCounts>, out: &Path) -> anyhow::Result<String> {
     let counts = &run.counts;
     let mut totals = BTreeMap::<u32, u64>::new();
     for (rules, count) in counts.by_function.values().flatten() {

@@ -16,14 +16,14 @@ use crate::{
     lab::Workshop,
     make::{BATCH, Maker, in_turns},
     samples::Wording,
-    source::{Function, Source},
+    source::{Function, VariantSource},
 };
 
 /// The variants of some functions, limited to a range for the number of rules that are on.
 pub struct Sequence<'a> {
     workshop: Workshop<'a>,
     /// In the order of their turns.
-    sources: Vec<&'a Source>,
+    sources: Vec<&'a VariantSource>,
     rules: RangeInclusive<u32>,
     form: Form,
     /// Words the samples. Its seed is that of the sequence.
@@ -33,7 +33,7 @@ pub struct Sequence<'a> {
 /// One variant of a sequence.
 pub struct Task<'a> {
     /// Its function.
-    pub source: &'a Source,
+    pub source: &'a VariantSource,
     /// One for each kind of task and rendering. The error says why there is none.
     pub samples: Result<Vec<Sample>, String>,
 }
@@ -49,7 +49,7 @@ impl<'a> Sequence<'a> {
     /// Decides the order of the functions. It runs no code yet.
     pub fn new(
         workshop: Workshop<'a>,
-        sources: &'a [Source],
+        sources: &'a [VariantSource],
         rules: RangeInclusive<u32>,
         form: Form,
         assembler: &'a Assembler,
@@ -125,7 +125,7 @@ impl<'a> Sequence<'a> {
     }
 
     /// Makes some tasks of one function. Returns each with its `position`.
-    async fn make(&self, source: &'a Source, wanted: &[WantedTask]) -> Result<Vec<(usize, Task<'a>)>, Failure> {
+    async fn make(&self, source: &'a VariantSource, wanted: &[WantedTask]) -> Result<Vec<(usize, Task<'a>)>, Failure> {
         let Self { workshop, form, assembler, .. } = *self;
         let Function { shared, switched } = &*source.function;
         let id = &source.id;

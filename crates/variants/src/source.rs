@@ -80,7 +80,7 @@ impl Function {
 }
 
 /// A function with switches, from which variants are made.
-pub struct Source {
+pub struct VariantSource {
     /// The ids of its samples begin with this.
     pub id: String,
     /// The split of its samples.
@@ -95,7 +95,7 @@ pub struct Source {
     pub(crate) survey: OnceCell<Option<Packed>>,
 }
 
-impl Source {
+impl VariantSource {
     pub(crate) fn new(id: String, is_for_validation: bool, read: impl FnOnce() -> Function + Send + 'static) -> Self {
         let function = LazyLock::new(Box::new(read) as _);
         Self { id, is_for_validation, function, taken: HashSet::new(), file: None, survey: OnceCell::new() }

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::{
     form::Size,
-    source::{File, Function, Source},
+    source::{File, Function, VariantSource},
     survey::Packed,
 };
 
@@ -30,7 +30,7 @@ pub enum Split {
 }
 
 /// Returns the functions of a split. Their samples are marked for validation, unless the split is `Train`.
-pub fn functions(split: Split, size: Size) -> Vec<Source> {
+pub fn functions(split: Split, size: Size) -> Vec<VariantSource> {
     files(split, size).iter().map(|(name, text)| source(name, text, split, size)).collect()
 }
 
@@ -43,10 +43,10 @@ fn files(split: Split, size: Size) -> Files {
     if size == Size::Small { small } else { normal }
 }
 
-fn source(name: &'static str, text: &'static [u8], split: Split, size: Size) -> Source {
+fn source(name: &'static str, text: &'static [u8], split: Split, size: Size) -> VariantSource {
     let id = format!("{}/{name}", if size == Size::Small { "small" } else { "starter" });
     let family = blake3::hash(id.as_bytes()).to_hex()[..16].to_owned();
-    let source = Source::new(id, split != Split::Train, move || {
+    let source = VariantSource::new(id, split != Split::Train, move || {
         let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
         let Function { mut shared, switched } = Function::read(&file).expect("a test reads all files");
         shared.traits.reviewed = size == Size::Normal;
@@ -89,7 +89,7 @@ mod tests {
         [Size::Normal, Size::Small].into_iter().flat_map(splits)
     }
 
-    fn all() -> Vec<Source> {
+    fn all() -> Vec<VariantSource> {
         folders().flat_map(|(split, size)| functions(split, size)).collect()
     }
 
@@ -113,13 +113,13 @@ mod tests {
         let settings = ExecSettings::from_arg_matches(&flags)?;
         let (runner, lab) = (ProgramRunner::local(Arc::new(Executor::start(&settings).await?)), Lab::default());
         let (workshop, all) = (Workshop { runner: &runner, lab: &lab }, all());
-        let survey_of = async |source: &Source| {
+        let survey_of = async |source: &VariantSource| {
             let survey = Survey::of(workshop, &source.function.switched, source.function.generator()).await?;
             survey.map_err(|fault| anyhow::anyhow!("{}: {fault}", source.id))
         };
         if let Ok(wanted) = std::env::var("UPDATE_SURVEYS") {
             let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter/surveys");
-            let update = async |(source, (name, text)): (&Source, &(&str, &[u8]))| {
+            let update = async |(source, (name, text)): (&VariantSource, &(&str, &[u8]))| {
                 let packed = Packed::new(&survey_of(source).await?, &source.function.switched)?;
                 anyhow::Ok(fs::write(
                     folder.join(format!("{name}.bin")),

@@ -12,7 +12,7 @@ use records::{Sample, variants::Setting};
 use runtime::{error::Failure, output_folder::is_written_by_us, print_note};
 
 use crate::{
-    source::{File, Function, Source},
+    source::{File, Function, VariantSource},
     switches::{Switched, is_on},
 };
 
@@ -51,7 +51,7 @@ impl Inputs {
     ///
     /// # Errors
     /// A file has a fault, a dataset cannot be read, or there is no function.
-    pub fn sources(&self) -> Result<Vec<Source>, Failure> {
+    pub fn sources(&self) -> Result<Vec<VariantSource>, Failure> {
         let mut distinct = DistinctSources::default();
         for file in &self.files {
             distinct.add_file(file)?;
@@ -99,7 +99,7 @@ fn python_files(path: &Path) -> Vec<PathBuf> {
 /// The different functions that have been read so far.
 #[derive(Default)]
 struct DistinctSources {
-    sources: Vec<Source>,
+    sources: Vec<VariantSource>,
     /// The index in `sources` of each function, by the hash of its code.
     index_by_code: HashMap<blake3::Hash, usize>,
     ids: HashSet<String>,
@@ -114,7 +114,9 @@ impl DistinctSources {
             tracing::warn!("{} has no `generate_wide`, so its wide tests are stretched from `generate`", file.path);
         }
 
-        self.get_or_read(&code, || Ok(Source { file: Some(file.clone()), ..Source::new(id, false, || function) }))?;
+        self.get_or_read(&code, || {
+            Ok(VariantSource { file: Some(file.clone()), ..VariantSource::new(id, false, || function) })
+        })?;
         Ok(())
     }
 
@@ -126,7 +128,7 @@ impl DistinctSources {
             let id = sample.function_id().to_owned();
             let Sample { traits, meta, provenance, .. } = sample.clone();
             let shared = Sample { traits, meta, provenance, ..Sample::default() };
-            Ok(Source::new(id, is_for_validation, || Function { shared, switched }))
+            Ok(VariantSource::new(id, is_for_validation, || Function { shared, switched }))
         })?;
 
         let setting = setting_of(sample, &source.function.switched)?;
@@ -138,8 +140,8 @@ impl DistinctSources {
     fn get_or_read(
         &mut self,
         code: &str,
-        read: impl FnOnce() -> Result<Source, Failure>,
-    ) -> Result<&mut Source, Failure> {
+        read: impl FnOnce() -> Result<VariantSource, Failure>,
+    ) -> Result<&mut VariantSource, Failure> {
         // The hash ignores line ends and trailing space, because other programs change them when they save a dataset.
         let lines = Vec::from_iter(code.trim().split(['\r', '\n']).map(str::trim_end).filter(|line| !line.is_empty()));
         let hash = blake3::hash(lines.join("\n").as_bytes());

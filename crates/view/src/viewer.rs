@@ -13,7 +13,7 @@ use records::{Rejection, Sample};
 use runtime::{
     error::Failure,
     output_folder::{SampleFile, is_evaluation},
-    progress::Progress,
+    progress::ProgressDisplay,
 };
 use serde_json::{Value, json};
 
@@ -84,7 +84,7 @@ fn copied(
     rows: impl Iterator<Item = Result<Columns, Failure>>,
     searched: &'static [&'static str],
 ) -> Result<Store, Failure> {
-    let mut progress = Progress::start("rows");
+    let mut progress = ProgressDisplay::start("rows");
     let counted = rows.zip(0..).map(|(row, count): (_, u64)| {
         if count.is_multiple_of(256) {
             progress.update(count, None, "reading".into());

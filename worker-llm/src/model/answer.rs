@@ -87,14 +87,14 @@ impl InputsAnswer<'_> {
 
 /// How close an answer comes to what was asked for. A greater value is better.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum AnswerQuality {
+pub(super) enum ReplyQuality {
     /// The later [`Reason`] lists the reason, the closer the answer came to being usable.
     Unusable(Reason),
     /// Even inputs that were cut short are better than none.
     HasInputs,
 }
 
-impl AnswerQuality {
+impl ReplyQuality {
     /// Returns the quality of the best answer, or `None` if there are no answers.
     pub fn best_of(answers: &[InputsAnswer]) -> Option<Self> {
         let quality_of = |answer: &InputsAnswer| match answer.inputs {

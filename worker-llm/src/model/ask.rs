@@ -8,7 +8,7 @@ use records::Function;
 
 use super::{
     ModelWriter, SEED_MASK, SEEDS_PER_ANSWER,
-    answer::{AnswerFormat, AnswerQuality, BLOCK_END, BLOCK_START, InputsAnswer},
+    answer::{AnswerFormat, BLOCK_END, BLOCK_START, InputsAnswer, ReplyQuality},
 };
 use crate::{
     compat,
@@ -66,11 +66,11 @@ impl ModelWriter {
                 return Ok(answers);
             }
 
-            let quality = AnswerQuality::best_of(&answers);
+            let quality = ReplyQuality::best_of(&answers);
             if attempt + 1 < question.max_attempts {
                 self.count_further_attempt(quality);
             }
-            if quality > AnswerQuality::best_of(&best_answers) {
+            if quality > ReplyQuality::best_of(&best_answers) {
                 best_answers = answers;
             }
         }
@@ -78,10 +78,10 @@ impl ModelWriter {
     }
 
     /// Counts in the metrics that a question is sent again, because its best answer had only this quality.
-    fn count_further_attempt(&self, quality: Option<AnswerQuality>) {
+    fn count_further_attempt(&self, quality: Option<ReplyQuality>) {
         let label = match quality {
-            Some(AnswerQuality::Unusable(reason)) => reason.as_str(),
-            Some(AnswerQuality::HasInputs) | None => "salvaged",
+            Some(ReplyQuality::Unusable(reason)) => reason.as_str(),
+            Some(ReplyQuality::HasInputs) | None => "salvaged",
         };
         self.metrics.asked_again.with_label_values(&[label]).inc();
     }

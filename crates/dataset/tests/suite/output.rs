@@ -14,7 +14,7 @@ use dataset::{
         read_rejections, read_samples, report,
         table_files::TableFiles,
     },
-    shard::{Entry, Screen, Screened, Target, write_parts},
+    shard::{Screen, Screened, ShardEntry, Target, write_parts},
 };
 use records::{Rejection, Sample, reason::Reason};
 use serde_json::{Value, json};
@@ -139,7 +139,7 @@ fn functions_for_validation_have_a_folder_of_their_own() {
     let mut records = executed.lines().enumerate().map(|(index, line)| {
         let mut record: Value = serde_json::from_str(line)?;
         record["function"]["validation"] = (index == 1).into();
-        Ok(Entry::Outcome(record.to_string()))
+        Ok(ShardEntry::Outcome(record.to_string()))
     });
     let out = tempfile::tempdir().expect("a folder");
     let target = Target { out: out.path(), shard: 0, layout: Format::Jsonl.into(), keep_stages: false };

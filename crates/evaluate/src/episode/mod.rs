@@ -1,7 +1,7 @@
 //! An episode: a model calls a hidden function and has drafts checked, and then its answer gets a reward.
 //!
 //! The function runs only on values, and never in a process with code of the model. An episode is a [`Row`] and a small
-//! [`State`], so a client can carry it from one server to the next.
+//! [`EpisodeState`], so a client can carry it from one server to the next.
 
 mod call;
 mod row;
@@ -39,7 +39,7 @@ const MAX_TURN_CHARS: usize = 8_000;
 
 /// What has happened in an episode. The model must not see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct State {
+pub struct EpisodeState {
     /// Tells the episode from all others. It is 0 if an older server has begun the episode.
     #[serde(default)]
     pub id: u64,
@@ -63,7 +63,7 @@ pub struct Episode {
     /// The hidden function.
     pub row: Arc<Row>,
     /// What has happened.
-    pub state: State,
+    pub state: EpisodeState,
 }
 
 /// How an answer does on fresh calls.
@@ -76,8 +76,8 @@ struct FreshResult {
 
 impl Episode {
     /// Continues an episode from `state`, or begins a new one.
-    pub fn new(row: Arc<Row>, state: Option<State>) -> Self {
-        let state = state.unwrap_or_else(|| State {
+    pub fn new(row: Arc<Row>, state: Option<EpisodeState>) -> Self {
+        let state = state.unwrap_or_else(|| EpisodeState {
             // Some clients keep numbers as floats, which have 53 bits.
             id: getrandom::u64().unwrap_or_default() >> 11,
             seed: row.new_seed(),

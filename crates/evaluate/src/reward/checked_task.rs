@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use python::{
-    answer::{Arguments, Asked, Program, final_arguments, final_value},
+    answer::{Arguments, AskedCall, Program, final_arguments, final_value},
     dict_of,
     equality::{Equality, is_library_value},
     examples_code,
@@ -242,7 +242,7 @@ impl CheckedTask<'_> {
     fn deduction_trial(&self) -> Result<Trial<'_>, String> {
         let Task { completion, function_name, .. } = self.task;
         let (TestCase { input, output, .. }, _) = self.examples[0];
-        let asked = Asked { name: function_name, input, output: output.as_deref().unwrap_or_default() };
+        let asked = AskedCall { name: function_name, input, output: output.as_deref().unwrap_or_default() };
 
         let value = final_value(&asked, completion).ok_or("the answer holds no literal value")?;
         let inputs = inputs_from_answer(value)?;

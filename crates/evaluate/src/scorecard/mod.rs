@@ -7,7 +7,7 @@ mod summary;
 use futures_util::{StreamExt, stream};
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
-use runtime::{error::Failure, output_folder::OutputFolder, progress::Progress};
+use runtime::{error::Failure, output_folder::OutputFolder, progress::ProgressDisplay};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ use crate::{
     outcome::Outcome,
     play::Game,
     reward::Task,
-    source::{Source, judged},
+    source::{AnswerSource, judged},
     verdict_file::{self, VerdictRow},
 };
 
@@ -44,7 +44,7 @@ pub struct Scorecard<'a> {
     /// Runs the answers.
     pub referee: Referee<'a>,
     /// The name of the model, and its answers. Without one, only the baselines answer.
-    pub model: Option<(&'a str, &'a Source)>,
+    pub model: Option<(&'a str, &'a AnswerSource)>,
     /// The number of the model's answers to each task.
     pub attempts: u32,
     /// Gives the name of each baseline that suits a task, and its answer.
@@ -110,8 +110,8 @@ impl<'a> Scorecard<'a> {
     /// Returns everything that the model's answers depend on.
     fn identity(&self) -> Value {
         let mut identity = match self.model {
-            Some((_, Source::Model(model))) => model.identity.clone(),
-            Some((name, Source::File(file))) => json!({ "model": name, "completions": file.hash }),
+            Some((_, AnswerSource::Model(model))) => model.identity.clone(),
+            Some((name, AnswerSource::File(file))) => json!({ "model": name, "completions": file.hash }),
             None => json!({}),
         };
         identity["data"] = version_of(self.tasks).into();
@@ -126,7 +126,7 @@ impl<'a> Scorecard<'a> {
         let work = self.tasks.iter().zip(&self.splits).map(|(task, split)| self.score(task, split, store));
         let mut results = stream::iter(work).buffered(concurrency.max(MIN_CONCURRENCY));
 
-        let mut progress = Progress::start("tasks");
+        let mut progress = ProgressDisplay::start("tasks");
         progress.waits_for(asked.map(|_| "the model"));
         let mut finished = Vec::new();
         // The loop goes on after a failure, so that the answers on their way are still saved.

@@ -57,7 +57,7 @@ impl Candidate {
 
 /// How a call of the unchanged function ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Status {
+pub enum CallStatus {
     /// It returned a value that a sample can show.
     Returned,
     /// It raised an exception on purpose.
@@ -75,7 +75,7 @@ pub struct Observation {
     /// The index of the input in its round.
     pub index: usize,
     /// How the call ended.
-    pub status: Status,
+    pub status: CallStatus,
     /// A text that identifies the result. It is equal for equal results.
     pub result: String,
     /// A text that identifies the path through the function. It is equal for calls that reach the same places.

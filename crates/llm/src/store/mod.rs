@@ -1,4 +1,4 @@
-//! Asks a [`Model`] for answers that will be scored, as `eval` and `solve` do. Each answer is saved in an
+//! Asks a [`ModelDescription`] for answers that will be scored, as `eval` and `solve` do. Each answer is saved in an
 //! [`AnswerStore`] as soon as it arrives, so that none is paid for twice.
 
 mod answer_store;
@@ -31,7 +31,7 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A model whose answers are scored.
-pub struct Model {
+pub struct ModelDescription {
     client: Client,
     budget: Budget,
     seed: u64,
@@ -49,7 +49,7 @@ pub struct Model {
     earlier_cache_hits: u64,
 }
 
-impl Model {
+impl ModelDescription {
     /// Connects to the servers. The token limit never rises, because scores are comparable only under the same limit.
     ///
     /// # Errors

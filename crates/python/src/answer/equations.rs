@@ -24,7 +24,7 @@ const MAX_CALLS: usize = 32;
 const MAX_SIDES: usize = 32;
 
 /// The call that a deduction asks about.
-pub struct Asked<'a> {
+pub struct AskedCall<'a> {
     /// The name of the function.
     pub name: &'a str,
     /// What stands between the parentheses.
@@ -79,14 +79,14 @@ pub(super) fn calls_of<'a>(name: &str, text: &'a str) -> Vec<CallInText<'a>> {
 }
 
 /// Returns the last equations of a text, in the order of the text.
-pub(super) fn equations<'a>(asked: &Asked, text: &'a str) -> Vec<Equation<'a>> {
+pub(super) fn equations<'a>(asked: &AskedCall, text: &'a str) -> Vec<Equation<'a>> {
     let calls = calls_of(asked.name, text);
     let last_calls = &calls[calls.len().saturating_sub(MAX_CALLS)..];
     last_calls.iter().filter_map(|call| equation_around(call, asked, text)).collect()
 }
 
 /// Reads what the text says about one call. Returns `None` if it only mentions the call.
-fn equation_around<'a>(call: &CallInText, asked: &Asked, text: &'a str) -> Option<Equation<'a>> {
+fn equation_around<'a>(call: &CallInText, asked: &AskedCall, text: &'a str) -> Option<Equation<'a>> {
     let line_start = text[..call.range.start].rfind('\n').map_or(0, |newline| newline + 1);
     let before = &text[line_start..call.range.start];
     let after = &text[call.range.end..];
@@ -184,7 +184,7 @@ fn right_sides(text: &str, is_assertion: bool) -> (Vec<&str>, usize) {
 }
 
 /// Returns the bytes of the sentences that are about other arguments than the asked ones, as in "for x=3".
-pub(super) fn other_sentences(asked: &Asked, text: &str) -> Vec<Range<usize>> {
+pub(super) fn other_sentences(asked: &AskedCall, text: &str) -> Vec<Range<usize>> {
     let separators = offsets_outside_brackets(text).filter(|offset| starts_with_any(&text[*offset..], &["\n", ". "]));
     let ends = separators.map(|offset| offset + 1).chain([text.len()]);
 
@@ -200,7 +200,7 @@ pub(super) fn other_sentences(asked: &Asked, text: &str) -> Vec<Range<usize>> {
 }
 
 /// Whether the sentence gives the first parameter of the asked call another value, as in "for x=3".
-fn is_about_other_arguments(sentence: &str, asked: &Asked) -> bool {
+fn is_about_other_arguments(sentence: &str, asked: &AskedCall) -> bool {
     let sentence = sentence.replace(" = ", "=").replace('`', "");
 
     // This finds both "for " and "For ".

@@ -3,7 +3,7 @@
 use super::{
     blocks::{Block, BlockKind, blocks},
     data::Arguments,
-    equations::{Asked, CallInText, Equation, calls_of, equations, may_be_same, other_sentences},
+    equations::{AskedCall, CallInText, Equation, calls_of, equations, may_be_same, other_sentences},
     lexing::{code_offsets, contains_any},
     notation::{BOX, boxed, field, last_object, with_plain_boxes, with_types_of},
     values::{MAX_TRIES, RESULT_LEADS, last_value, result_in_sentence, undecorated, value, values_of},
@@ -19,7 +19,7 @@ const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mist
 
 /// Returns the value that an answer finally gives for the call that it was asked about. The value is returned as the
 /// only argument of a call.
-pub fn final_value(asked: &Asked, answer: &str) -> Option<Arguments> {
+pub fn final_value(asked: &AskedCall, answer: &str) -> Option<Arguments> {
     let blocks = blocks(answer);
     let answer_has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
     last_answer(&with_python_in_boxes(blocks), |text| value_in_text(asked, text, answer_has_claim))
@@ -95,7 +95,7 @@ fn is_claim(equation: &Equation) -> bool {
 }
 
 /// Reads the result of the asked call from the last JSON object or claim of `text`, or else from its last value.
-fn value_in_text(asked: &Asked, text: &str, answer_has_claim: bool) -> Option<Arguments> {
+fn value_in_text(asked: &AskedCall, text: &str, answer_has_claim: bool) -> Option<Arguments> {
     let equations = equations(asked, text);
     let last_claim = equations.iter().rfind(|equation| is_claim(equation));
 
@@ -117,7 +117,7 @@ fn value_in_text(asked: &Asked, text: &str, answer_has_claim: bool) -> Option<Ar
 }
 
 /// Reads the field `output` of a JSON object, unless its field `input` shows that it is about another call.
-fn value_in_object(asked: &Asked, object: &Literal) -> Option<Arguments> {
+fn value_in_object(asked: &AskedCall, object: &Literal) -> Option<Arguments> {
     if let Some(input) = field(object, "input").and_then(as_keyword_arguments)
         && !may_be_same(&input, asked.input)
     {
@@ -151,7 +151,7 @@ fn as_keyword_arguments(object: &Literal) -> Option<String> {
 }
 
 /// Reads the last line after a claim that sums up or corrects the claim. Lines that only explain it are left out.
-fn later_summary(asked: &Asked, after_claim: &str) -> Option<Arguments> {
+fn later_summary(asked: &AskedCall, after_claim: &str) -> Option<Arguments> {
     let call_opening = format!("{}(", asked.name);
     for line in after_claim.lines().rev().take(MAX_TRIES) {
         let is_explanation = contains_any(line, &["==", "because", "since", &call_opening]);
@@ -179,7 +179,7 @@ fn only_value_of(claim: &Equation) -> Option<Arguments> {
 }
 
 /// Overwrites the equations and sentences that are not about the asked call with spaces.
-fn without_other_calls(asked: &Asked, text: &str, equations: &[Equation]) -> String {
+fn without_other_calls(asked: &AskedCall, text: &str, equations: &[Equation]) -> String {
     let other_equations = equations.iter().filter(|equation| !equation.is_asked);
     let other_clauses = other_equations.map(|equation| equation.clause.clone());
 
@@ -234,10 +234,10 @@ fn bare_arguments(text: &str) -> Option<Arguments> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Arguments, Asked, final_arguments};
+    use super::{Arguments, AskedCall, final_arguments};
 
     fn value_for(output: &str, answer: &str) -> Option<Arguments> {
-        super::final_value(&Asked { name: "f", input: "x=2", output }, answer)
+        super::final_value(&AskedCall { name: "f", input: "x=2", output }, answer)
     }
 
     fn final_value(answer: &str) -> Option<Arguments> {

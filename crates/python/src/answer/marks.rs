@@ -137,7 +137,7 @@ const NEXT_TURNS: [&str; 8] = [
     "<start_of_turn>user",
 ];
 
-/// The length of the longest control token.
+/// A control token has at most this many characters.
 const MAX_TOKEN_CHARS: usize = 60;
 
 /// Tells quickly whether a mark or a tag such as `<answer>` may begin with these bytes. The marks that count only at

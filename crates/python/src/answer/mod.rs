@@ -27,7 +27,7 @@ mod values;
 
 pub use blocks::Parts;
 pub use data::Arguments;
-pub use equations::Asked;
+pub use equations::AskedCall;
 pub use finals::{final_arguments, final_value};
 pub use functions::{WrittenFunction, functions_in, generator_in, program_in, value_in};
 pub use marks::opening_of_thoughts;

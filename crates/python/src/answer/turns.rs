@@ -71,7 +71,7 @@ fn after_opening<'a>(rest: &'a str, pairs: &[(&str, &'static str)]) -> Option<(&
 
 #[cfg(test)]
 mod tests {
-    use crate::answer::{Asked, Parts, final_value, program_in};
+    use crate::answer::{AskedCall, Parts, final_value, program_in};
 
     const ROLLOUTS: [&str; 7] = [
         "FIRST<tool_call>{}</tool_call>\nuser\n<tool_response>\nOUTPUT\n</tool_response>\nassistant\nLAST",
@@ -96,7 +96,7 @@ mod tests {
             assert_eq!(returned(text(&tagged, &code(2), "That is my answer.")), Some('1'), "{rollout}");
             assert_eq!(returned(text("Let me see.", &code(2), "I cannot tell.")), None, "{rollout}");
             let value = |text: String| {
-                final_value(&Asked { name: "f", input: "x=1", output: "3" }, &text).map(|found| found.entry())
+                final_value(&AskedCall { name: "f", input: "x=1", output: "3" }, &text).map(|found| found.entry())
             };
             assert_eq!(value(text("<answer>1</answer>", "Answer: 2", "3")), value("3".into()), "{rollout}");
             assert_eq!(value(text("Let me see.", "Answer: 2\n", "I cannot tell.")), None, "{rollout}");

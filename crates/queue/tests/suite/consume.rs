@@ -247,7 +247,7 @@ async fn a_filter_continues_after_a_record_that_always_fails() {
         &mut output,
         Some(&mut file),
     );
-    assert_eq!(counts.await.expect("no error"), records::Counts { passed: 3, rejected: 3 });
+    assert_eq!(counts.await.expect("no error"), records::FilterCounts { passed: 3, rejected: 3 });
     let passed: Vec<GeneratedInputs> = output
         .split(|b| *b == b'\n')
         .filter(|l| !l.is_empty())
@@ -301,7 +301,7 @@ async fn a_slow_record_does_not_block_a_filter() {
         None,
     );
     let counts = tokio::time::timeout(Duration::from_secs(300), working).await.expect("no record waits for ever");
-    assert_eq!(counts.expect("no error"), records::Counts { passed: OTHERS + 1, rejected: 0 });
+    assert_eq!(counts.expect("no error"), records::FilterCounts { passed: OTHERS + 1, rejected: 0 });
     assert_eq!(String::from_utf8_lossy(&output).lines().collect::<Vec<_>>(), lines);
 }
 

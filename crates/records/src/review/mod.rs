@@ -104,7 +104,7 @@ pub enum Question {
     Attempt(String),
     /// Judge these calls of the reader, and the function once more.
     Questions(Listing),
-    /// Judge only these calls, which the search has found.
+    /// Judge only these calls: the finds of the search, or calls on which a blind attempt differs.
     Calls(Listing),
 }
 

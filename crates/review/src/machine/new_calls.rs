@@ -192,7 +192,7 @@ fn run_calls_with_generator(
 fn run_calls(executed: Executed, job: NewCallsJob) -> Step {
     let extent = if job.generator.is_some() {
         let added_count = job.batch.new.iter().filter(|call| call.origin == Origin::Model).count();
-        Extent::Table { measured: job.batch.known.len() + added_count, screened: job.screened_count }
+        Extent::Screened { measured: job.batch.known.len() + added_count, screened: job.screened_count }
     } else if executed.generation.method.write == WriteMethod::Builtin {
         // The inputs of the built-in writer have had their search already.
         Extent::Measure

@@ -3,7 +3,7 @@
 //!
 //! A manifest has three sections, and a reader stops as soon as it has what it needs:
 //!
-//! 1. a line of JSON with the [`Head`]
+//! 1. a line of JSON with the [`ManifestHead`]
 //! 2. a line of JSON with the hashes by which `--exclude` recognises the functions of the shard
 //! 3. 17 bytes for each item, in order: 8 for the hash of its id, 8 for the hash of its code, and 1 for its kind
 
@@ -39,7 +39,7 @@ pub fn path(out: &Path, shard: u64) -> PathBuf {
 
 /// The first line of a manifest. `T` is the type of the notes, which the writer of the shard defines.
 #[derive(Serialize, Deserialize)]
-pub struct Head<T> {
+pub struct ManifestHead<T> {
     /// The format version.
     pub schema: u64,
     /// The sizes of the shard's other files in bytes, by their names in the output.
@@ -48,7 +48,7 @@ pub struct Head<T> {
     pub notes: T,
 }
 
-impl<T> Head<T> {
+impl<T> ManifestHead<T> {
     /// Whether the file `name` in the output `out` still has the size with which it was written.
     pub fn has_unchanged(&self, out: &Path, name: &str) -> bool {
         out.join(name).metadata().is_ok_and(|file| self.files.get(name) == Some(&file.len()))
@@ -66,7 +66,7 @@ pub struct ListedItem {
 
 /// The content of a manifest. The same arguments always give the same bytes.
 pub fn encode(
-    head: &Head<impl Serialize>,
+    head: &ManifestHead<impl Serialize>,
     functions: &impl Serialize,
     items: &[ListedItem],
 ) -> serde_json::Result<Vec<u8>> {
@@ -93,7 +93,7 @@ pub fn encode(
 /// An open manifest, of which only the head is read so far.
 pub struct ShardManifest<T> {
     /// Its first line.
-    pub head: Head<T>,
+    pub head: ManifestHead<T>,
     path: PathBuf,
     rest: BufReader<File>,
 }
@@ -110,7 +110,7 @@ impl<T: DeserializeOwned> ShardManifest<T> {
 
         let read = || {
             let mut rest = BufReader::new(File::open(path)?);
-            let head: Head<T> = read_line(&mut rest)?;
+            let head: ManifestHead<T> = read_line(&mut rest)?;
             format::ensure_readable(head.schema, "it")?;
             anyhow::Ok(Some(Self { head, path: path.to_owned(), rest }))
         };
@@ -118,7 +118,7 @@ impl<T: DeserializeOwned> ShardManifest<T> {
     }
 
     /// Reads the rest of the file. Returns the head, the hashes of the functions as an `F`, and the items.
-    pub fn body<F: DeserializeOwned>(mut self) -> anyhow::Result<(Head<T>, F, Vec<ListedItem>)> {
+    pub fn body<F: DeserializeOwned>(mut self) -> anyhow::Result<(ManifestHead<T>, F, Vec<ListedItem>)> {
         let context = || format!("reading {}", self.path.display());
         let functions = read_line(&mut self.rest).with_context(context)?;
         let items = read_items(&mut self.rest).with_context(context)?;

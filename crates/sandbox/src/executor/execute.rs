@@ -114,7 +114,7 @@ impl Executor {
     /// Returns the indices of the job's examples that need too much work to be called. Only some extents check this.
     async fn inputs_over_budget(&self, id: &str, job: &Job<'_>, extent: Extent) -> Result<Vec<usize>, StageError> {
         match extent {
-            Extent::Table { measured, .. } => slow_calls(&self.pool, id, job, measured).await,
+            Extent::Screened { measured, .. } => slow_calls(&self.pool, id, job, measured).await,
             Extent::Calls | Extent::Affordable if self.checks.mutants > 0 => {
                 let slow_indices = slow_calls(&self.pool, id, job, 0).await?;
 

@@ -4,7 +4,7 @@
 //! as forged if it is malformed, or if it comes at a time at which the runner never sends it. The private methods in this
 //! file return `None` for such a frame.
 
-use inputs::search::{Observation, Status};
+use inputs::search::{CallStatus, Observation};
 use records::{Effects, Limit, Outcome, RaisedError};
 
 use super::{
@@ -15,7 +15,7 @@ use super::{
 use crate::protocol::{MAX_EXAMPLES, frame_kind, result_kind};
 
 /// The statuses of an observation, in the order of the numbers that the runner sends for them.
-const STATUSES: [Status; 3] = [Status::Returned, Status::Raised, Status::Failed];
+const STATUSES: [CallStatus; 3] = [CallStatus::Returned, CallStatus::Raised, CallStatus::Failed];
 
 impl ProcessReport {
     /// Adds what one frame says. After a forged frame, all further ones are ignored.

@@ -65,7 +65,7 @@ async fn a_screened_mutant_stops_after_six_kills() {
     let code = "def f(x):\n    return x * 3 + 5\n";
     let (all, screened) = (
         measure(code, 10..30, Extent::Measure).await,
-        measure(code, 10..30, Extent::Table { measured: 0, screened: 20 }).await,
+        measure(code, 10..30, Extent::Screened { measured: 0, screened: 20 }).await,
     );
     assert!(all.executions.iter().all(|it| it.killed.len() > 1));
     assert_eq!(screened.executions[..6], all.executions[..6]);

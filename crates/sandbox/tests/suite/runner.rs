@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use inputs::search::{Goal, Status};
+use inputs::search::{CallStatus, Goal};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 use sandbox::{
     job::{Job, JobKind, MutantJob, Run, ScriptJob},
@@ -56,9 +56,9 @@ fn rust_and_python_agree() {
         "EXPLORE": Goal::Explore as u8,
         "WEIGH": Goal::Weigh as u8,
         "SHRINK": Goal::Shrink as u8,
-        "TRIAL_RETURNED": Status::Returned as u8,
-        "TRIAL_RAISED": Status::Raised as u8,
-        "TRIAL_FAILED": Status::Failed as u8,
+        "TRIAL_RETURNED": CallStatus::Returned as u8,
+        "TRIAL_RAISED": CallStatus::Raised as u8,
+        "TRIAL_FAILED": CallStatus::Failed as u8,
         "MUTANT": MUTANT,
         "CANDIDATE": CANDIDATE,
         "STEPS": STEPS,

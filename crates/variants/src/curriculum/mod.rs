@@ -27,7 +27,7 @@ use crate::{
     form::Size,
     lab::Workshop,
     sequence::Sequence,
-    source::Source,
+    source::VariantSource,
     starter::{self, Split},
 };
 
@@ -36,8 +36,8 @@ const FORMAT: u64 = 2;
 
 /// Functions, and the file that says how hard their tasks should be. Several servers may share that file.
 pub struct Tasks {
-    small: Vec<Source>,
-    normal: Vec<Source>,
+    small: Vec<VariantSource>,
+    normal: Vec<VariantSource>,
     file: PathBuf,
 }
 
@@ -84,14 +84,14 @@ impl Tasks {
     ///
     /// # Errors
     /// The file cannot be used, or no function is left.
-    pub fn open(file: &Path, own: Option<Vec<Source>>) -> Result<Self, Failure> {
+    pub fn open(file: &Path, own: Option<Vec<VariantSource>>) -> Result<Self, Failure> {
         let built_in = |size| starter::functions(Split::Train, size);
         let (small, mut normal) = match own {
             Some(own) => (Vec::new(), own),
             None => (built_in(Size::Small), built_in(Size::Normal)),
         };
         normal.retain(|source| !source.is_for_validation);
-        normal.iter_mut().for_each(Source::forget_taken);
+        normal.iter_mut().for_each(VariantSource::forget_taken);
         if normal.is_empty() {
             return Err(Failure::Usage("--curriculum-from: all functions are in the validation split".into()));
         }

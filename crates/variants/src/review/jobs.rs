@@ -5,7 +5,7 @@ use records::{Comparison, Sample, variants::Variant};
 use runtime::{error::Failure, random::Random};
 
 use super::{
-    machine::Machine,
+    machine::SwitchReview,
     step::{Next, SwitchStep, VariantJob, VariantJobResult},
 };
 use crate::{
@@ -17,7 +17,7 @@ use crate::{
     switches::Switched,
 };
 
-impl Machine<'_> {
+impl SwitchReview<'_> {
     /// Runs jobs until the function goes to the model or to the sink. `seed` is that of the run.
     ///
     /// # Errors

@@ -28,7 +28,7 @@ use crate::{
 const MAX_NOTES_CHARS: usize = 2_000;
 
 /// Decides the steps that follow one answer of the model.
-pub struct Machine<'a> {
+pub struct SwitchReview<'a> {
     /// The answer, with all that is known about the function.
     pub reply: &'a SwitchReply,
     /// Makes the samples that the review is about.
@@ -39,7 +39,7 @@ pub struct Machine<'a> {
     pub sandbox: &'a SandboxInfo,
 }
 
-impl Machine<'_> {
+impl SwitchReview<'_> {
     /// The step that follows the answer.
     pub(super) fn first(&self) -> SwitchStep {
         let SwitchReply { request, answer, opinion, .. } = self.reply;

@@ -11,5 +11,5 @@ mod jobs;
 mod machine;
 mod step;
 
-pub use machine::Machine;
+pub use machine::SwitchReview;
 pub use step::Next;
