@@ -20,7 +20,7 @@ use crate::{
 /// A model, and how it is asked.
 pub struct Model {
     /// Gives the answers.
-    pub model: store::Model,
+    pub model: store::ModelDescription,
     /// Words the questions.
     pub template: QuestionTemplate,
     /// All settings that the model's answers depend on.
@@ -40,7 +40,7 @@ impl Model {
         metrics: &Metrics,
         budget: Budget,
     ) -> Result<Self, Failure> {
-        let model = store::Model::connect(settings, metrics, budget, seed).await?;
+        let model = store::ModelDescription::connect(settings, metrics, budget, seed).await?;
         let identity = json!({ "model": model.name(), "seed": seed, "prompt_blake3": template.hash });
         Ok(Self {
             model,

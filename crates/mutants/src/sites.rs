@@ -67,9 +67,8 @@ pub struct Wrap {
     pub after: &'static str,
 }
 
-/// Of wraps with the same range, the first level is the outermost one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 /// What a [`Wrap`] encloses. If wraps have the same range, the one with the earlier level is the outer one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WrapLevel {
     /// The wrap puts a statement on a new line.
     Line,
