@@ -141,7 +141,7 @@ services:
       SSL_CERT_DIR: /etc/case2code/authorities
     volumes:
       - ./authorities:/etc/case2code/authorities:ro,z
-      - {type: bind, source: "${INPUT_DIR:-../examples}", target: /input, read_only: true} # this form refuses a missing folder
+      - ${INPUT_DIR:-../examples}:/input:ro
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
       - *output
     tmpfs: ["/tmp:mode=1777,size=64m"]

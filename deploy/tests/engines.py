@@ -94,7 +94,6 @@ class Engines(unittest.TestCase):
         self.assertNotIn("label=disable", services["sandbox"]["security_opt"])
         for service in services.values():
             for mount in service.get("volumes", []):
-                mount = mount["source"] if isinstance(mount, dict) else mount
                 self.assertEqual(mount.lower().endswith((",z", ":z")), mount.startswith("./"), mount)
                 if mount.startswith("$"):
                     self.assertIn("label=disable", service["security_opt"])

@@ -47,7 +47,7 @@ dashboards() { python3 -B "$root/deploy/tests/dashboards.py" "http://127.0.0.1:$
 
 # check_dashboards RUN [FLAG...]: waits until the rates have fallen to 0, and compares the panels with run.json.
 check_dashboards() {
-  reaches 'max(timestamp(up))' $(($(stat -c %Y "../output/$1/run.json") + 45))
+  reaches 'max(timestamp(up))' $(($(stat -c %Y "../output/$1/run.json") + 30))
   dashboards --run "$1" --finished "../output/$1/run.json" "${@:2}"
 }
 

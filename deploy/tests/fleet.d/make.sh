@@ -4,7 +4,7 @@ copy_fleet "$work/make"
 cd "$work/make/deploy"
 start_model
 hurry
-make_fleet() { COMPOSE_PROFILES=${profiles-} timeout 900 make -s -C .. fleet "$@" >"$work/said" 2>&1; }
+make_fleet() { COMPOSE_PROFILES=${profiles:-monitoring} timeout 900 make -s -C .. fleet "$@" >"$work/said" 2>&1; }
 with_model() { make_fleet LLM_URL=http://localhost:18191/v1 "$@"; }
 shows() { grep -q "$1" "$work/said" || fail "make has not said $1, but: $(<"$work/said")"; }
 
@@ -24,7 +24,7 @@ shows 'coordinator has stopped'
 step "a second corpus restarts no worker"
 worker_starts() { docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(running worker-llm) $(running worker-exec) $(running sandbox); }
 before=$(worker_starts)
-profiles=monitoring with_model CORPUS=examples/lists.py || true
+with_model CORPUS=examples/lists.py || true
 shows ' samples: .*/output/lists-py/data$'
 [ "$(worker_starts)" = "$before" ] || fail "a second corpus has restarted workers"
 

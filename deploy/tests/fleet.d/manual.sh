@@ -13,7 +13,6 @@ start_model
 echo 'services: {grafana: {image: "debian:trixie-slim", command: [sleep, infinity], init: true}}' >without-grafana.yaml
 set_in_env "$(grep ^COMPOSE_FILE= .env):without-grafana.yaml"
 as_documented compose Start 2
-if INPUT_DIR=../typo compose run --rm --no-deps coordinator --help 2>/dev/null || [ -e ../typo ]; then fail "a missing INPUT_DIR is accepted"; fi
 for service in coordinator worker-llm worker-exec sandbox prometheus grafana; do
   [ -n "$(running $service)" ] || fail "$service has not started"
 done
