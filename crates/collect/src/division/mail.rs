@@ -1,6 +1,9 @@
 //! The files that parts write for each other. A *letter* is one such file, with keys or verdicts for one part.
 //!
-//! `ROUND/to-J/from-K-N` is the N-th letter from part K to part J. After its last letter, part K writes `ROUND/from-K.json`.
+//! `ROUND/to-J/from-K-N` is the N-th letter from part K to part J. After its last letter, part K writes the *summary*
+//! `ROUND/from-K.json`, which tells the other parts that it has finished the round.
+
+use std::fmt::Display;
 
 use remote::SharedFolder;
 use runtime::error::Failure;
@@ -9,6 +12,7 @@ use serde::{Deserialize, Serialize};
 /// The letters to all parts are written when they have this size together.
 const OUTBOX_BYTES: usize = 64 << 20;
 
+/// What the letters contain. All keys are sent before any verdict.
 #[derive(Clone, Copy)]
 pub enum Round {
     Keys,
@@ -23,21 +27,21 @@ impl Round {
         }
     }
 
-    fn letter(self, from: u32, to: u32, number: u64) -> String {
+    fn letter_name(self, from: u32, to: u32, number: u64) -> String {
         format!("{}/to-{to}/from-{from}-{number}", self.folder())
     }
 
-    fn summary(self, from: u32) -> String {
+    fn summary_name(self, from: u32) -> String {
         format!("{}/from-{from}.json", self.folder())
     }
 }
 
-/// What a part has sent in a round.
+/// What a part has sent in a round. This is the content of its summary.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sent {
-    /// Number of files that it has written for each receiving part.
+pub struct SentLetters {
+    /// The number of letters to each part. All parts get equally many.
     letters: u64,
-    /// A hash of all of them.
+    /// A hash of all these letters.
     digest: String,
 }
 
@@ -49,63 +53,99 @@ pub struct Mail<'a> {
 }
 
 impl Mail<'_> {
-    fn failure(&self, name: &str, problem: impl std::fmt::Display) -> Failure {
-        Failure::Unavailable(format!("--shared-index: {}/{name}: {problem}", self.folder.url()))
+    /// Writes the summary, and so tells the other parts that this part has finished a round.
+    pub fn finish(&self, round: Round, sent: &SentLetters) -> Result<(), Failure> {
+        self.write(&round.summary_name(self.part), serde_json::json!(sent).to_string().into_bytes())
+    }
+
+    /// Reads the summary of a part. Returns `None` until that part has finished the round.
+    pub fn sent_by(&self, round: Round, part: u32) -> Result<Option<SentLetters>, Failure> {
+        let name = round.summary_name(part);
+        let Some(text) = self.read(&name)? else { return Ok(None) };
+
+        let sent = serde_json::from_slice(&text).map_err(|error| self.failure(&name, error))?;
+        Ok(Some(sent))
+    }
+
+    /// Reads the summaries that `sent_by_part` still lacks. Returns the parts that have not finished the round.
+    pub fn poll(&self, round: Round, sent_by_part: &mut [Option<SentLetters>]) -> Result<Vec<u32>, Failure> {
+        let mut missing_parts = Vec::new();
+
+        for (part, sent) in (0..).zip(sent_by_part) {
+            if sent.is_some() {
+                continue;
+            }
+            match self.sent_by(round, part)? {
+                Some(summary) => *sent = Some(summary),
+                None => missing_parts.push(part),
+            }
+        }
+        Ok(missing_parts)
+    }
+
+    /// Whether the folder has the last letter that this part has `sent` to part 0. If it has not, the folder was
+    /// emptied or replaced.
+    pub fn has_last_letter(&self, round: Round, sent: &SentLetters) -> Result<bool, Failure> {
+        let Some(last) = sent.letters.checked_sub(1) else { return Ok(true) };
+        Ok(self.read(&round.letter_name(self.part, 0, last))?.is_some())
+    }
+
+    /// Reads the letters to this part, one at a time. `sent_by_part` has the summaries of all parts.
+    pub fn received(
+        &self,
+        round: Round,
+        sent_by_part: &[SentLetters],
+    ) -> impl Iterator<Item = Result<Vec<u8>, Failure>> {
+        (0..).zip(sent_by_part).flat_map(move |(sender, sent)| {
+            (0..sent.letters).map(move |number| self.read_letter(&round.letter_name(sender, self.part, number)))
+        })
+    }
+
+    /// Reads a letter, and checks and removes the checksum at its end.
+    fn read_letter(&self, name: &str) -> Result<Vec<u8>, Failure> {
+        let advice = "put it back, or begin the run anew with another --shared-index";
+        let Some(mut letter) = self.read(name)? else {
+            return Err(self.failure(name, format!("it is gone; {advice}")));
+        };
+
+        let checksum = letter.split_off(letter.len().saturating_sub(blake3::OUT_LEN));
+        if blake3::hash(&letter) != checksum[..] {
+            return Err(self.failure(name, format!("it is damaged; {advice}")));
+        }
+        Ok(letter)
     }
 
     fn read(&self, name: &str) -> Result<Option<Vec<u8>>, Failure> {
-        Ok(self.folder.read(name).map_err(|error| self.failure(name, error))?.map(Vec::from))
+        let content = self.folder.read(name).map_err(|error| self.failure(name, error))?;
+        Ok(content.map(Vec::from))
     }
 
     fn write(&self, name: &str, content: Vec<u8>) -> Result<(), Failure> {
         self.folder.write(name, content).map_err(|error| self.failure(name, error))
     }
 
-    /// Tells the other parts that this one has finished a round.
-    pub fn finish(&self, round: Round, sent: &Sent) -> Result<(), Failure> {
-        self.write(&round.summary(self.part), serde_json::json!(sent).to_string().into_bytes())
-    }
-
-    /// `None` until the part has finished the round.
-    pub fn sent_by(&self, round: Round, part: u32) -> Result<Option<Sent>, Failure> {
-        let name = round.summary(part);
-        self.read(&name)?.map(|text| serde_json::from_slice(&text).map_err(|it| self.failure(&name, it))).transpose()
-    }
-
-    /// Whether the folder is the one to which this part has sent its letters so far.
-    pub fn has_last_letter(&self, round: Round, sent: &Sent) -> Result<bool, Failure> {
-        let Some(last) = sent.letters.checked_sub(1) else { return Ok(true) };
-        Ok(self.read(&round.letter(self.part, 0, last))?.is_some())
-    }
-
-    /// The letters to this part. `sent` has an entry for each part.
-    pub fn received(&self, round: Round, sent: &[Sent]) -> impl Iterator<Item = Result<Vec<u8>, Failure>> {
-        let from_one = move |(from, sent): (u32, &Sent)| (0..sent.letters).map(move |it| (from, it));
-        (0..).zip(sent).flat_map(from_one).map(move |(from, number)| {
-            let name = round.letter(from, self.part, number);
-            let advice = "put it back, or begin the run anew with another --shared-index";
-            let mut letter = self.read(&name)?.ok_or_else(|| self.failure(&name, format!("it is gone; {advice}")))?;
-            let checksum = letter.split_off(letter.len().saturating_sub(blake3::OUT_LEN));
-            let is_whole = blake3::hash(&letter) == checksum[..];
-            is_whole.then_some(letter).ok_or_else(|| self.failure(&name, format!("it is damaged; {advice}")))
-        })
+    fn failure(&self, name: &str, problem: impl Display) -> Failure {
+        Failure::Unavailable(format!("--shared-index: {}/{name}: {problem}", self.folder.url()))
     }
 }
 
-/// The next letter to each part.
+/// Gathers the next letter to each part in memory.
 pub struct Outbox<'a> {
     mail: &'a Mail<'a>,
     round: Round,
+    /// The unwritten letter to each part.
     letters: Vec<Vec<u8>>,
+    /// The size of all `letters` together.
     bytes: usize,
-    sent: Sent,
-    /// Whether letters only count for the digest, because an earlier process has written them.
-    is_dry: bool,
+    sent: SentLetters,
+    /// Whether letters are only counted and hashed, because an earlier process has written them already.
+    pub is_dry_run: bool,
 }
 
 impl<'a> Outbox<'a> {
-    pub fn new(mail: &'a Mail<'a>, round: Round, sent: Sent, is_dry: bool) -> Self {
-        Self { mail, round, letters: vec![Vec::new(); mail.parts as usize], bytes: 0, sent, is_dry }
+    /// Creates an outbox whose letters follow those that are already `sent`.
+    pub fn new(mail: &'a Mail<'a>, round: Round, sent: SentLetters) -> Self {
+        Self { mail, round, letters: vec![Vec::new(); mail.parts as usize], bytes: 0, sent, is_dry_run: false }
     }
 
     /// The part that compares all keys with this hash.
@@ -113,8 +153,9 @@ impl<'a> Outbox<'a> {
         (hash % u64::from(self.mail.parts)) as u32
     }
 
-    pub fn add(&mut self, to: u32, entry: &[u8]) {
-        self.letters[to as usize].extend_from_slice(entry);
+    /// Appends bytes to the letter to a part.
+    pub fn add(&mut self, receiver: u32, entry: &[u8]) {
+        self.letters[receiver as usize].extend_from_slice(entry);
         self.bytes += entry.len();
     }
 
@@ -122,19 +163,32 @@ impl<'a> Outbox<'a> {
         self.bytes >= OUTBOX_BYTES
     }
 
-    /// Writes the letters, each with a checksum at its end. Returns all that has been sent.
-    pub fn flush(&mut self) -> Result<Sent, Failure> {
+    pub fn flush_if_full(&mut self) -> Result<(), Failure> {
+        if self.is_full() {
+            self.flush()?;
+        }
+        Ok(())
+    }
+
+    /// Writes a letter to each part, with a checksum at its end. Returns the summary of all letters so far.
+    pub fn flush(&mut self) -> Result<SentLetters, Failure> {
         let mut digest = blake3::Hasher::new();
         digest.update(self.sent.digest.as_bytes());
-        for (to, mut letter) in (0..).zip(self.letters.iter_mut().map(std::mem::take)) {
+
+        for (receiver, letter) in (0..).zip(&mut self.letters) {
+            let mut letter = std::mem::take(letter);
             let checksum = blake3::hash(&letter);
             digest.update(checksum.as_bytes());
             letter.extend_from_slice(checksum.as_bytes());
-            if !self.is_dry {
-                self.mail.write(&self.round.letter(self.mail.part, to, self.sent.letters), letter)?;
+
+            if !self.is_dry_run {
+                let name = self.round.letter_name(self.mail.part, receiver, self.sent.letters);
+                self.mail.write(&name, letter)?;
             }
         }
-        (self.bytes, self.sent) = (0, Sent { letters: self.sent.letters + 1, digest: digest.finalize().to_string() });
+
+        self.bytes = 0;
+        self.sent = SentLetters { letters: self.sent.letters + 1, digest: digest.finalize().to_string() };
         Ok(self.sent.clone())
     }
 }

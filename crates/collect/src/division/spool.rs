@@ -1,6 +1,6 @@
-//! Keeps the items of a part on disk, so that its files are read and parsed only once.
+//! The *spool* keeps the items of a part on disk, so that the part reads and parses its files only once.
 //!
-//! Each segment is a file of compressed JSON Lines.
+//! It consists of numbered *segments*. Each is a file of compressed JSON Lines, with one line for each item.
 
 use std::{
     fs::File,
@@ -9,17 +9,55 @@ use std::{
 };
 
 use anyhow::Context as _;
-use records::{Function, Rejection};
+use records::{Function, Rejection, SkippedRows};
+use runtime::saved_state;
+use serde::{Deserialize, Serialize};
 
+use super::mail::SentLetters;
 use crate::Item;
 
-/// The quickest level. Compressing must keep up with the parsers.
+/// This is the quickest level, because compressing must keep up with the parsers.
 const COMPRESSION_LEVEL: i32 = 1;
+const WRITE_BUFFER_BYTES: usize = 1 << 17;
+const PROGRESS_FILE: &str = "progress.json";
+
+/// How far a part has filled its spool. It is saved after each segment.
+#[derive(Default, Serialize, Deserialize)]
+pub struct SpoolProgress {
+    /// Identifies the version of the program that has begun the spool.
+    pub collector: String,
+    /// For each segment, the number after that of its last item.
+    pub segment_ends: Vec<u64>,
+    /// The letters with the keys of these segments.
+    pub sent: SentLetters,
+    /// Whether the spool has all items of the part.
+    pub is_complete: bool,
+    /// The rows that were no items.
+    #[serde(default)]
+    pub skipped: SkippedRows,
+}
+
+impl SpoolProgress {
+    /// Reads the progress of the spool in `folder`. If none is saved, the spool is empty.
+    pub fn load(folder: &Path) -> anyhow::Result<Self> {
+        Ok(saved_state::read_json(&folder.join(PROGRESS_FILE))?.unwrap_or_default())
+    }
+
+    pub fn save(&self, folder: &Path) -> anyhow::Result<()> {
+        saved_state::replace(&folder.join(PROGRESS_FILE), &serde_json::to_vec(self)?)
+    }
+
+    /// The number of items in the spool.
+    pub fn items(&self) -> u64 {
+        self.segment_ends.last().copied().unwrap_or(0)
+    }
+}
 
 fn path_of(folder: &Path, segment: usize) -> PathBuf {
     folder.join(format!("{segment:05}.jsonl.zst"))
 }
 
+/// Writes one segment.
 pub struct SegmentWriter {
     path: PathBuf,
     file: BufWriter<zstd::Encoder<'static, File>>,
@@ -28,25 +66,34 @@ pub struct SegmentWriter {
 impl SegmentWriter {
     pub fn new(folder: &Path, segment: usize) -> anyhow::Result<Self> {
         let path = path_of(folder, segment);
-        let encoder = File::create(&path).and_then(|file| zstd::Encoder::new(file, COMPRESSION_LEVEL));
-        let encoder = encoder.with_context(|| format!("creating {}", path.display()))?;
-        Ok(Self { path, file: BufWriter::with_capacity(1 << 17, encoder) })
+        let encoder = File::create(&path)
+            .and_then(|file| zstd::Encoder::new(file, COMPRESSION_LEVEL))
+            .with_context(|| format!("creating {}", path.display()))?;
+
+        Ok(Self { path, file: BufWriter::with_capacity(WRITE_BUFFER_BYTES, encoder) })
     }
 
     pub fn add(&mut self, item: &Item) -> anyhow::Result<()> {
-        let written = serde_json::to_writer(&mut self.file, &item.outcome).map_err(Into::into);
-        written.and_then(|()| self.file.write_all(b"\n")).with_context(|| format!("writing {}", self.path.display()))
+        let mut write_line = || {
+            serde_json::to_writer(&mut self.file, &item.outcome)?;
+            self.file.write_all(b"\n")
+        };
+        write_line().with_context(|| format!("writing {}", self.path.display()))
     }
 
-    /// Waits until the segment is on disk.
+    /// Ends the segment, and waits until it is on disk.
     pub fn finish(self) -> anyhow::Result<()> {
-        let finish = || self.file.into_inner()?.finish()?.sync_all();
+        let finish = || {
+            let encoder = self.file.into_inner()?;
+            encoder.finish()?.sync_all()
+        };
         finish().with_context(|| format!("writing {}", self.path.display()))
     }
 }
 
-/// The outcomes of one segment.
+/// Reads one segment.
 pub struct SegmentReader {
+    pub segment: usize,
     path: PathBuf,
     file: BufReader<zstd::Decoder<'static, BufReader<File>>>,
 }
@@ -54,14 +101,17 @@ pub struct SegmentReader {
 impl SegmentReader {
     pub fn open(folder: &Path, segment: usize) -> anyhow::Result<Self> {
         let path = path_of(folder, segment);
-        let decoder = File::open(&path).and_then(zstd::Decoder::new);
-        Ok(Self { file: BufReader::new(decoder.with_context(|| format!("opening {}", path.display()))?), path })
+        let decoder =
+            File::open(&path).and_then(zstd::Decoder::new).with_context(|| format!("opening {}", path.display()))?;
+
+        Ok(Self { segment, path, file: BufReader::new(decoder) })
     }
 
-    /// The next outcome. It is an error if there is none.
+    /// Reads the outcome of the next item. Fails at the end of the segment.
     pub fn read(&mut self) -> anyhow::Result<Result<Function, Box<Rejection>>> {
         let mut line = Vec::new();
-        let read = self.file.read_until(b'\n', &mut line).and_then(|_| Ok(serde_json::from_slice(&line)?));
-        read.with_context(|| format!("reading {}", self.path.display()))
+        let outcome = self.file.read_until(b'\n', &mut line).and_then(|_| Ok(serde_json::from_slice(&line)?));
+
+        outcome.with_context(|| format!("reading {}", self.path.display()))
     }
 }

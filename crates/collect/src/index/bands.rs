@@ -5,71 +5,98 @@
 
 use fjall::Keyspace;
 
-use super::{Key, Kind};
+use super::{Kind, ListKey};
 
-/// 128 MiB. With ten million functions, the calculated rate of false positives is about one in eight.
-const WORD_BITS: u32 = 24;
+/// The filter has 2 to the power of this many words, which take 128 MiB. With ten million functions, the calculated rate
+/// of false positives is about one in eight.
+const WORD_NUMBER_BITS: u32 = 24;
+/// Each band sets up to this many bits, all in the same word.
 const BITS_PER_KEY: u32 = 3;
 
 pub struct BandFilter {
-    /// Empty until there is a band.
+    /// Empty until the first band is added.
     words: Vec<u64>,
     /// The first key that is not loaded from disk yet. The filter cannot rule out this key or later ones.
-    unread: Option<Key>,
+    first_unread: Option<ListKey>,
 }
 
 impl Default for BandFilter {
     fn default() -> Self {
-        Self { words: Vec::new(), unread: Some(Kind::Band.key(0)) }
+        Self { words: Vec::new(), first_unread: Some(Kind::Band.key(0)) }
     }
 }
 
 impl BandFilter {
-    /// Whether the disk may have this key.
-    pub fn may_have(&self, key: &Key) -> bool {
-        let Some((word, bits)) = place(key) else { return true };
-        self.unread.is_some_and(|unread| *key >= unread) || self.words.get(word).is_some_and(|it| it & bits == bits)
+    /// Whether the disk may have this key. That is true of every key that is no band.
+    pub fn may_have(&self, key: &ListKey) -> bool {
+        let Some(BandBits { word_number, mask }) = BandBits::of(key) else { return true };
+
+        let is_unread = self.first_unread.is_some_and(|first_unread| *key >= first_unread);
+        is_unread || self.words.get(word_number).is_some_and(|word| (word & mask) == mask)
     }
 
-    pub fn add(&mut self, key: &Key) {
-        if let Some((word, bits)) = place(key) {
-            self.words.resize(1 << WORD_BITS, 0);
-            self.words[word] |= bits;
+    /// Adds a key, if it is a band.
+    pub fn add(&mut self, key: &ListKey) {
+        if let Some(BandBits { word_number, mask }) = BandBits::of(key) {
+            self.words.resize(1 << WORD_NUMBER_BITS, 0);
+            self.words[word_number] |= mask;
         }
     }
 
-    /// Loads the next `count` band hashes from disk. A resumed run starts with an empty filter.
+    /// Loads the next `count` bands from disk. This is needed because a resumed run starts with an empty filter.
     pub fn catch_up(&mut self, lists: &Keyspace, count: usize) -> anyhow::Result<()> {
-        let Some(first) = self.unread else { return Ok(()) };
-        for (done, entry) in lists.range(first..=Kind::Band.key(u64::MAX)).enumerate() {
-            let key = Key::try_from(&*entry.key()?)?;
-            if done == count {
-                self.unread = Some(key);
+        let Some(first) = self.first_unread else { return Ok(()) };
+
+        for (loaded, entry) in lists.range(first..=Kind::Band.key(u64::MAX)).enumerate() {
+            let key = ListKey::try_from(&*entry.key()?)?;
+            if loaded == count {
+                self.first_unread = Some(key);
                 return Ok(());
             }
             self.add(&key);
         }
-        self.unread = None;
+
+        self.first_unread = None;
         Ok(())
     }
 }
 
-/// The word of a band, and its bits there. `None` for another kind of key.
-fn place([kind, hash @ ..]: &Key) -> Option<(usize, u64)> {
-    let hash = u64::from_be_bytes(*hash);
-    let bits = (0..BITS_PER_KEY).fold(0, |bits, at| bits | 1 << (hash >> (6 * at) & 63));
-    (*kind == Kind::Band as u8).then_some(((hash >> (u64::BITS - WORD_BITS)) as usize, bits))
+/// The bits of the filter that stand for one band.
+struct BandBits {
+    word_number: usize,
+    mask: u64,
+}
+
+impl BandBits {
+    /// Returns `None` if the key is no band.
+    fn of(key: &ListKey) -> Option<Self> {
+        let [kind, hash @ ..] = key;
+        if *kind != Kind::Band as u8 {
+            return None;
+        }
+
+        // The highest bits of the hash choose the word. Each group of six low bits chooses one of the word's 64 bits.
+        let hash = u64::from_be_bytes(*hash);
+        let word_number = (hash >> (u64::BITS - WORD_NUMBER_BITS)) as usize;
+        let mut mask = 0;
+        for group in 0..BITS_PER_KEY {
+            let bit = (hash >> (6 * group)) & 63;
+            mask |= 1 << bit;
+        }
+
+        Some(Self { word_number, mask })
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::index::disk::{self, Disk};
+    use crate::index::disk::{self, DiskMaps};
 
     #[test]
     fn no_saved_band_is_hidden_while_the_filter_catches_up() {
         let folder = tempfile::tempdir().expect("a folder");
-        let maps = Disk::open(folder.path()).expect("maps");
+        let maps = DiskMaps::open(folder.path()).expect("maps");
         let lists = &maps.lists;
         let band = |number: u64| Kind::Band.key(number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         disk::add(lists, (0..100).map(|number| (band(number), [1]))).expect("it is written");

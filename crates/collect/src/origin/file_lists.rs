@@ -1,4 +1,7 @@
-//! Licences that a folder gives to some of the files below it: by `REUSE.toml`, by `.reuse/dep5`, or as installed packages.
+//! Reads the lists by which a folder gives licences to some of the files below it. There are three kinds:
+//!
+//! - `REUSE.toml` and `.reuse/dep5` give a licence to the files that match a pattern. See <https://reuse.software>.
+//! - The metadata of an installed package lists the files of that package.
 
 use std::{
     collections::HashMap,
@@ -20,140 +23,222 @@ use super::{
 };
 
 /// What a list says about one file.
-pub(super) struct Entry<'l> {
+pub(super) struct ListedLicense<'l> {
     pub claim: &'l Claim,
-    /// The pattern that names the file. Empty for the file of a package.
+    /// The pattern that names the file. It is empty for a file of an installed package.
     pub pattern: &'l str,
-    /// Whether it also holds for a file that names its own licence.
+    /// Whether the claim also holds for a file that names its own licence.
     pub is_binding: bool,
 }
 
-struct Rule {
-    pattern: Pattern,
-    /// Whether `*` ends at a `/`.
-    stays_in_folder: bool,
-    claim: Claim,
-    is_binding: bool,
-}
-
+/// All lists of one folder.
 #[derive(Default)]
 pub(super) struct FileLists {
-    /// The last one that matches holds.
-    rules: Vec<Rule>,
-    /// The folder with the metadata of each package, and what that says.
-    packages: Vec<(PathBuf, OnceLock<Claim>)>,
-    /// The package of each installed file or top-level module.
-    installed: HashMap<PathBuf, usize>,
+    /// The last rule that matches a file holds.
+    rules: Vec<PatternRule>,
+    packages: Vec<InstalledPackage>,
+    /// For each installed file or top-level module, without its extension, the position of its package in `packages`.
+    package_by_path: HashMap<PathBuf, usize>,
+}
+
+struct InstalledPackage {
+    /// Its folder `….dist-info` or `….egg-info`.
+    metadata_folder: PathBuf,
+    /// This is read when it is first needed.
+    claim: OnceLock<Claim>,
 }
 
 impl FileLists {
-    /// `names` are the entries of the folder. A list that cannot be read makes all licences unclear.
+    /// Reads the lists among `names`, which are the entries of the folder.
     pub fn read(folder: &Path, names: &[String]) -> Self {
         let mut lists = Self::default();
-        let unreadable = || Vec::from_iter(Rule::new("*", "NOASSERTION", false, false));
+
         for name in names {
-            let path = || folder.join(name);
             if name == "REUSE.toml" {
-                lists.rules.extend(read(&path()).and_then(|text| of_reuse(&text)).unwrap_or_else(unreadable));
-            } else if name == ".reuse" && path().join("dep5").exists() {
-                lists
-                    .rules
-                    .extend(read(&path().join("dep5")).and_then(|text| of_dep5(&text)).unwrap_or_else(unreadable));
+                lists.add_rules(&folder.join(name), rules_of_reuse);
+            } else if name == ".reuse" {
+                let dep5 = folder.join(name).join("dep5");
+                if dep5.exists() {
+                    lists.add_rules(&dep5, rules_of_dep5);
+                }
             } else if name.ends_with(".dist-info") || name.ends_with(".egg-info") {
-                lists.add_package(path());
+                lists.add_package(folder.join(name));
             }
         }
         lists
     }
 
-    fn add_package(&mut self, metadata: PathBuf) {
-        let list = ["RECORD", "top_level.txt"].into_iter().map(|name| metadata.join(name)).find(|file| file.is_file());
-        let text = list.and_then(|file| fs::read_to_string(file).ok()).unwrap_or_default();
-        let files = text.lines().filter_map(|line| line.split(',').next());
-        let code = files.filter(|file| file.ends_with(".py") || !file.contains(['.', '/']));
-        self.installed.extend(code.map(|file| (Path::new(file).with_extension(""), self.packages.len())));
-        self.packages.push((metadata, OnceLock::new()));
-    }
-
-    /// `file` is relative to the folder.
-    pub fn entry(&self, file: &Path) -> Option<Entry<'_>> {
-        let matches = |rule: &&Rule| {
-            let options = MatchOptions { require_literal_separator: rule.stays_in_folder, ..MatchOptions::new() };
-            rule.pattern.matches_path_with(file, options)
-        };
-        if let Some(Rule { pattern, claim, is_binding, .. }) = self.rules.iter().rfind(matches) {
-            return Some(Entry { claim, pattern: pattern.as_str(), is_binding: *is_binding });
+    /// A list that cannot be read makes the licences of all files unclear.
+    fn add_rules(&mut self, file: &Path, parse: fn(&str) -> Option<Vec<PatternRule>>) {
+        match read(file).and_then(|text| parse(&text)) {
+            Some(rules) => self.rules.extend(rules),
+            None => self.rules.extend(PatternRule::new("*", "NOASSERTION", Star::CrossesFolders)),
         }
-        self.packages.first()?;
-        let package =
-            self.installed.get(&file.with_extension("")).or(self.installed.get(Path::new(file.iter().next()?)))?;
-        let (metadata, claim) = &self.packages[*package];
-        Some(Entry { claim: claim.get_or_init(|| of_package(metadata)), pattern: "", is_binding: false })
+    }
+
+    fn add_package(&mut self, metadata_folder: PathBuf) {
+        // Each line of `RECORD` begins with a path and a comma. `top_level.txt` has only the names of modules.
+        let list_files = ["RECORD", "top_level.txt"].map(|name| metadata_folder.join(name));
+        let list_file = list_files.iter().find(|file| file.is_file());
+        let list = list_file.and_then(|file| fs::read_to_string(file).ok()).unwrap_or_default();
+
+        for path in list.lines().filter_map(|line| line.split(',').next()) {
+            let is_module_name = !path.contains(['.', '/']);
+            if path.ends_with(".py") || is_module_name {
+                self.package_by_path.insert(Path::new(path).with_extension(""), self.packages.len());
+            }
+        }
+        self.packages.push(InstalledPackage { metadata_folder, claim: OnceLock::new() });
+    }
+
+    /// Returns `None` if no list has the file, whose path is relative to the folder.
+    pub fn license_of(&self, file: &Path) -> Option<ListedLicense<'_>> {
+        if let Some(rule) = self.rules.iter().rfind(|rule| rule.matches(file)) {
+            return Some(ListedLicense {
+                claim: &rule.claim,
+                pattern: rule.pattern.as_str(),
+                is_binding: rule.is_binding,
+            });
+        }
+
+        let package = self.package_of(file)?;
+        let claim = package.claim.get_or_init(|| claim_of_package(&package.metadata_folder));
+        Some(ListedLicense { claim, pattern: "", is_binding: false })
+    }
+
+    fn package_of(&self, file: &Path) -> Option<&InstalledPackage> {
+        if self.packages.is_empty() {
+            return None;
+        }
+
+        let top_level_module = Path::new(file.iter().next()?);
+        let position =
+            self.package_by_path.get(&file.with_extension("")).or(self.package_by_path.get(top_level_module))?;
+        Some(&self.packages[*position])
     }
 }
 
-impl Rule {
-    fn new(pattern: &str, license: &str, stays_in_folder: bool, is_binding: bool) -> Option<Self> {
-        let pattern = pattern.trim_start_matches("./").replace('[', "[[]");
-        // `glob` allows `**` only between slashes.
-        let (pattern, stays_in_folder) = match Pattern::new(&pattern) {
-            Ok(pattern) => (pattern, stays_in_folder),
-            Err(_) => (Pattern::new(&pattern.replace("**", "*")).ok()?, false),
+/// Gives a licence to the files that match a pattern.
+struct PatternRule {
+    pattern: Pattern,
+    star: Star,
+    claim: Claim,
+    is_binding: bool,
+}
+
+/// Whether the `*` of a pattern matches a `/`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Star {
+    StaysInFolder,
+    CrossesFolders,
+}
+
+impl PatternRule {
+    /// Creates a rule that is not binding. Returns `None` if the pattern is not valid.
+    fn new(pattern: &str, license: &str, mut star: Star) -> Option<Self> {
+        // In these lists, `[` is an ordinary character.
+        let escaped = pattern.trim_start_matches("./").replace('[', "[[]");
+        let pattern = match Pattern::new(&escaped) {
+            Ok(pattern) => pattern,
+            // The library `glob` allows `**` only between slashes. Elsewhere, a `*` that crosses folders takes its place.
+            Err(_) => {
+                star = Star::CrossesFolders;
+                Pattern::new(&escaped.replace("**", "*")).ok()?
+            }
         };
-        let claim = Some(Claim::of_name(license)).filter(|claim| claim.exact().is_some()).unwrap_or(Claim::Unclear);
-        Some(Self { pattern, stays_in_folder, claim, is_binding })
+
+        let claim = match Claim::of_name(license) {
+            Claim::Exact(expression) => Claim::Exact(expression),
+            _ => Claim::Unclear,
+        };
+        Some(Self { pattern, star, claim, is_binding: false })
+    }
+
+    fn matches(&self, file: &Path) -> bool {
+        let options =
+            MatchOptions { require_literal_separator: self.star == Star::StaysInFolder, ..MatchOptions::new() };
+        self.pattern.matches_path_with(file, options)
     }
 }
 
-fn of_reuse(text: &str) -> Option<Vec<Rule>> {
-    fn texts(value: &Value) -> Vec<&str> {
-        value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().filter_map(Value::as_str).collect()
-    }
-    let file: Value =
-        Config::builder().add_source(File::from_str(text, FileFormat::Toml)).build().ok()?.try_deserialize().ok()?;
+/// Reads `REUSE.toml`. Returns `None` if it is not valid.
+fn rules_of_reuse(text: &str) -> Option<Vec<PatternRule>> {
+    let toml = Config::builder().add_source(File::from_str(text, FileFormat::Toml)).build().ok()?;
+    let toml: Value = toml.try_deserialize().ok()?;
+
     let mut rules = Vec::new();
-    for table in file["annotations"].as_array().into_iter().flatten() {
-        let license = match &texts(&table["SPDX-License-Identifier"])[..] {
+    for annotation in toml["annotations"].as_array().into_iter().flatten() {
+        let license = match &one_or_more_texts(&annotation["SPDX-License-Identifier"])[..] {
             [] => continue,
-            [one] => (*one).to_owned(),
-            all if all.concat().contains(' ') => format!("({})", all.join(") AND (")),
-            all => all.join(" AND "),
+            [only] => (*only).to_owned(),
+            // An expression with an operator needs brackets.
+            several if several.concat().contains(' ') => format!("({})", several.join(") AND (")),
+            several => several.join(" AND "),
         };
-        let is_binding = table["precedence"].as_str().is_some_and(|precedence| precedence != "closest");
-        for pattern in texts(&table["path"]) {
-            rules.push(Rule::new(pattern, &license, true, is_binding)?);
+        // With `closest`, which is the default, what a file says itself wins.
+        let is_binding = annotation["precedence"].as_str().is_some_and(|precedence| precedence != "closest");
+
+        for pattern in one_or_more_texts(&annotation["path"]) {
+            rules.push(PatternRule { is_binding, ..PatternRule::new(pattern, &license, Star::StaysInFolder)? });
         }
     }
     Some(rules)
 }
 
-fn of_dep5(text: &str) -> Option<Vec<Rule>> {
+/// Reads a value that is a text or a list of texts.
+fn one_or_more_texts(value: &Value) -> Vec<&str> {
+    match value {
+        Value::Array(values) => values.iter().filter_map(Value::as_str).collect(),
+        single => single.as_str().into_iter().collect(),
+    }
+}
+
+/// Reads `.reuse/dep5`, which has the format of Debian's copyright files. Returns `None` if it is not valid.
+fn rules_of_dep5(text: &str) -> Option<Vec<PatternRule>> {
+    let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
+
     let mut rules = Vec::new();
-    let lines = Vec::from_iter(text.lines().filter(|line| !line.starts_with('#')));
     for paragraph in lines.split(|line| line.trim().is_empty()) {
-        let field = |key: &str| {
-            let at = paragraph.iter().position(|line| line.to_lowercase().starts_with(key))?;
-            let further = paragraph[at + 1..].iter().copied().take_while(|line| line.starts_with([' ', '\t']));
-            Some(Vec::from_iter([paragraph[at].split_once(':')?.1].into_iter().chain(further)))
-        };
-        let Some(files) = field("files:") else { continue };
-        let license = field("license:")?[0].replace(" or ", " OR ").replace(" and ", " AND ").replace("Expat", "MIT");
+        let Some(files) = dep5_field(paragraph, "files:") else { continue };
+        // Further lines of this field have the text of the licence. "Expat" is Debian's name for the MIT licence.
+        let name = dep5_field(paragraph, "license:")?[0];
+        let license = name.replace(" or ", " OR ").replace(" and ", " AND ").replace("Expat", "MIT");
+
         for pattern in files.iter().flat_map(|line| line.split_whitespace()) {
-            rules.push(Rule::new(pattern, &license, false, false)?);
+            rules.push(PatternRule::new(pattern, &license, Star::CrossesFolders)?);
         }
     }
     Some(rules)
 }
 
-/// What the metadata and the licence files of an installed package agree on.
-fn of_package(folder: &Path) -> Claim {
-    let text = read(&folder.join("METADATA")).unwrap_or_default();
-    let mut claims = Vec::from_iter(metadata::licenses_of_package(&text).iter().map(|field| statement::of_file(field)));
-    // Such an expression already counts the bundled code, whose licences fill the files.
-    if !claims.iter().filter_map(Claim::exact).any(|license| license.contains(" AND ")) {
-        for folder in [folder.to_owned(), folder.join("licenses"), folder.join("license_files")] {
-            claims.extend(claims_in(&folder, &names_in(&folder).unwrap_or_default(), false));
+/// Returns the lines of a field: what follows its key, and then all indented lines.
+fn dep5_field<'t>(paragraph: &[&'t str], key: &str) -> Option<Vec<&'t str>> {
+    let start = paragraph.iter().position(|line| line.to_lowercase().starts_with(key))?;
+    let (_, first_line) = paragraph[start].split_once(':')?;
+
+    let mut lines = vec![first_line];
+    lines.extend(paragraph[start + 1..].iter().take_while(|line| line.starts_with([' ', '\t'])));
+    Some(lines)
+}
+
+/// Returns what the metadata and the licence files of an installed package agree on.
+fn claim_of_package(metadata_folder: &Path) -> Claim {
+    let text = read(&metadata_folder.join("METADATA")).unwrap_or_default();
+    let mut claims: Vec<Claim> =
+        metadata::licenses_of_package(&text).iter().map(|field| statement::of_file(field)).collect();
+
+    // An expression with `AND` already covers the code that the package bundles. The licence files of that code would
+    // only seem to contradict it.
+    let covers_bundled_code = claims.iter().filter_map(Claim::exact).any(|license| license.contains(" AND "));
+    if !covers_bundled_code {
+        let folders =
+            [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
+        for folder in folders {
+            // Runs with the rules of 0.7.0 read no lists of files.
+            let is_older = false;
+            claims.extend(claims_in(&folder, &names_in(&folder).unwrap_or_default(), is_older));
         }
     }
-    Claim::agreed(&claims).unwrap_or(Claim::Vague([].into()))
+
+    Claim::agreed(&claims).unwrap_or(Claim::ANY)
 }

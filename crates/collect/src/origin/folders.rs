@@ -9,40 +9,49 @@ use std::{
 
 use runtime::{error::Failure, parallel};
 
-use super::{evidence, file_lists::FileLists, git::WorkTree, header, known::Origin, names::Claim, small_files::read};
+use super::{
+    evidence,
+    file_lists::{FileLists, ListedLicense},
+    git::WorkTree,
+    header,
+    known::Origin,
+    names::Claim,
+    small_files,
+};
 
-/// The code in such a folder is other people's, so the licence of the project around it does not hold.
+/// The code in such a folder is other people's, so the licence of the project around it does not hold. The names are in
+/// lower case, and without `_` and `-`.
 #[rustfmt::skip]
 const VENDOR_FOLDERS: [&str; 15] = [
     "3rdparty", "bundled", "deps", "distpackages", "extern", "external", "externals", "nodemodules", "pypackages",
     "sitepackages", "thirdparties", "thirdparty", "vendor", "vendored", "vendors",
 ];
 
-/// What one folder says.
-struct Folder {
+/// What one folder says about the files below it.
+struct FolderFacts {
+    /// What its licence files and its package metadata agree on.
     claim: Option<Claim>,
     lists: FileLists,
+    /// `None` unless the folder is the top of a clone.
     work_tree: Option<WorkTree>,
+    /// Whether it may have *sidecars*: files such as `fees.py.license`, which give the licence of one other file.
     has_sidecars: bool,
 }
 
-/// Remembers the folders above the last files, because the next ones are often in them too.
-pub(crate) struct Origins {
-    folders: HashMap<PathBuf, Folder>,
-    threads: usize,
-    /// Whether the run has the rules of 0.7.0.
-    is_older: bool,
-}
-
-impl Folder {
+impl FolderFacts {
     fn read(path: &Path, is_older: bool) -> Result<Self, Failure> {
         let names = evidence::names_beside_code(path);
-        // `fees.py.license` is only about `fees.py`.
-        let is_for_all =
-            |name: &&String| is_older || !name.strip_suffix(".license").is_some_and(|file| file.contains('.'));
-        let general = names.as_ref().map(|names| Vec::from_iter(names.iter().filter(is_for_all).cloned()));
-        let claims = general.map_or(vec![Claim::Unclear], |names| evidence::claims_in(path, &names, is_older));
-        let names = names.filter(|_| !is_older).unwrap_or_default();
+        let claims = match &names {
+            None => vec![Claim::Unclear],
+            Some(names) if is_older => evidence::claims_in(path, names, is_older),
+            Some(names) => {
+                let about_folder: Vec<String> = names.iter().filter(|name| !is_sidecar(name)).cloned().collect();
+                evidence::claims_in(path, &about_folder, is_older)
+            }
+        };
+
+        // Release 0.7.0 knows neither lists of files nor sidecars.
+        let names = if is_older { Vec::new() } else { names.unwrap_or_default() };
         Ok(Self {
             claim: Claim::agreed(&claims),
             lists: FileLists::read(path, &names),
@@ -52,123 +61,224 @@ impl Folder {
     }
 }
 
+fn is_sidecar(name: &str) -> bool {
+    name.strip_suffix(".license").is_some_and(|file| file.contains('.'))
+}
+
+/// A folder above a file.
+struct ParentFolder<'a> {
+    path: &'a Path,
+    facts: &'a FolderFacts,
+}
+
+/// Finds the origins of files. It remembers the folders above the last files, because the next ones are often in them too.
+pub(crate) struct Origins {
+    folders: HashMap<PathBuf, FolderFacts>,
+    threads: usize,
+    /// Whether the run has the rules of 0.7.0.
+    is_older: bool,
+}
+
 impl Origins {
     pub fn new(threads: usize, is_older: bool) -> Self {
         Self { folders: HashMap::new(), threads, is_older }
     }
 
-    /// The origin of each of some files that an argument names.
+    /// Returns the origin of each of the `files`, which were found through an `argument` of the command.
     pub fn of_files(&mut self, argument: &Path, files: &[&Path]) -> Result<Vec<Arc<Origin>>, Failure> {
-        let real = fs::canonicalize(argument).unwrap_or_else(|_| argument.to_owned());
-        let top = self.outermost_folder(&real)?;
-        let real_path = |file: &&Path| {
-            let path: PathBuf = real.join(file.strip_prefix(argument).unwrap_or(file)).components().collect();
-            // A link may lead into another project.
-            if path.is_symlink() { fs::canonicalize(path).unwrap_or_default() } else { path }
-        };
-        let paths = Vec::from_iter(files.iter().map(real_path));
-        let parents: BTreeSet<&Path> = paths.iter().filter_map(|path| path.parent()).collect();
-        let above = |parent| Path::ancestors(parent).take_while(|folder| folder.starts_with(top));
-        let needed: BTreeSet<&Path> = parents.into_iter().flat_map(above).collect();
-        self.folders.retain(|folder, _| needed.contains(folder.as_path()) || real.starts_with(folder));
-        self.read(needed)?;
+        let real_argument = fs::canonicalize(argument).unwrap_or_else(|_| argument.to_owned());
+        let top = self.outermost_folder(&real_argument)?;
+        let real_files: Vec<PathBuf> = files.iter().map(|file| real_path(file, argument, &real_argument)).collect();
+
+        let needed = folders_above(&real_files, top);
+        self.folders.retain(|folder, _| needed.contains(folder.as_path()) || real_argument.starts_with(folder));
+        self.read_folders(needed)?;
+
+        // Consecutive files with equal origins share one.
         let mut origins = Vec::<Arc<Origin>>::new();
-        for origin in paths.iter().map(|path| self.origin_of(path, top)) {
-            let shared = origins.last().filter(|last| ***last == origin).cloned();
-            origins.push(shared.unwrap_or_else(|| Arc::new(origin)));
+        for file in &real_files {
+            let origin = self.origin_of(file, top);
+            match origins.last() {
+                Some(previous) if **previous == origin => origins.push(Arc::clone(previous)),
+                _ => origins.push(Arc::new(origin)),
+            }
         }
         Ok(origins)
     }
 
-    fn read<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) -> Result<(), Failure> {
+    /// Reads those of the folders that are not remembered yet.
+    fn read_folders<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) -> Result<(), Failure> {
         let unread: BTreeSet<&Path> = paths.into_iter().filter(|path| !self.folders.contains_key(*path)).collect();
+        let threads = self.threads.min(unread.len());
         let is_older = self.is_older;
-        for (path, folder) in
-            parallel::map(self.threads.min(unread.len()), unread, |path| (path, Folder::read(path, is_older)))
-        {
-            self.folders.insert(path.to_owned(), folder?);
+
+        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path, is_older))) {
+            self.folders.insert(path.to_owned(), facts?);
         }
         Ok(())
     }
 
-    /// The outermost folder that can speak for an argument. A corpus that merely lies in somebody's clone is no part of it.
+    /// Returns the outermost folder that can speak for the files of an argument.
     fn outermost_folder<'p>(&mut self, argument: &'p Path) -> Result<&'p Path, Failure> {
-        let own = if argument.is_dir() { argument } else { argument.parent().unwrap_or(argument) };
-        if let Some(clone) = own.ancestors().find(|folder| folder.join(".git").exists()) {
-            self.read([clone])?;
-            let mut files =
-                self.folders[clone].work_tree.iter().flat_map(|tree| tree.files_below(relative(argument, clone)));
-            if files.any(|file| file.extension().is_some_and(|ending| ending == "py" || ending == "ipynb")) {
+        let folder = if argument.is_dir() { argument } else { argument.parent().unwrap_or(argument) };
+
+        // A corpus that merely lies in somebody's clone is no part of it. So the clone must track some of the code.
+        if let Some(clone) = folder.ancestors().find(|ancestor| ancestor.join(".git").exists()) {
+            self.read_folders([clone])?;
+            if let Some(tree) = &self.folders[clone].work_tree
+                && tree.files_below(relative(argument, clone)).any(|file| is_python(file))
+            {
                 return Ok(clone);
             }
         }
-        // The metadata of an installed package lies beside it.
-        let is_site = |folder: &&Path| folder.ends_with("site-packages") || folder.ends_with("dist-packages");
-        let has_packages =
-            |folder: &&Path| evidence::names_in(folder).iter().flatten().any(|name| name.ends_with(".dist-info"));
-        let above_package = own.ancestors().find(|folder| !folder.join("__init__.py").exists());
-        let site = own
-            .ancestors()
-            .find(is_site)
-            .or_else(|| above_package.filter(|folder| *folder != own).filter(has_packages));
-        Ok(site.filter(|_| !self.is_older).unwrap_or(own))
+
+        if self.is_older {
+            return Ok(folder);
+        }
+        // The metadata of an installed package lies beside the package.
+        Ok(installation_folder(folder).unwrap_or(folder))
     }
 
+    /// All folders from the file up to `top` must have been read.
     fn origin_of(&self, file: &Path, top: &Path) -> Origin {
+        let paths = file.ancestors().skip(1).take_while(|folder| folder.starts_with(top));
+        let mut parents: Vec<ParentFolder> =
+            paths.map(|path| ParentFolder { path, facts: &self.folders[path] }).collect();
         let mut origin = Origin::unknown(self.is_older);
-        let above = file.ancestors().skip(1).take_while(|folder| folder.starts_with(top));
-        let mut way = Vec::from_iter(above.map(|path| (path, &self.folders[path])));
-        let clone =
-            way.iter().enumerate().find_map(|(at, (path, folder))| Some((at, *path, folder.work_tree.as_ref()?)));
-        if let Some((at, clone, tree)) = clone {
-            way.truncate(at + 1);
-            match tree.checkout_of(relative(file, clone)) {
-                _ if self.is_older => origin.checkout = tree.checkout.clone(),
-                Some(checkout) => origin.checkout = checkout,
-                None => way.retain(|(folder, _)| !tree.owns(relative(folder, clone))),
+
+        if let Some((depth, tree)) = nearest_work_tree(&parents) {
+            let clone = parents[depth].path;
+            parents.truncate(depth + 1);
+
+            if self.is_older {
+                origin.checkout = tree.checkout.clone();
+            } else if let Some(checkout) = tree.checkout_of(relative(file, clone)) {
+                origin.checkout = checkout;
+            } else {
+                // The file is not tracked, so the folders of the clone's project do not speak for it.
+                parents.retain(|parent| !tree.owns(relative(parent.path, clone)));
             }
         }
+
         // In an unpacked archive, only the licence shows where the project begins.
-        origin.depth = way.iter().rposition(|(_, folder)| folder.work_tree.is_some() || folder.claim.is_some());
-        origin.root = origin.depth.map(|depth| way[depth].0.to_owned());
-        let (claim, is_binding) = nearest_claim(file, &way);
-        Origin { license: claim.as_ref().and_then(Claim::exact).map(str::to_owned), is_binding, ..origin }
+        let may_be_root = |parent: &ParentFolder| parent.facts.work_tree.is_some() || parent.facts.claim.is_some();
+        origin.depth = parents.iter().rposition(may_be_root);
+        origin.root = origin.depth.map(|depth| parents[depth].path.to_owned());
+
+        let inherited = claim_of_sidecar(file, &parents).unwrap_or_else(|| nearest_claim(file, &parents));
+        origin.license = inherited.claim.as_ref().and_then(Claim::exact).map(str::to_owned);
+        origin.is_binding = inherited.is_binding;
+        origin
     }
+}
+
+/// Returns where a file of `argument` really is.
+fn real_path(file: &Path, argument: &Path, real_argument: &Path) -> PathBuf {
+    let path: PathBuf = real_argument.join(relative(file, argument)).components().collect();
+
+    // A link may lead into another project.
+    if path.is_symlink() { fs::canonicalize(path).unwrap_or_default() } else { path }
+}
+
+/// Returns all folders above the files, up to and including `top`.
+fn folders_above<'p>(files: &'p [PathBuf], top: &Path) -> BTreeSet<&'p Path> {
+    let parents: BTreeSet<&Path> = files.iter().filter_map(|file| file.parent()).collect();
+    parents.into_iter().flat_map(|parent| parent.ancestors().take_while(|folder| folder.starts_with(top))).collect()
+}
+
+/// If `folder` is in an installed package, returns the folder into which the package was installed.
+fn installation_folder(folder: &Path) -> Option<&Path> {
+    let is_site = |ancestor: &&Path| ancestor.ends_with("site-packages") || ancestor.ends_with("dist-packages");
+    if let Some(site) = folder.ancestors().find(is_site) {
+        return Some(site);
+    }
+
+    let above_package = folder.ancestors().find(|ancestor| !ancestor.join("__init__.py").exists())?;
+    if above_package == folder {
+        return None;
+    }
+    let has_metadata = evidence::names_in(above_package)?.iter().any(|name| name.ends_with(".dist-info"));
+    has_metadata.then_some(above_package)
+}
+
+/// Returns the first of the folders that is the top of a clone: its position, and its work tree.
+fn nearest_work_tree<'a>(parents: &[ParentFolder<'a>]) -> Option<(usize, &'a WorkTree)> {
+    parents.iter().enumerate().find_map(|(depth, parent)| Some((depth, parent.facts.work_tree.as_ref()?)))
+}
+
+/// What the surroundings of a file say about its licence.
+struct InheritedClaim {
+    claim: Option<Claim>,
+    /// See [`Origin::is_binding`].
+    is_binding: bool,
+}
+
+/// Returns `None` if the file has no sidecar.
+fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedClaim> {
+    if !parents.first()?.facts.has_sidecars {
+        return None;
+    }
+
+    let text = small_files::read(&file.with_added_extension("license"))?;
+    let as_comment = format!("#{}", text.replace('\n', "\n#"));
+    Some(InheritedClaim { claim: header::claim_of(&as_comment), is_binding: true })
+}
+
+/// Walks up through the `parents` of a file, which begin with the nearest.
+///
+/// The *border* is the first folder that has a licence of its own, or other people's code. Its claim holds for the file,
+/// unless a list of files names the file. Above the border, such a list counts only if its pattern names the border, or
+/// if it is binding and the border has a claim.
+fn nearest_claim(file: &Path, parents: &[ParentFolder]) -> InheritedClaim {
+    let mut border: Option<&Path> = None;
+    let mut border_claim: Option<&Claim> = None;
+
+    for parent in parents {
+        if let Some(listed) = parent.facts.lists.license_of(relative(file, parent.path)) {
+            let reaches_file =
+                border.is_none_or(|border| Path::new(listed.pattern).starts_with(relative(border, parent.path)));
+            let overrides_border = listed.is_binding && border_claim.is_some();
+
+            if (reaches_file || overrides_border)
+                && let Some(inherited) = claim_with_list(&listed, parent, border_claim)
+            {
+                return inherited;
+            }
+        }
+
+        if border.is_none() && (parent.facts.claim.is_some() || is_vendor_folder(parent.path)) {
+            border = Some(parent.path);
+            border_claim = parent.facts.claim.as_ref();
+        }
+    }
+
+    InheritedClaim { claim: border_claim.cloned(), is_binding: false }
+}
+
+/// Combines what a list in `folder` says about a file with the claim of the border. Returns `None` if the list names no
+/// licence, and there is no other claim.
+fn claim_with_list(
+    listed: &ListedLicense,
+    folder: &ParentFolder,
+    border_claim: Option<&Claim>,
+) -> Option<InheritedClaim> {
+    // A project that is being developed has the metadata of its package beside its licence file.
+    let is_own_package = listed.pattern.is_empty() && !is_vendor_folder(folder.path);
+    let claim_beside = if is_own_package { folder.facts.claim.as_ref() } else { None };
+
+    let claims: Vec<Claim> = border_claim.or(claim_beside).into_iter().chain([listed.claim]).cloned().collect();
+    if claims == [Claim::ANY] {
+        return None;
+    }
+    Some(InheritedClaim { claim: Claim::agreed(&claims), is_binding: listed.is_binding })
 }
 
 fn relative<'p>(path: &'p Path, folder: &Path) -> &'p Path {
     path.strip_prefix(folder).unwrap_or(path)
 }
 
-/// `way` has the folders above the file, the nearest first. Also returns [`Origin::is_binding`].
-fn nearest_claim(file: &Path, way: &[(&Path, &Folder)]) -> (Option<Claim>, bool) {
-    if way.first().is_some_and(|(_, folder)| folder.has_sidecars)
-        && let Some(text) = read(&file.with_added_extension("license"))
-    {
-        return (header::claim_of(&format!("#{}", text.replace('\n', "\n#"))), true);
-    }
-    let mut nearest = None::<Claim>;
-    // Above a folder with other people's code or with its own licence, only a pattern that names that folder counts.
-    let mut border = None::<&Path>;
-    for (path, folder) in way {
-        let entry = folder.lists.entry(relative(file, path));
-        let names_border =
-            |pattern: &str| border.is_none_or(|border| Path::new(pattern).starts_with(relative(border, path)));
-        if let Some(entry) = entry.filter(|entry| names_border(entry.pattern) || entry.is_binding && nearest.is_some())
-        {
-            // A project that is being developed has the metadata of its package beside its licence.
-            let beside = folder.claim.clone().filter(|_| entry.pattern.is_empty() && !is_vendor_folder(path));
-            let claims = Vec::from_iter(nearest.clone().or(beside).into_iter().chain([entry.claim.clone()]));
-            if claims != [Claim::Vague([].into())] {
-                return (Claim::agreed(&claims), entry.is_binding);
-            }
-        }
-        if border.is_none() && (folder.claim.is_some() || is_vendor_folder(path)) {
-            nearest.clone_from(&folder.claim);
-            border = Some(path);
-        }
-    }
-    (nearest, false)
+fn is_python(file: &Path) -> bool {
+    file.extension().is_some_and(|ending| ending == "py" || ending == "ipynb")
 }
 
 fn is_vendor_folder(path: &Path) -> bool {

@@ -1,11 +1,20 @@
-//! Finds the repository, the commit and the licence of a source file. A licence needs evidence, and doubt means unknown.
+//! Finds the repository, the commit and the licence of a source file. A licence needs evidence. If there is any doubt,
+//! the licence is unknown.
 //!
-//! - `folders`: what the surroundings of a file say, through `git`, licence files (`evidence`), package `metadata` and `file_lists`
-//! - [`header`]: what the file says itself. That wins, also over the columns of [`rows`]
-//! - `statement`: judges a text. `texts` aligns its `words` with the `references`, and `sentences` judges the rest by a `vocabulary`
-//! - [`names`]: reads and compares the names of licences
-//! - `older`: the rules of 0.7.0
+//! What a text or a file says about the licence is called a *claim*. Claims come from two sides:
+//!
+//! - `folders` reads the surroundings of a file: `git`, licence files (`evidence`), package `metadata` and `file_lists`.
+//!   The result is an [`Origin`].
+//! - [`header`] reads what the file says itself. That wins over its surroundings, and over the columns of [`rows`].
+//!
+//! These modules turn texts into claims:
+//!
+//! - `statement` judges a whole text. `texts` aligns its `words` with the `references`, which are the known licences.
+//!   `sentences` judges the rest of the text by a `vocabulary`, after `paragraphs` has split it.
+//! - [`names`] reads and compares the names of licences.
+//! - `older` has the rules of release 0.7.0.
 
+mod comments;
 mod evidence;
 mod file_lists;
 mod folders;
@@ -15,6 +24,7 @@ mod known;
 mod metadata;
 pub(crate) mod names;
 mod older;
+mod paragraphs;
 mod references;
 pub(crate) mod rows;
 mod sentences;

@@ -1,13 +1,13 @@
-//! Reads and compares the names of licences.
+//! Reads and compares the names of licences. A *family* is a licence without its version or variant, such as GPL or BSD.
 
 use std::collections::BTreeSet;
 
 use spdx::{Expression, LicenseReq, ParseMode};
 
-/// Lax parsing would guess: it takes `BSD` for `BSD-2-Clause`, and `GPL` for version 2.
+/// Parsing is strict, because lax parsing would guess: it takes `BSD` for `BSD-2-Clause`, and `GPL` for version 2.
 const MODE: ParseMode = ParseMode { allow_deprecated: true, allow_postfix_plus_on_gpl: true, ..ParseMode::STRICT };
 
-/// A phrase, and the family of licences that it names. Longer phrases come before those that they contain.
+/// A phrase, and the family that it names. Longer phrases come before those that they contain.
 const FAMILIES: [(&str, &str); 24] = [
     (" affero general public ", "AGPL"),
     (" affero gpl ", "AGPL"),
@@ -37,19 +37,25 @@ const FAMILIES: [(&str, &str); 24] = [
 /// These words add nothing to the name of a licence.
 const FILLERS: [&str; 10] =
     ["the", "gnu", "license", "licence", "licensed", "software", "public", "version", "v", "clause"];
+/// These phrases speak of terms that no free licence has. The third also matches "noncommercial".
+const RESTRICTIONS: [&str; 6] =
+    [" proprietary ", " confidential ", "commercial ", " commons clause ", " unlicensed ", " research use "];
 
-/// What a file says about the licence.
+/// What a file or a text says about the licence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Claim {
-    /// An SPDX expression.
+    /// It gives an SPDX expression.
     Exact(String),
-    /// Only families, such as BSD. Without any, it fits every licence, as "see LICENSE" does.
+    /// It names only families, such as BSD, or none at all.
     Vague(BTreeSet<&'static str>),
-    /// Terms that no known licence has, or claims that contradict each other.
+    /// It has terms that no known licence has, or it contradicts itself.
     Unclear,
 }
 
 impl Claim {
+    /// The claim that fits every licence, as "see LICENSE" does.
+    pub const ANY: Self = Self::Vague(BTreeSet::new());
+
     /// Reads an SPDX expression, or a name as people write it.
     pub fn of_name(name: &str) -> Self {
         let name = name.trim();
@@ -59,119 +65,168 @@ impl Claim {
         if Expression::parse_mode(name, MODE).is_ok() {
             return Self::Exact(name.to_owned());
         }
-        if let Some(license) =
-            spdx::identifiers::LICENSES.iter().find(|license| license.name.eq_ignore_ascii_case(name))
-        {
-            return Self::Exact(license.name.to_owned());
+        if let Some(id) = spdx_ids().find(|id| id.eq_ignore_ascii_case(name)) {
+            return Self::Exact(id.to_owned());
         }
-        let (families, rest) = families_in(name);
-        if is_restricted(&rest) {
+
+        let named = families_in(name);
+        if named.is_restricted() {
             return Self::Unclear;
         }
-        let mut rest: Vec<&str> = rest.split_whitespace().filter(|word| !FILLERS.contains(word)).collect();
-        // A classifier says it twice: "General Public License v3 (GPLv3)".
-        rest.dedup();
-        let id = match (&Vec::from_iter(families.iter().copied())[..], &rest[..]) {
-            ([family], []) => (*family).to_owned(),
-            (["BSD"], [clauses]) => format!("BSD-{clauses}-Clause"),
-            (["LGPL"], ["2", "1"]) => "LGPL-2.1".to_owned(),
-            // People write this for 2.1 too.
-            (["LGPL"], ["2", ..]) => String::new(),
-            ([family], [major, "or", "later", ..]) => format!("{family}-{major}.0-or-later"),
-            ([family], [major] | [major, "0"] | [major, "0", _, "0"]) => format!("{family}-{major}.0"),
-            _ => String::new(),
-        };
-        if spdx::license_id(&id).is_some() { Self::Exact(id) } else { Self::Vague(families) }
+        match named.guess_id() {
+            Some(id) if spdx::license_id(&id).is_some() => Self::Exact(id),
+            _ => Self::Vague(named.families),
+        }
     }
 
-    /// What all these claims agree on. `None` if there is none.
+    /// Returns what all these claims agree on, or `None` if the list is empty.
     pub fn agreed(claims: &[Self]) -> Option<Self> {
-        claims.first()?;
-        let fitting =
-            claims.iter().filter_map(Self::exact).filter(|license| claims.iter().all(|claim| claim.fits(license)));
-        if let Some(license) = fitting.max_by_key(|license| license.len()) {
+        if claims.is_empty() {
+            return None;
+        }
+
+        // Of the expressions that fit all claims, the longest says most, as `GPL-3.0-or-later` does beside `GPL-3.0`.
+        let fits_all = |license: &&str| claims.iter().all(|claim| claim.fits(license));
+        let longest = claims.iter().filter_map(Self::exact).filter(fits_all).max_by_key(|license| license.len());
+        if let Some(license) = longest {
             return Some(Self::Exact(license.to_owned()));
         }
-        let mut all = BTreeSet::new();
+
+        let mut all_families = BTreeSet::new();
         for claim in claims {
             let Self::Vague(families) = claim else { return Some(Self::Unclear) };
-            all.extend(families);
+            all_families.extend(families);
         }
-        Some(Self::Vague(all))
-    }
-
-    /// Whether a file with this claim has that licence, and not only one of its choices.
-    pub fn confirms(&self, expression: &str) -> bool {
-        match self {
-            Self::Exact(own) => without_later_versions(own) == without_later_versions(expression),
-            Self::Vague(families) if expression.contains(" OR ") => {
-                families.is_empty() || *families == families_in(expression).0
-            }
-            _ => self.fits(expression),
-        }
+        Some(Self::Vague(all_families))
     }
 
     pub fn exact(&self) -> Option<&str> {
         if let Self::Exact(expression) = self { Some(expression) } else { None }
     }
 
-    /// Whether this claim can be true of code with that licence.
+    /// Whether this claim can be true of code that has the licence `expression`. So `MIT` fits `MIT OR Apache-2.0`.
     pub fn fits(&self, expression: &str) -> bool {
         match self {
-            Self::Exact(own) => licenses_in(own).is_subset(&licenses_in(expression)),
-            Self::Vague(families) => families.is_subset(&families_in(expression).0),
+            Self::Exact(claimed) => licenses_in(claimed).is_subset(&licenses_in(expression)),
+            Self::Vague(families) => families.is_subset(&families_in(expression).families),
             Self::Unclear => false,
         }
     }
+
+    /// Whether a file with this claim has the licence `expression` with all its choices. This is stricter than
+    /// [`Self::fits`]: `MIT` does not confirm `MIT OR Apache-2.0`.
+    pub fn confirms(&self, expression: &str) -> bool {
+        match self {
+            Self::Exact(claimed) => without_later_versions(claimed) == without_later_versions(expression),
+            Self::Vague(families) if expression.contains(" OR ") => {
+                families.is_empty() || *families == families_in(expression).families
+            }
+            _ => self.fits(expression),
+        }
+    }
 }
 
-/// The families that a text names. Also returns its other words and numbers, in lower case and between spaces.
-pub(super) fn families_in(text: &str) -> (BTreeSet<&'static str>, String) {
-    let (mut words, mut previous) = (String::from(" "), ' ');
-    for letter in text.chars().map(|letter| if letter.is_alphanumeric() { letter.to_ascii_lowercase() } else { ' ' }) {
-        if previous != ' ' && (letter == ' ' || letter.is_numeric() != previous.is_numeric()) {
+/// A text, split into the families that it names and the rest.
+pub(super) struct NamedFamilies {
+    pub families: BTreeSet<&'static str>,
+    /// The other words and numbers in lower case. Each has a space before and after it.
+    pub other_words: String,
+}
+
+impl NamedFamilies {
+    /// Returns the family if there is exactly one.
+    pub fn only_family(&self) -> Option<&'static str> {
+        if self.families.len() == 1 { self.families.first().copied() } else { None }
+    }
+
+    /// Whether the text speaks of terms that no free licence has.
+    pub fn is_restricted(&self) -> bool {
+        RESTRICTIONS.iter().any(|phrase| self.other_words.contains(phrase))
+    }
+
+    /// Puts the family and the version together as SPDX would. The result need not be an existing id.
+    fn guess_id(&self) -> Option<String> {
+        let family = self.only_family()?;
+        let mut words: Vec<&str> = self.other_words.split_whitespace().filter(|word| !FILLERS.contains(word)).collect();
+        // A classifier gives the version twice: "General Public License v3 (GPLv3)".
+        words.dedup();
+
+        match words[..] {
+            [] => Some(family.to_owned()),
+            [clauses] if family == "BSD" => Some(format!("BSD-{clauses}-Clause")),
+            ["2", "1"] if family == "LGPL" => Some("LGPL-2.1".to_owned()),
+            // People write "LGPL 2" for both 2.0 and 2.1.
+            ["2", ..] if family == "LGPL" => None,
+            [major, "or", "later", ..] => Some(format!("{family}-{major}.0-or-later")),
+            [major] | [major, "0"] | [major, "0", _, "0"] => Some(format!("{family}-{major}.0")),
+            _ => None,
+        }
+    }
+}
+
+/// Finds the families that a text names.
+pub(super) fn families_in(text: &str) -> NamedFamilies {
+    // This turns the `gplv` of "GPLv3" into two words.
+    let mut other_words = spaced_words(text).replace("plv ", "pl v ") + " ";
+    let mut families = BTreeSet::new();
+
+    for (phrase, family) in FAMILIES {
+        // In ` mit mit `, two phrases share a space, so one replacement does not remove both.
+        while other_words.contains(phrase) {
+            families.insert(family);
+            other_words = other_words.replace(phrase, " ");
+        }
+    }
+    NamedFamilies { families, other_words }
+}
+
+/// Returns the words and numbers of a text in lower case, each after one space. So "Apache2.0" becomes " apache 2 0".
+fn spaced_words(text: &str) -> String {
+    let mut words = String::from(" ");
+    let mut previous = ' ';
+
+    for original in text.chars() {
+        let letter = if original.is_alphanumeric() { original.to_ascii_lowercase() } else { ' ' };
+        let is_boundary = letter == ' ' || letter.is_numeric() != previous.is_numeric();
+
+        if is_boundary && previous != ' ' {
             words.push(' ');
         }
-        words.extend(Some(letter).filter(|letter| *letter != ' '));
+        if letter != ' ' {
+            words.push(letter);
+        }
         previous = letter;
     }
-    let mut words = words.replace("plv ", "pl v ") + " ";
-    let mut families = BTreeSet::new();
-    for (phrase, family) in FAMILIES {
-        while words.contains(phrase) {
-            families.insert(family);
-            words = words.replace(phrase, " ");
-        }
-    }
-    (families, words)
+    words
 }
 
-/// Whether the words from [`families_in`] speak of terms that no free licence has.
-pub(super) fn is_restricted(words: &str) -> bool {
-    [" proprietary ", " confidential ", "commercial ", " commons clause ", " unlicensed ", " research use "]
-        .iter()
-        .any(|phrase| words.contains(phrase))
-}
-
-/// The text of a GNU licence does not say whether later versions may be used. This leaves that out of an id too.
+/// Removes `+`, `-only` and `-or-later` from an id. The text of a GNU licence does not say whether later versions may be
+/// used, so ids are compared without that.
 pub(crate) fn without_later_versions(id: &str) -> &str {
     id.trim_end_matches('+').trim_end_matches("-only").trim_end_matches("-or-later")
 }
 
+/// Returns the ids in an SPDX expression, or nothing if it is not valid.
 fn licenses_in(expression: &str) -> BTreeSet<String> {
-    let parsed = Expression::parse_mode(expression, MODE);
-    let ids = parsed.iter().flat_map(Expression::requirements).map(|part| part.req.license.to_string());
+    let Ok(parsed) = Expression::parse_mode(expression, MODE) else { return BTreeSet::new() };
+
+    let ids = parsed.requirements().map(|part| part.req.license.to_string());
     ids.map(|id| without_later_versions(&id).to_owned()).collect()
 }
 
-/// For a value of `--licenses` that is no SPDX id, the end of a warning, which suggests one.
+fn spdx_ids() -> impl DoubleEndedIterator<Item = &'static str> {
+    spdx::identifiers::LICENSES.iter().map(|license| license.name)
+}
+
+/// Checks a value of `--licenses`. If it is no SPDX id, returns the end of a warning, which may suggest an id.
 pub fn unknown_license(name: &str) -> Option<String> {
-    let ids = || spdx::identifiers::LICENSES.iter().map(|license| license.name).chain(["unknown"]);
+    let ids = || spdx_ids().chain(["unknown"]);
     if ids().any(|id| id.eq_ignore_ascii_case(name.trim())) {
         return None;
     }
+
     let claim = Claim::of_name(name);
-    // Among equally similar ids, the newest version wins.
+    // The ids are reversed, so that the newest version wins among equally similar ids.
     Some(runtime::settings::suggestion(claim.exact().unwrap_or(name), ids().rev()))
 }
 
@@ -182,6 +237,7 @@ pub(crate) fn is_satisfied(expression: &str, accepted: &[String]) -> bool {
         let mut names = accepted.iter().map(|name| name.trim().to_lowercase());
         names.any(|name| name == id || name.trim_end_matches("-only") == without_later_versions(&id))
     };
+
     Expression::parse_mode(expression, MODE).is_ok_and(|expression| expression.evaluate(is_accepted))
 }
 

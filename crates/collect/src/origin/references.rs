@@ -1,24 +1,54 @@
-//! The texts of licences and of their usual notices, from the list of SPDX.
+//! The *references*: the texts of licences and of their usual notices, from the list of SPDX. A notice is the short text
+//! that a licence recommends for the top of a source file.
 
-use std::sync::{LazyLock, OnceLock};
+use std::{
+    borrow::Cow,
+    ops::Range,
+    sync::{LazyLock, OnceLock},
+};
 
 use super::{names::without_later_versions, words::Words};
 
-/// These are compared first, because preparing the hundreds of other texts takes long.
+/// These licences are compared first, because preparing the hundreds of other texts takes long.
 #[rustfmt::skip]
 pub(super) const COMMON: [&str; 16] = [
     "MIT", "MIT-0", "Apache-2.0", "GPL-2.0", "GPL-3.0", "LGPL-2.0", "LGPL-2.1", "LGPL-3.0", "AGPL-3.0", "BSD-2-Clause",
     "BSD-3-Clause", "ISC", "0BSD", "MPL-2.0", "Unlicense", "Zlib",
 ];
-/// The id of the notice that all GNU licences share. Its words name the licence.
+/// The id of the notice that all GNU licences share. The words of such a notice say which licence it is for.
 pub(super) const GNU_NOTICE: &str = "GNU";
-/// The licence that has a notice, the id of the notice, its first words, and the words after it.
-const NOTICES: [(&str, &str, &str, &str); 3] = [
-    ("Apache-2.0", "Apache-2.0", "Licensed under the Apache License", "\0"),
-    ("GPL-2.0", GNU_NOTICE, "This program is free software", "Also add information"),
-    ("MPL-2.0", "MPL-2.0", "This Source Code Form is subject", "If it is not possible"),
+
+/// Says where a notice stands in the text of a licence.
+struct NoticeLocation {
+    license: &'static str,
+    /// The id that the notice gets as a reference.
+    id: &'static str,
+    first_words: &'static str,
+    /// The words that follow the notice. `None` if it ends with the text.
+    words_after: Option<&'static str>,
+}
+
+const NOTICES: [NoticeLocation; 3] = [
+    NoticeLocation {
+        license: "Apache-2.0",
+        id: "Apache-2.0",
+        first_words: "Licensed under the Apache License",
+        words_after: None,
+    },
+    NoticeLocation {
+        license: "GPL-2.0",
+        id: GNU_NOTICE,
+        first_words: "This program is free software",
+        words_after: Some("Also add information"),
+    },
+    NoticeLocation {
+        license: "MPL-2.0",
+        id: "MPL-2.0",
+        first_words: "This Source Code Form is subject",
+        words_after: Some("If it is not possible"),
+    },
 ];
-/// A text may end before these words.
+/// These words begin an *appendix*, which a copy of the licence may leave out.
 const APPENDICES: [&str; 6] = [
     "END OF TERMS AND CONDITIONS",
     "Exhibit A - Source Code Form",
@@ -28,100 +58,142 @@ const APPENDICES: [&str; 6] = [
     "Creative Commons is not a party to its public",
 ];
 /// The terms of Creative Commons begin with one of these, after remarks that many copies leave out.
-const OPENINGS: [&str; 2] = ["Statement of Purpose", "By exercising the Licensed Rights"];
-/// People write their own name, or that of their program, in place of these.
+const CREATIVE_COMMONS_OPENINGS: [&str; 2] = ["Statement of Purpose", "By exercising the Licensed Rights"];
+/// People write their own name, or that of their program, in place of these words. The last three are from the example
+/// in the GPL.
 #[rustfmt::skip]
 const STAND_INS: [&str; 18] = [
     "author", "authors", "contributors", "copyright", "holder", "holders", "isc", "regents", "program", "organization",
     "university", "year", "yyyy", "name", "names", "gnomovision", "ty", "moe",
 ];
-/// Titles and copyright lines are shorter than this.
+/// A title is shorter than this.
 const MAX_TITLE_BYTES: usize = 90;
+/// A paragraph of copyright lines is shorter than this.
+const MAX_COPYRIGHT_BYTES: usize = 3 * MAX_TITLE_BYTES;
 
+/// The text of a licence or of a notice.
 pub(super) struct Reference {
     pub id: &'static str,
     pub is_common: bool,
     pub is_notice: bool,
     pub text: &'static str,
-    /// The bytes before its appendix.
+    /// The length of the text without its appendix.
     pub required_bytes: usize,
-    prepared: OnceLock<Prepared>,
+    words: OnceLock<ReferenceWords>,
 }
 
-pub(super) struct Prepared {
-    pub words: Vec<std::borrow::Cow<'static, str>>,
-    /// The words between the title and the appendix.
-    pub terms: std::ops::Range<usize>,
-    /// Whether each word stands for a name.
+/// A reference, prepared for comparing.
+pub(super) struct ReferenceWords {
+    pub words: Vec<Cow<'static, str>>,
+    /// The positions of the words between the title and the appendix.
+    pub terms: Range<usize>,
+    /// For each word, whether it is a *slot*: a word that people replace with a name.
     pub is_slot: Vec<bool>,
 }
 
 pub(super) static REFERENCES: LazyLock<Vec<Reference>> = LazyLock::new(|| {
     let mut references = Vec::new();
+
+    // Ids such as `GPL-2.0-only` and `GPL-2.0-or-later` would only repeat a text.
     for (id, text) in spdx::text::LICENSE_TEXTS.iter().copied().filter(|(id, _)| without_later_versions(id) == *id) {
-        references.push(Reference::new(id, text, false));
-        references.extend(other_wording(id, text).map(|other| Reference::new(id, other.leak(), false)));
-        for (_, notice, first, after) in NOTICES.into_iter().filter(|(license, ..)| *license == id) {
-            let text = text.rfind(first).and_then(|start| text[start..].split(after).next());
-            references.extend(text.map(|text| Reference::new(notice, text, true)));
+        references.push(Reference::of_license(id, text));
+
+        if let Some(wording) = other_wording(id, text) {
+            references.push(Reference::of_license(id, wording.leak()));
+        }
+        for location in NOTICES.iter().filter(|location| location.license == id) {
+            references.extend(location.cut_from(text).map(|notice| Reference::of_notice(location.id, notice)));
         }
     }
     references
 });
 
-/// A wording that projects ship, and that the list of SPDX lacks.
+impl NoticeLocation {
+    fn cut_from<'t>(&self, license_text: &'t str) -> Option<&'t str> {
+        let rest = &license_text[license_text.rfind(self.first_words)?..];
+        match self.words_after {
+            Some(words) => rest.split(words).next(),
+            None => Some(rest),
+        }
+    }
+}
+
+/// Returns a wording of a licence that projects ship, and that the list of SPDX lacks.
 fn other_wording(id: &str, text: &str) -> Option<String> {
     match id {
-        // The list appends the GPL to it.
+        // The list appends the whole GPL to this licence.
         "LGPL-3.0" => text.split("GNU GENERAL PUBLIC LICENSE").next().map(str::to_owned),
         "BSD-3-Clause" => Some(text.replace("Neither the name", "The name").replace("may be used", "may not be used")),
-        // The list leaves out its last paragraph, which version 3 has too.
+        // The list leaves out the last paragraph of this licence. Version 3 has that paragraph too.
         "GPL-2.0" => {
-            let (_, third) = spdx::text::LICENSE_TEXTS.iter().find(|(id, _)| *id == "GPL-3.0")?;
-            Some(format!("{text}\n{}", &third[third.rfind("General Public License does not permit")?..]))
+            let (_, version_3) = spdx::text::LICENSE_TEXTS.iter().find(|(id, _)| *id == "GPL-3.0")?;
+            let last_paragraph = &version_3[version_3.rfind("General Public License does not permit")?..];
+            Some(format!("{text}\n{last_paragraph}"))
         }
         _ => None,
     }
 }
 
 impl Reference {
-    fn new(id: &'static str, text: &'static str, is_notice: bool) -> Self {
-        let is_common = is_notice || COMMON.contains(&id);
-        let appendices = APPENDICES.iter().filter(|_| is_common || id.starts_with("CC-"));
-        let required_bytes = appendices
-            .filter_map(|words| memchr::memmem::find(text.as_bytes(), words.as_bytes()))
-            .min()
-            .unwrap_or(text.len());
-        Self { id, is_common, is_notice, text, required_bytes, prepared: OnceLock::new() }
+    fn of_license(id: &'static str, text: &'static str) -> Self {
+        let is_common = COMMON.contains(&id);
+        let may_have_appendix = is_common || id.starts_with("CC-");
+        let required_bytes = if may_have_appendix { bytes_before_appendix(text) } else { text.len() };
+
+        Self { id, is_common, is_notice: false, text, required_bytes, words: OnceLock::new() }
     }
 
-    pub fn prepared(&self) -> &Prepared {
-        self.prepared.get_or_init(|| {
-            let Words { words, places } = Words::of(self.text);
-            let title_bytes = self.title_bytes();
-            let index_at = |offset: usize| places.partition_point(|place| place.start < offset);
-            let mut is_slot = Vec::from_iter(words.iter().map(|word| STAND_INS.contains(&&**word)));
-            is_slot[..index_at(title_bytes)].fill(true);
-            for (start, _) in self.text.match_indices(['<', '[', '{']) {
-                let length = self.text[start..].find(['>', ']', '}', '\n']).unwrap_or(0);
-                is_slot[index_at(start)..index_at(start + length)].fill(true);
-            }
-            Prepared { terms: index_at(title_bytes)..index_at(self.required_bytes), words, is_slot }
-        })
+    fn of_notice(id: &'static str, text: &'static str) -> Self {
+        let required_bytes = bytes_before_appendix(text);
+        Self { id, is_common: true, is_notice: true, text, required_bytes, words: OnceLock::new() }
     }
 
-    /// The length of the first paragraphs, as far as they are titles and copyright lines.
+    /// Splits the text into words when they are first needed.
+    pub fn prepared(&self) -> &ReferenceWords {
+        self.words.get_or_init(|| self.prepare())
+    }
+
+    fn prepare(&self) -> ReferenceWords {
+        let Words { words, places } = Words::of(self.text);
+        let words_before = |offset: usize| places.partition_point(|place| place.start < offset);
+        let terms = words_before(self.title_bytes())..words_before(self.required_bytes);
+
+        // The slots are the stand-ins, the whole title, and all words in brackets, such as `<year>`.
+        let mut is_slot: Vec<bool> = words.iter().map(|word| STAND_INS.contains(&word.as_ref())).collect();
+        is_slot[..terms.start].fill(true);
+        for (start, _) in self.text.match_indices(['<', '[', '{']) {
+            let length = self.text[start..].find(['>', ']', '}', '\n']).unwrap_or(0);
+            is_slot[words_before(start)..words_before(start + length)].fill(true);
+        }
+
+        ReferenceWords { words, terms, is_slot }
+    }
+
+    /// The length of the titles and copyright lines before the terms.
     fn title_bytes(&self) -> usize {
-        if let Some(start) =
-            OPENINGS.iter().filter(|_| self.id.starts_with("CC")).find_map(|words| self.text.find(words))
+        if self.is_notice {
+            return 0;
+        }
+        if self.id.starts_with("CC")
+            && let Some(start) = CREATIVE_COMMONS_OPENINGS.iter().find_map(|words| self.text.find(words))
         {
             return start;
         }
-        let is_title = |paragraph: &&str| {
-            let is_copyright = paragraph.trim_start().starts_with("Copyright") && paragraph.len() < 3 * MAX_TITLE_BYTES;
-            is_copyright || paragraph.trim().len() < MAX_TITLE_BYTES
-        };
-        let bytes = self.text.split_inclusive("\n\n").take(3).take_while(is_title).map(str::len).sum();
-        if self.is_notice || bytes > self.required_bytes / 2 { 0 } else { bytes }
+
+        let first_paragraphs = self.text.split_inclusive("\n\n").take(3);
+        let bytes = first_paragraphs.take_while(|paragraph| is_title_or_copyright(paragraph)).map(str::len).sum();
+
+        // If these paragraphs are most of the text, they are the terms of a very short licence.
+        if bytes > self.required_bytes / 2 { 0 } else { bytes }
     }
+}
+
+fn bytes_before_appendix(text: &str) -> usize {
+    let starts = APPENDICES.iter().filter_map(|words| memchr::memmem::find(text.as_bytes(), words.as_bytes()));
+    starts.min().unwrap_or(text.len())
+}
+
+fn is_title_or_copyright(paragraph: &str) -> bool {
+    let is_copyright = paragraph.trim_start().starts_with("Copyright") && paragraph.len() < MAX_COPYRIGHT_BYTES;
+    is_copyright || paragraph.trim().len() < MAX_TITLE_BYTES
 }

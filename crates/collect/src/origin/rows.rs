@@ -1,12 +1,17 @@
-//! The licence of a row. Its column mostly has that of the repository, so the code's own statement wins.
+//! Finds the licence of a row. Its column mostly has the licence of the whole repository, so what the code says wins.
 
 use super::{header, names::Claim};
 
-/// The licences that are left of those that a column `names`, or the code's own. `None` if the column stays as it is.
+/// Corrects the licences that a column `names` by what the row's `source` says. Returns those of them that the source
+/// confirms, or else the source's own licence, or else an empty list. Returns `None` if the column stays as it is.
 pub(crate) fn corrected(names: &[&str], source: &str) -> Option<Vec<String>> {
     let claim = header::claim_of(source)?;
-    let is_confirmed = |name: &&&str| claim.confirms(Claim::of_name(name).exact().unwrap_or(name));
-    let confirmed = Vec::from_iter(names.iter().filter(is_confirmed).map(ToString::to_string));
-    let licenses = if confirmed.is_empty() { Vec::from_iter(claim.exact().map(str::to_owned)) } else { confirmed };
-    (licenses != names).then_some(licenses)
+    let is_confirmed = |name: &str| claim.confirms(Claim::of_name(name).exact().unwrap_or(name));
+
+    let mut licenses: Vec<String> = names.iter().filter(|name| is_confirmed(name)).map(ToString::to_string).collect();
+    if licenses.is_empty() {
+        licenses.extend(claim.exact().map(str::to_owned));
+    }
+
+    if licenses == names { None } else { Some(licenses) }
 }

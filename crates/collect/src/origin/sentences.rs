@@ -1,182 +1,240 @@
-//! Judges the sentences that are no part of a licence text. What is not known to be harmless makes the licence unclear.
+//! Judges the sentences that are no part of a known licence text. A sentence that is not known to be harmless makes the
+//! licence unclear.
+
+use std::collections::BTreeSet;
 
 use super::{
-    names::{Claim, families_in},
-    vocabulary::{Vocabulary, is_legal, is_name},
+    names::{Claim, NamedFamilies, families_in},
+    paragraphs::{is_copyright, paragraphs},
+    vocabulary::{Vocabulary, has_limiting_word, is_legal, is_name},
     words::{addresses, written_words},
 };
 
-/// A line that ends with one of these goes on in the next.
-#[rustfmt::skip]
-const OPEN_ENDS: [&str; 16] = [
-    "a", "an", "and", "at", "by", "general", "gnu", "in", "is", "lesser", "of", "or", "see", "the", "to", "under",
-];
+/// In a vague claim, this family stands for the unknown licence behind a link.
+pub(super) const LINKED: &str = "linked";
+
 /// The name of the project may stand before these words.
 const VERBS: [&str; 6] = [" is ", " are ", " licenses this ", " under one or more ", " may be ", " and licensed "];
+/// These words may stand around the version of a licence.
 const VERSION_WORDS: [&str; 7] = ["v", "version", "later", "newer", "clause", "clauses", "any"];
 /// The number of clauses in each kind of BSD licence.
 const BSD_KINDS: [(&str, &str); 6] =
     [("new", "3"), ("modified", "3"), ("revised", "3"), ("three", "3"), ("simplified", "2"), ("two", "2")];
-/// These are neutral beside the name of a known licence. Without one, they name another.
+/// Beside the name of a known licence, these words add nothing. Without such a name, they name an unknown licence.
 const NAME_WORDS: [&str; 5] = [" gnu ", " public licen", " open software ", " php licen", " dual "];
+/// In the title of a licence, these words say that its terms were changed.
+const CHANGE_WORDS: [&str; 4] = ["modified", "amended", "extended", "custom"];
 const MAX_TITLE_WORDS: usize = 6;
+/// A number from this one on is a year, and no version.
+const FIRST_YEAR: u32 = 1900;
 
-/// Where the sentences stand.
+/// Where some sentences stand.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum TextKind {
     /// In a comment, which may be about anything.
     Comment,
-    /// In a licence file, before the licence. It may have the project's name as its title.
+    /// In a licence file, before the licence. The project's name may stand there as a title.
     Title,
     /// Elsewhere in a licence file, or in a field of metadata.
     Terms,
 }
 
-/// What each sentence says about the licence.
-pub(super) fn claims_in(text: &str, place: Place) -> Vec<Claim> {
+/// Returns the claim of each sentence that says something about the licence.
+pub(super) fn claims_in(text: &str, kind: TextKind) -> Vec<Claim> {
+    let mut judge = SentenceJudge { kind, follows_copyright: false, is_paragraph_legal: false };
     let mut claims = Vec::new();
-    let mut follows_copyright = false;
+
     for paragraph in paragraphs(text) {
-        let mut is_about_terms = false;
+        judge.is_paragraph_legal = false;
         for sentence in paragraph {
-            let is_neutral = |word: &str| Vocabulary::Neutral.has(word) && !Vocabulary::Legal.has(word);
-            let is_credit = is_copyright(&sentence);
-            let is_short = written_words(&sentence).count() <= MAX_TITLE_WORDS;
-            let is_capitalised =
-                written_words(&sentence).all(|word| !word.starts_with(char::is_lowercase) || is_neutral(word));
-            let may_be_name = is_credit
-                || follows_copyright && is_capitalised
-                || place == Place::Title && is_short && !sentence.ends_with('.') && !is_qualifier(&sentence);
-            let is_legal = is_legal(&sentence);
-            follows_copyright |= is_credit;
-            let claim = if !is_legal && may_be_name && is_name(&sentence, is_neutral, false) {
-                None
-            } else if is_legal || place != Place::Comment {
-                follows_copyright = false;
-                Some(of_sentence(&sentence))
-            } else {
-                let limits = written_words(&sentence).any(|word| Vocabulary::Limiting.has(&word.to_lowercase()));
-                (limits && (is_about_terms || is_credit)).then_some(Claim::Unclear)
-            };
+            let claim = judge.next_claim(&sentence);
             if claim == Some(Claim::Unclear) {
                 tracing::trace!(sentence, "a sentence may change the licence");
             }
-            is_about_terms |= is_legal;
             claims.extend(claim);
         }
     }
     claims
 }
 
-/// The sentences of each paragraph. A heading such as `License:` belongs to what follows it.
-fn paragraphs(text: &str) -> Vec<Vec<String>> {
-    let mut paragraphs = vec![Vec::<String>::new()];
-    for line in text.lines().map(str::trim) {
-        let sentences = paragraphs.last_mut().expect("it begins with one");
-        let last = sentences.last().map_or("", String::as_str).to_lowercase();
-        let is_heading =
-            matches!(Vec::from_iter(written_words(&last))[..], ["license" | "licence"]) && !last.ends_with('.');
-        let Some(first) = line.chars().find(|letter| letter.is_alphanumeric()) else {
-            paragraphs.extend((!is_heading).then(Vec::new));
-            continue;
-        };
-        let is_open = is_heading
-            || last.ends_with([',', ':'])
-            || OPEN_ENDS.contains(&last.rsplit(' ').next().unwrap_or_default());
-        let is_field =
-            line.starts_with([':', '@', '_']) || line.split(' ').next().is_some_and(|key| key.ends_with(':'));
-        let is_wrapped = !first.is_uppercase() && !is_field && !last.ends_with('.') && !line.contains("coding:");
-        let mut goes_on = (is_open || is_wrapped) && !is_copyright(line);
-        for (number, piece) in line.split_inclusive(". ").map(str::trim).enumerate() {
-            goes_on |= number > 0 && piece.starts_with(char::is_lowercase);
-            match sentences.last_mut().filter(|_| goes_on) {
-                Some(sentence) => sentence.extend([" ", piece]),
-                None => sentences.push(piece.to_owned()),
-            }
-            // An initial, or the `v.` before a version.
-            goes_on =
-                piece.rsplit(' ').next().is_some_and(|word| word.len() == 2 && word.starts_with(char::is_alphabetic));
+/// Judges sentences in order, because the meaning of a sentence depends on those before it.
+struct SentenceJudge {
+    kind: TextKind,
+    /// Whether a copyright line has come since the last sentence about the terms. Further names may follow such a line.
+    follows_copyright: bool,
+    /// Whether the current paragraph has spoken of the terms of use.
+    is_paragraph_legal: bool,
+}
+
+impl SentenceJudge {
+    fn next_claim(&mut self, sentence: &str) -> Option<Claim> {
+        if is_legal(sentence) {
+            self.is_paragraph_legal = true;
+            self.follows_copyright = false;
+            return Some(claim_of_sentence(sentence));
         }
+
+        let is_credit = is_copyright(sentence);
+        let may_be_name = is_credit
+            || (self.follows_copyright && is_capitalised(sentence))
+            || (self.kind == TextKind::Title && may_be_title(sentence));
+        self.follows_copyright |= is_credit;
+        if may_be_name && is_name(sentence, is_filler, false) {
+            return None;
+        }
+
+        // In a licence file, every sentence is about the terms.
+        if self.kind != TextKind::Comment {
+            self.follows_copyright = false;
+            return Some(claim_of_sentence(sentence));
+        }
+
+        // In a comment, a word such as "not" or "only" matters only near the terms or in a copyright line.
+        let may_limit_use = (self.is_paragraph_legal || is_credit) && has_limiting_word(sentence);
+        may_limit_use.then_some(Claim::Unclear)
     }
-    paragraphs
 }
 
-/// Before the name of a licence, such a word is not the name of a project.
-fn is_qualifier(title: &str) -> bool {
-    written_words(&title.to_lowercase()).any(|word| ["modified", "amended", "extended", "custom"].contains(&word))
+/// Whether a word may stand between names, such as "and" or "by".
+fn is_filler(word: &str) -> bool {
+    Vocabulary::Neutral.has(word) && !Vocabulary::Legal.has(word)
 }
 
-fn is_copyright(sentence: &str) -> bool {
-    let lower = sentence.to_lowercase();
-    let has_mark = lower.contains("(c)") || lower.contains('©');
-    let mut first_words = written_words(&lower).take(if has_mark || lower.contains(" 20") { 4 } else { 1 });
-    has_mark || first_words.any(|word| ["copyright", "author", "authors", "filecopyrighttext"].contains(&word))
+fn is_capitalised(sentence: &str) -> bool {
+    written_words(sentence).all(|word| !word.starts_with(char::is_lowercase) || is_filler(word))
+}
+
+/// Whether a sentence may be the name of a project, above its licence.
+fn may_be_title(sentence: &str) -> bool {
+    let is_short = written_words(sentence).count() <= MAX_TITLE_WORDS;
+    let tells_of_change = || written_words(&sentence.to_lowercase()).any(|word| CHANGE_WORDS.contains(&word));
+
+    is_short && !sentence.ends_with('.') && !tells_of_change()
 }
 
 /// A sentence may name licences and point to a file. Any other word makes it unclear.
-fn of_sentence(sentence: &str) -> Claim {
+fn claim_of_sentence(sentence: &str) -> Claim {
+    // GNU notices end with these words and a link. The "not" in them limits nothing.
     let sentence = sentence.trim_start_matches("If not, see");
-    let after_key = sentence
-        .split_once([':', '='])
-        .filter(|(key, _)| written_words(key).all(|word| Vocabulary::Neutral.has(&word.to_lowercase())));
-    if let exact @ Claim::Exact(_) = of_name(after_key.map_or(sentence, |(_, name)| name)) {
-        return exact;
+
+    let claim = claim_of_name(without_key(sentence));
+    if claim.exact().is_some() {
+        return claim;
     }
-    let text =
-        Vec::from_iter(written_words(without_subject(sentence))).join(" ").replace("Apache Software Foundation", "");
-    let text =
-        if text.contains("Unlicense") { text.replace("Public Domain", "") } else { text.replace("ASL ", "Apache ") };
-    let (mut families, rest) = families_in(&text.replace("GNU Public", "GPL"));
-    let mut version = Vec::new();
-    for word in rest.split_whitespace() {
-        let clauses = BSD_KINDS.iter().find(|(kind, _)| *kind == word && families.contains("BSD"));
-        match (word.parse::<u32>(), clauses) {
-            (Ok(1900..), _) => {}
-            (Ok(_), _) => version.push(word),
-            (_, Some((_, clauses))) => version.push(clauses),
-            _ if Vocabulary::Neutral.has(word) || VERSION_WORDS.contains(&word) => {}
-            _ => return Claim::Unclear,
-        }
-    }
-    let has_own_name =
-        NAME_WORDS.iter().any(|words| rest.contains(words)) || rest.contains(" licen") && !version.is_empty();
-    if families.contains("CC") || families.is_empty() && has_own_name {
+
+    let named = families_in(&with_usual_names(without_subject(sentence)));
+    let Some(version) = version_numbers(&named) else { return Claim::Unclear };
+    if names_unknown_license(&named, &version) {
         return Claim::Unclear;
     }
-    if let [family] = Vec::from_iter(families.iter().copied())[..]
-        && !rest.contains(" style ")
-        && !rest.contains(" compatible ")
-    {
-        let later = if rest.contains(" later ") && version.len() == 1 { "or later" } else { "" };
-        return Claim::of_name(&format!("{family} {} {later}", version.join(" ")));
+
+    let words = &named.other_words;
+    let is_only_similar = words.contains(" style ") || words.contains(" compatible ");
+    if !is_only_similar && let Some(family) = named.only_family() {
+        let or_later = if words.contains(" later ") && version.len() == 1 { "or later" } else { "" };
+        return Claim::of_name(&format!("{family} {} {or_later}", version.join(" ")));
     }
-    for address in addresses(sentence).filter(|address| !address.contains('@')) {
-        let (named, _) = families_in(address);
-        // The page may have any terms, unless the text has named them.
-        families.extend(named.iter().copied().chain(named.is_empty().then_some(LINKED)));
-    }
+
+    let mut families = named.families;
+    add_linked_families(&mut families, sentence);
     Claim::Vague(families)
 }
 
-/// Stands for the unknown licence behind a link.
-pub(super) const LINKED: &str = "linked";
-
 /// Reads an SPDX expression, or the full name of a licence.
-fn of_name(name: &str) -> Claim {
+fn claim_of_name(name: &str) -> Claim {
     let name = name.trim_matches([' ', '.', '"', '\'', '#', '*']);
     let listed = spdx::identifiers::LICENSES.iter().find(|license| license.full_name.eq_ignore_ascii_case(name));
+
     Claim::of_name(listed.map_or(name, |license| license.name))
+}
+
+/// Leaves out the key in a sentence such as `License: MIT` or `__license__ = "MIT"`.
+fn without_key(sentence: &str) -> &str {
+    let is_neutral = |key: &str| written_words(key).all(|word| Vocabulary::Neutral.has(&word.to_lowercase()));
+
+    match sentence.split_once([':', '=']) {
+        Some((key, value)) if is_neutral(key) => value,
+        _ => sentence,
+    }
 }
 
 /// Leaves out the project's name in "Shop is released under …", and the holder in "Copyright Shop, licensed under …".
 fn without_subject(sentence: &str) -> &str {
-    let ends =
-        VERBS.iter().chain(is_copyright(sentence).then_some(&", ")).flat_map(|verb| sentence.match_indices(verb));
-    let is_subject = |end: &usize| {
-        let subject = sentence[..*end].trim_start_matches("Licensed to");
-        let is_neutral = |word: &str| Vocabulary::Neutral.has(word) && !Vocabulary::Legal.has(word);
-        let names_license = !families_in(&subject.replace("Apache Software Foundation", "")).0.is_empty();
-        is_name(subject, is_neutral, false) && !names_license && is_legal(sentence)
-    };
-    &sentence[ends.map(|(end, _)| end).filter(is_subject).max().unwrap_or(0)..]
+    let mut separators = VERBS.to_vec();
+    if is_copyright(sentence) {
+        separators.push(", ");
+    }
+
+    let possible_ends = separators.iter().flat_map(|separator| sentence.match_indices(separator)).map(|(end, _)| end);
+    let longest_subject = possible_ends.filter(|end| is_subject(&sentence[..*end])).max();
+
+    match longest_subject {
+        Some(end) if is_legal(sentence) => &sentence[end..],
+        _ => sentence,
+    }
+}
+
+/// Whether the start of a sentence names a project or a holder, and no licence.
+fn is_subject(start: &str) -> bool {
+    // The notice of Apache's own projects begins with "Licensed to the Apache Software Foundation".
+    let subject = start.trim_start_matches("Licensed to");
+    let names_license = !families_in(&subject.replace("Apache Software Foundation", "")).families.is_empty();
+
+    is_name(subject, is_filler, false) && !names_license
+}
+
+/// Returns the words of a sentence, with licences called as [`families_in`] expects.
+fn with_usual_names(sentence: &str) -> String {
+    let words: Vec<&str> = written_words(sentence).collect();
+    // The foundation is a holder, and no licence.
+    let text = words.join(" ").replace("Apache Software Foundation", "");
+
+    let text =
+        if text.contains("Unlicense") { text.replace("Public Domain", "") } else { text.replace("ASL ", "Apache ") };
+    text.replace("GNU Public", "GPL")
+}
+
+/// Returns the numbers that give the version of a licence, or the number of its clauses. Returns `None` if the sentence
+/// has a word that is not known to be harmless.
+fn version_numbers(named: &NamedFamilies) -> Option<Vec<&str>> {
+    let is_bsd = named.families.contains("BSD");
+    let mut numbers = Vec::new();
+
+    for word in named.other_words.split_whitespace() {
+        if let Ok(number) = word.parse::<u32>() {
+            if number < FIRST_YEAR {
+                numbers.push(word);
+            }
+        } else if is_bsd && let Some((_, clauses)) = BSD_KINDS.iter().find(|(kind, _)| *kind == word) {
+            numbers.push(clauses);
+        } else if !Vocabulary::Neutral.has(word) && !VERSION_WORDS.contains(&word) {
+            return None;
+        }
+    }
+    Some(numbers)
+}
+
+/// Whether a sentence names a licence whose terms cannot be told from its family.
+fn names_unknown_license(named: &NamedFamilies, version: &[&str]) -> bool {
+    // The licences of Creative Commons have very different terms.
+    if named.families.contains("CC") {
+        return true;
+    }
+
+    let has_name_words = NAME_WORDS.iter().any(|words| named.other_words.contains(words));
+    let has_license_with_version = named.other_words.contains(" licen") && !version.is_empty();
+    named.families.is_empty() && (has_name_words || has_license_with_version)
+}
+
+/// Adds the families that the web addresses in a sentence name. An address that names none adds [`LINKED`], because its
+/// page may have any terms.
+fn add_linked_families(families: &mut BTreeSet<&'static str>, sentence: &str) {
+    for address in addresses(sentence).filter(|address| !address.contains('@')) {
+        let linked = families_in(address).families;
+        if linked.is_empty() {
+            families.insert(LINKED);
+        } else {
+            families.extend(linked);
+        }
+    }
 }

@@ -1,4 +1,5 @@
-//! Reads a statement about a licence. It is that licence if nothing of substance is left beside the licence's own words.
+//! Judges a whole text that may state a licence. The text stands for a known licence only if nothing of substance is left
+//! beside that licence's own words.
 
 use std::sync::LazyLock;
 
@@ -7,74 +8,92 @@ use parking_lot::Mutex;
 
 use super::{
     names::Claim,
-    sentences::{self, LINKED, Place},
-    texts::{self, Found},
+    sentences::{self, LINKED, TextKind},
+    texts::{self, LicenseMatch, Rarity},
     words::Words,
 };
 
-/// The results for so many texts are remembered.
+/// The results for at most this many texts are remembered.
 const MAX_REMEMBERED: usize = 100_000;
-/// No licence text and no notice is shorter.
+/// No licence text and no notice is shorter than this.
 const MIN_TEXT_WORDS: usize = 18;
 
-/// What a licence file or a field of metadata says.
+/// Returns what a licence file or a field of metadata says.
 pub(super) fn of_file(text: &str) -> Claim {
-    remembered(text, Place::Terms).unwrap_or(Claim::Vague([].into()))
+    read_with_cache(text, TextKind::Terms).unwrap_or(Claim::ANY)
 }
 
-/// What a comment or docstring says. `None` if it is about something else.
+/// Returns what a comment or docstring says, or `None` if it is not about a licence.
 pub(super) fn of_comment(text: &str) -> Option<Claim> {
-    remembered(text, Place::Comment)
+    read_with_cache(text, TextKind::Comment)
 }
 
-/// Many files have the same text.
-fn remembered(text: &str, place: Place) -> Option<Claim> {
-    static KNOWN: LazyLock<Mutex<HashMap<blake3::Hash, Option<Claim>>>> = LazyLock::new(Mutex::default);
-    let known = || KNOWN.lock();
-    let key = blake3::Hasher::new().update(&[place as u8]).update(text.as_bytes()).finalize();
-    if let Some(claim) = known().get(&key) {
+/// Remembers the results of [`read`], because many files have the same text.
+fn read_with_cache(text: &str, kind: TextKind) -> Option<Claim> {
+    static CACHE: LazyLock<Mutex<HashMap<blake3::Hash, Option<Claim>>>> = LazyLock::new(Mutex::default);
+
+    let key = blake3::Hasher::new().update(&[kind as u8]).update(text.as_bytes()).finalize();
+    if let Some(claim) = CACHE.lock().get(&key) {
         return claim.clone();
     }
-    let claim = read(text, place);
-    if known().len() < MAX_REMEMBERED {
-        known().insert(key, claim.clone());
+
+    let claim = read(text, kind);
+    if CACHE.lock().len() < MAX_REMEMBERED {
+        CACHE.lock().insert(key, claim.clone());
     }
     claim
 }
 
-fn read(text: &str, place: Place) -> Option<Claim> {
+fn read(text: &str, kind: TextKind) -> Option<Claim> {
     let words = Words::of(text);
-    let with_rest = |Found { claim, place: found }| {
-        let before =
-            sentences::claims_in(&text[..found.start], if place == Place::Terms { Place::Title } else { place });
-        let after = sentences::claims_in(&text[found.end..], place);
-        agreed([vec![claim], before, after].concat()).filter(|claim| *claim != Claim::Unclear)
-    };
-    let among = |are_common| {
-        (words.words.len() >= MIN_TEXT_WORDS).then(|| texts::find(text, &words, are_common).find_map(with_rest))?
-    };
-    if let Some(claim) = among(true) {
+    if let Some(claim) = known_license_in(text, &words, kind, Rarity::Common) {
         return Some(claim);
     }
-    match agreed(sentences::claims_in(text, place)) {
-        // Nearly every licence has such a word, and few other comments have one.
-        Some(Claim::Unclear) if place == Place::Terms || words.words.iter().any(|word| word.starts_with("warrant")) => {
-            among(false).or(Some(Claim::Unclear))
-        }
-        claim => claim,
+
+    let claim = agreed(sentences::claims_in(text, kind));
+    if claim != Some(Claim::Unclear) {
+        return claim;
     }
+
+    // Comparing with the rare licences takes long. Nearly every licence speaks of warranty, and few other comments do.
+    let may_be_license = kind == TextKind::Terms || words.words.iter().any(|word| word.starts_with("warrant"));
+    if may_be_license && let Some(claim) = known_license_in(text, &words, kind, Rarity::Rare) {
+        return Some(claim);
+    }
+    Some(Claim::Unclear)
 }
 
-/// A link to a licence says nothing new if the licence is named too.
+/// Finds a licence in the text with which the sentences around it agree.
+fn known_license_in(text: &str, words: &Words, kind: TextKind, rarity: Rarity) -> Option<Claim> {
+    if words.words.len() < MIN_TEXT_WORDS {
+        return None;
+    }
+
+    let kind_before = if kind == TextKind::Terms { TextKind::Title } else { kind };
+    texts::find(text, words, rarity).find_map(|LicenseMatch { claim, range }| {
+        let mut claims = vec![claim];
+        claims.extend(sentences::claims_in(&text[..range.start], kind_before));
+        claims.extend(sentences::claims_in(&text[range.end..], kind));
+
+        agreed(claims).filter(|claim| *claim != Claim::Unclear)
+    })
+}
+
+/// Like [`Claim::agreed`], for claims that may come from a link to an unknown page. Such a link says nothing new if a
+/// licence is named too. If none is named, the page may have any terms.
 fn agreed(mut claims: Vec<Claim>) -> Option<Claim> {
     let mut has_link = false;
     for claim in &mut claims {
-        if let Claim::Vague(families) = claim {
-            has_link |= families.remove(LINKED);
+        if let Claim::Vague(families) = claim
+            && families.contains(LINKED)
+        {
+            families.remove(LINKED);
+            has_link = true;
         }
     }
-    Claim::agreed(&claims)
-        .map(|claim| if has_link && claim == Claim::Vague([].into()) { Claim::Unclear } else { claim })
+
+    let claim = Claim::agreed(&claims)?;
+    Some(if has_link && claim == Claim::ANY { Claim::Unclear } else { claim })
 }
 
 #[cfg(test)]

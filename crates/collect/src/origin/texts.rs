@@ -1,4 +1,7 @@
-//! Finds the text of a licence inside another text. It counts only if each difference is harmless, such as a name.
+//! Finds the text of a licence inside another text. The licence counts only if each difference is harmless, such as a name.
+//!
+//! A quick count of shared words first picks a few references, which are the known texts of licences. A diff then aligns
+//! the text with each of them, word by word.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -7,129 +10,196 @@ use similar::{Algorithm, DiffOp};
 
 use super::{
     names::{Claim, families_in},
-    references::{GNU_NOTICE, Prepared, REFERENCES, Reference},
+    references::{GNU_NOTICE, REFERENCES, Reference, ReferenceWords},
     vocabulary::{Vocabulary, is_name},
     words::{Words, addresses},
 };
 
-/// A text is aligned with a licence if it has this share of the licence's runs of words.
-const MIN_OVERLAP: f64 = 0.6;
-/// Fewer equal words in a row may be chance.
+/// A *run* is at least this many words in a row that both texts have. Fewer equal words may be chance.
 const MIN_RUN: usize = 3;
-/// A text that is longer than a licence by more than this has further terms.
+/// A text is aligned with a reference if it has this share of the reference's runs.
+const MIN_OVERLAP: f64 = 0.6;
+/// If a text is longer than a reference by more than this, it has further terms.
 const MAX_EXTRA_BYTES: usize = 3_000;
+/// A text is aligned with at most this many references.
 const MAX_ALIGNED: usize = 5;
 
-/// A licence in a text.
-pub(super) struct Found {
-    pub claim: Claim,
-    /// What stands before and after this must still be judged.
-    pub place: Range<usize>,
+/// Which references a text is compared with.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rarity {
+    Common,
+    Rare,
 }
 
-/// The common or the rare licences that a text contains. The one that explains most of the text comes first.
-pub(super) fn find<'t>(text: &'t str, own: &'t Words, are_common: bool) -> impl Iterator<Item = Found> + 't {
-    let bytes: usize = own.words.iter().map(|word| word.len() + 1).sum();
-    let may_fit = |reference: &&Reference| {
-        reference.is_common == are_common
-            && (reference.required_bytes * 3 / 5..reference.text.len() + MAX_EXTRA_BYTES).contains(&bytes)
-    };
-    let runs: HashSet<&[Cow<str>]> = own.words.windows(MIN_RUN).collect();
-    let mut candidates = Vec::new();
-    for reference in REFERENCES.iter().filter(may_fit) {
-        let Prepared { words, terms, .. } = reference.prepared();
-        let shared = words[terms.clone()].windows(MIN_RUN).filter(|run| runs.contains(run)).count();
-        if shared > 2 * MIN_RUN && shared as f64 >= MIN_OVERLAP * terms.len() as f64 {
-            candidates.push((terms.len().cast_signed() - 2 * shared.cast_signed(), reference));
+/// A licence that was found in a text.
+pub(super) struct LicenseMatch {
+    pub claim: Claim,
+    /// The bytes of the licence. The caller must still judge what stands before and after them.
+    pub range: Range<usize>,
+}
+
+/// Some words of a reference, and the words of the text that stand in their place. The ranges count words.
+struct Pairing {
+    in_reference: Range<usize>,
+    in_text: Range<usize>,
+}
+
+/// Returns the common or the rare licences that a text contains. The licence that explains most of the text comes first.
+pub(super) fn find<'t>(text: &'t str, words: &'t Words, rarity: Rarity) -> impl Iterator<Item = LicenseMatch> + 't {
+    let references = similar_references(words, rarity);
+    references.into_iter().take(MAX_ALIGNED).filter_map(|reference| align(text, words, reference))
+}
+
+/// Returns the references that share enough runs with a text, the best one first.
+fn similar_references(words: &Words, rarity: Rarity) -> Vec<&'static Reference> {
+    let text_bytes: usize = words.words.iter().map(|word| word.len() + 1).sum();
+    let text_runs: HashSet<&[Cow<str>]> = words.words.windows(MIN_RUN).collect();
+    let wants_common = rarity == Rarity::Common;
+
+    let mut scored = Vec::new();
+    for reference in REFERENCES.iter().filter(|reference| reference.is_common == wants_common) {
+        let possible_bytes = reference.required_bytes * 3 / 5..reference.text.len() + MAX_EXTRA_BYTES;
+        if !possible_bytes.contains(&text_bytes) {
+            continue;
+        }
+
+        let prepared = reference.prepared();
+        let terms = &prepared.words[prepared.terms.clone()];
+        let shared_runs = terms.windows(MIN_RUN).filter(|run| text_runs.contains(run)).count();
+        if shared_runs > 2 * MIN_RUN && shared_runs as f64 >= MIN_OVERLAP * terms.len() as f64 {
+            // Each run that the text lacks counts against the reference, and each shared run counts for it.
+            let lacking_runs = terms.len() - shared_runs;
+            scored.push((lacking_runs.cast_signed() - shared_runs.cast_signed(), reference));
         }
     }
-    candidates.sort_by_key(|(distance, _)| *distance);
-    candidates.into_iter().take(MAX_ALIGNED).filter_map(|(_, reference)| aligned(text, own, reference))
+
+    scored.sort_by_key(|(distance, _)| *distance);
+    scored.into_iter().map(|(_, reference)| reference).collect()
 }
 
-fn aligned(text: &str, own: &Words, reference: &Reference) -> Option<Found> {
-    let original = reference.prepared();
-    let as_run = |step: DiffOp| {
-        matches!(step, DiffOp::Equal { len: MIN_RUN.., .. }).then(|| (step.old_range(), step.new_range()))
-    };
-    let steps = similar::capture_diff_slices(Algorithm::Myers, &original.words, &own.words);
-    let mut runs = Vec::from_iter(steps.into_iter().filter_map(as_run));
-    extend(&mut runs, &original.words, &own.words);
-    let (first, last) = (runs.first()?, runs.last()?);
-    let mut gaps = vec![(0..first.0.start, 0..0), (last.0.end..original.words.len(), 0..0)];
-    gaps.extend(runs.windows(2).map(|pair| (pair[0].0.end..pair[1].0.start, pair[0].1.end..pair[1].1.start)));
-    for (missing, added) in gaps {
-        let written =
-            if added.is_empty() { "" } else { &text[own.places[added.start].start..own.places[added.end - 1].end] };
-        if !is_harmless(reference, missing.clone(), &own.words[added], written) {
+/// Returns `None` unless the text contains the reference with only harmless differences.
+fn align(text: &str, words: &Words, reference: &Reference) -> Option<LicenseMatch> {
+    let reference_words = &reference.prepared().words;
+    let runs = equal_runs(reference_words, &words.words);
+    let first_run = runs.first()?;
+    let last_run = runs.last()?;
+
+    // What the text has before the first run and after the last one is left to the caller.
+    let before = Pairing { in_reference: 0..first_run.in_reference.start, in_text: 0..0 };
+    let after = Pairing { in_reference: last_run.in_reference.end..reference_words.len(), in_text: 0..0 };
+    let between = runs.windows(2).map(|pair| gap_between(&pair[0], &pair[1]));
+
+    for gap in [before, after].into_iter().chain(between) {
+        let written = if gap.in_text.is_empty() { "" } else { &text[words.bytes_of(gap.in_text.clone())] };
+        if !is_harmless(reference, gap.in_reference.clone(), &words.words[gap.in_text], written) {
             tracing::trace!(
                 reference.id,
-                missing = original.words[missing].join(" "),
+                missing = reference_words[gap.in_reference].join(" "),
                 written,
                 "a licence text differs"
             );
             return None;
         }
     }
-    let mut place = own.places[first.1.start].start..own.places[last.1.end - 1].end;
-    // Some licences end with the address of their authors.
-    let rest = &text[place.end..own.places.get(last.1.end).map_or(text.len(), |next| next.start)];
-    let is_own = |address: &str| address.split('/').nth(2).is_some_and(|host| reference.text.contains(host));
-    if addresses(rest).next().is_some() && addresses(rest).all(is_own) {
-        place.end += rest.trim_end().len();
-    }
-    let claim = if reference.id == GNU_NOTICE {
-        of_gnu_notice(&text[place.clone()])
-    } else {
-        Claim::Exact(reference.id.to_owned())
+
+    let mut range = words.bytes_of(first_run.in_text.start..last_run.in_text.end);
+    let next_word = words.places.get(last_run.in_text.end).map_or(text.len(), |place| place.start);
+    range.end += bytes_of_closing_addresses(&text[range.end..next_word], reference);
+
+    let claim = match reference.id {
+        GNU_NOTICE => claim_of_gnu_notice(&text[range.clone()]),
+        id => Claim::Exact(id.to_owned()),
     };
-    Some(Found { claim, place })
+    Some(LicenseMatch { claim, range })
 }
 
-/// The diff may pair the first or last words of a licence with the same words outside of it. This takes them back.
-fn extend(runs: &mut [(Range<usize>, Range<usize>)], original: &[Cow<str>], own: &[Cow<str>]) {
-    let is_equal = |(one, other): &(&Cow<str>, &Cow<str>)| one == other;
-    if let Some((old, new)) = runs.first_mut() {
-        let count = original[..old.start].iter().rev().zip(own[..new.start].iter().rev()).take_while(is_equal).count();
-        old.start -= count;
-        new.start -= count;
+/// Returns the runs that a diff finds, in order.
+fn equal_runs(reference: &[Cow<str>], text: &[Cow<str>]) -> Vec<Pairing> {
+    let mut runs: Vec<Pairing> = similar::capture_diff_slices(Algorithm::Myers, reference, text)
+        .into_iter()
+        .filter(|step| matches!(step, DiffOp::Equal { len: MIN_RUN.., .. }))
+        .map(|step| Pairing { in_reference: step.old_range(), in_text: step.new_range() })
+        .collect();
+
+    // The diff may pair the first or last words of the reference with the same words elsewhere in the text. So the first
+    // and the last run grow outwards, as far as the words are equal.
+    if let Some(Pairing { in_reference, in_text }) = runs.first_mut() {
+        let count = count_equal(reference[..in_reference.start].iter().rev(), text[..in_text.start].iter().rev());
+        in_reference.start -= count;
+        in_text.start -= count;
     }
-    if let Some((old, new)) = runs.last_mut() {
-        let count = original[old.end..].iter().zip(&own[new.end..]).take_while(is_equal).count();
-        old.end += count;
-        new.end += count;
+    if let Some(Pairing { in_reference, in_text }) = runs.last_mut() {
+        let count = count_equal(reference[in_reference.end..].iter(), text[in_text.end..].iter());
+        in_reference.end += count;
+        in_text.end += count;
+    }
+    runs
+}
+
+/// Counts the equal words at the start of two sequences.
+fn count_equal<T: PartialEq>(left: impl Iterator<Item = T>, right: impl Iterator<Item = T>) -> usize {
+    left.zip(right).take_while(|(left, right)| left == right).count()
+}
+
+fn gap_between(run: &Pairing, next_run: &Pairing) -> Pairing {
+    Pairing {
+        in_reference: run.in_reference.end..next_run.in_reference.start,
+        in_text: run.in_text.end..next_run.in_text.start,
     }
 }
 
-/// Judges one difference: the text has `added`, spelt `written`, in place of the `missing` words of the licence.
+/// Some licences end with the web address of their authors. `tail` is the text between a licence and the next word.
+/// Returns its length if it has addresses, and the reference has all their hosts too. Otherwise, returns 0.
+fn bytes_of_closing_addresses(tail: &str, reference: &Reference) -> usize {
+    // In `https://host/path`, the host follows the second slash.
+    let has_known_host = |address: &str| address.split('/').nth(2).is_some_and(|host| reference.text.contains(host));
+
+    let belongs_to_license = addresses(tail).next().is_some() && addresses(tail).all(has_known_host);
+    if belongs_to_license { tail.trim_end().len() } else { 0 }
+}
+
+/// Judges one difference: the text has the words `added` in place of the `missing` words of the reference. `written` is
+/// the piece of the text that has the added words.
 fn is_harmless(reference: &Reference, missing: Range<usize>, added: &[Cow<str>], written: &str) -> bool {
-    let Prepared { words, terms, is_slot } = reference.prepared();
-    let replaced = &words[missing.clone()];
-    // Such as `non-infringement` and `noninfringement`.
-    if replaced.concat() == added.concat() {
+    let ReferenceWords { words, terms, is_slot } = reference.prepared();
+    let missing_words = &words[missing.clone()];
+
+    // The words may only be divided differently, as in `non-infringement` and `noninfringement`.
+    if missing_words.concat() == added.concat() {
         return true;
     }
-    let is_minor = |word: &str| Vocabulary::Minor.has(word) || reference.is_notice && Vocabulary::Notice.has(word);
-    let may_lack =
+
+    let is_minor = |word: &str| Vocabulary::Minor.has(word) || (reference.is_notice && Vocabulary::Notice.has(word));
+    let may_be_missing =
         |at: usize| !terms.contains(&at) || is_slot[at] || is_minor(&words[at]) || added.contains(&words[at]);
-    if !missing.clone().all(may_lack) {
+    if !missing.clone().all(may_be_missing) {
         return false;
     }
-    let around = missing.start.saturating_sub(1)..words.len().min(missing.end + 1);
-    let has_slot = is_slot[around].contains(&true);
-    // The appendix of a GNU licence asks for a line that describes the program.
-    let is_description = missing.start >= terms.end && replaced.iter().any(|word| word == "idea");
-    let is_known = |word: &str| is_minor(word) || replaced.iter().any(|own| own == word);
-    added.iter().all(|word| is_known(word)) || has_slot && is_name(written, is_known, is_description)
+
+    let adds_nothing = |word: &str| is_minor(word) || missing_words.iter().any(|missing_word| missing_word == word);
+    if added.iter().all(|word| adds_nothing(word)) {
+        return true;
+    }
+
+    // Other words must be a name, and must stand in a slot for a name or next to one.
+    let with_neighbours = missing.start.saturating_sub(1)..words.len().min(missing.end + 1);
+    let is_at_slot = is_slot[with_neighbours].contains(&true);
+    // The appendix of a GNU licence asks for a line with the program's name "and a brief idea of what it does".
+    let is_description = missing.start >= terms.end && missing_words.iter().any(|word| word == "idea");
+    is_at_slot && is_name(written, adds_nothing, is_description)
 }
 
-/// The first sentence names the licence and its version.
-fn of_gnu_notice(notice: &str) -> Claim {
-    let (families, words) = families_in(notice.split("in the hope").next().unwrap_or_default());
-    let after = words.split_once(" version ").or(words.split_once(" v ")).unwrap_or_default().1;
-    let version = Vec::from_iter(after.split(' ').take_while(|word| word.parse::<u8>().is_ok())).join(".");
-    match Vec::from_iter(&families)[..] {
-        [family] if !version.is_empty() => Claim::of_name(&format!("{family} v{version}")),
-        _ => Claim::Vague(families),
+/// Reads the licence and its version from the first sentence of a GNU notice.
+fn claim_of_gnu_notice(notice: &str) -> Claim {
+    let first_sentence = notice.split("in the hope").next().unwrap_or_default();
+    let named = families_in(first_sentence);
+
+    let words = &named.other_words;
+    let (_, after_version) = words.split_once(" version ").or(words.split_once(" v ")).unwrap_or_default();
+    let numbers: Vec<&str> = after_version.split(' ').take_while(|word| word.parse::<u8>().is_ok()).collect();
+
+    match named.only_family() {
+        Some(family) if !numbers.is_empty() => Claim::of_name(&format!("{family} v{}", numbers.join("."))),
+        _ => Claim::Vague(named.families),
     }
 }

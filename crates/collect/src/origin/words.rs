@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, ops::Range};
 
-/// Spellings that mean the same in a licence.
+/// Pairs of spellings that mean the same in a licence. The first is replaced with the second.
 const SYNONYMS: [(&str, &str); 8] = [
     ("licence", "license"),
     ("licences", "licenses"),
@@ -15,53 +15,74 @@ const SYNONYMS: [(&str, &str); 8] = [
 ];
 const ROMAN_NUMBERS: [&str; 6] = ["ii", "iii", "iv", "vi", "vii", "viii"];
 
-/// The words of a text in lower case, without addresses and the marks of lists.
+/// The words of a text in lower case, without addresses, and without the numbers and letters that mark a list.
 #[derive(Default)]
 pub(super) struct Words<'t> {
     pub words: Vec<Cow<'t, str>>,
-    /// Where each word is in the text.
+    /// The bytes of each word in the text.
     pub places: Vec<Range<usize>>,
 }
 
 impl<'t> Words<'t> {
     pub fn of(text: &'t str) -> Self {
-        let mut found = Self::default();
-        for word in written_words(text) {
-            let is_lowercase = word.bytes().all(|byte| byte.is_ascii_lowercase());
-            let lower: Cow<str> = if is_lowercase { word.into() } else { word.to_lowercase().into() };
-            let is_number = word.bytes().all(|byte| byte.is_ascii_digit());
-            let is_version = is_number && found.words.last().is_some_and(|last| last == "version");
-            if !is_version && (is_number || word.len() == 1 || ROMAN_NUMBERS.contains(&&*lower)) {
+        let mut words = Vec::<Cow<str>>::new();
+        let mut places = Vec::new();
+
+        for written in written_words(text) {
+            let is_lowercase = written.bytes().all(|byte| byte.is_ascii_lowercase());
+            let word: Cow<str> = if is_lowercase { written.into() } else { written.to_lowercase().into() };
+
+            let is_number = written.bytes().all(|byte| byte.is_ascii_digit());
+            let is_version = is_number && words.last().is_some_and(|previous| previous == "version");
+            let may_mark_list = is_number || written.len() == 1 || ROMAN_NUMBERS.contains(&word.as_ref());
+            if may_mark_list && !is_version {
                 continue;
             }
-            let start = word.as_ptr().addr() - text.as_ptr().addr();
-            let synonym = SYNONYMS.iter().find(|(other, _)| *other == lower);
-            found.words.push(synonym.map_or(lower, |(_, usual)| (*usual).into()));
-            found.places.push(start..start + word.len());
+
+            let start = written.as_ptr().addr() - text.as_ptr().addr();
+            words.push(usual_spelling(word));
+            places.push(start..start + written.len());
         }
-        found
+
+        Self { words, places }
+    }
+
+    /// The bytes of the text from the first to the last of these words. The range must not be empty.
+    pub fn bytes_of(&self, words: Range<usize>) -> Range<usize> {
+        self.places[words.start].start..self.places[words.end - 1].end
     }
 }
 
-/// The words as they are written, without addresses and the brackets of HTML.
+fn usual_spelling(word: Cow<'_, str>) -> Cow<'_, str> {
+    match SYNONYMS.iter().find(|(unusual, _)| *unusual == word) {
+        Some((_, usual)) => Cow::Borrowed(usual),
+        None => word,
+    }
+}
+
+/// Returns the words as they are written, without addresses, and without the `&lt;` and `&gt;` of HTML.
 pub(super) fn written_words(text: &str) -> impl Iterator<Item = &str> {
-    let parts = parts(text).filter(|part| !is_address(part));
-    parts
-        .flat_map(|part| part.split(|letter: char| !letter.is_alphanumeric()))
+    pieces(text)
+        .filter(|piece| !is_address(piece))
+        .flat_map(|piece| piece.split(|letter: char| !letter.is_alphanumeric()))
         .filter(|word| !matches!(*word, "" | "lt" | "gt"))
 }
 
-/// The addresses of web pages and of e-mail.
+/// Returns the web addresses and e-mail addresses in a text.
 pub(super) fn addresses(text: &str) -> impl Iterator<Item = &str> {
-    parts(text).filter(|part| is_address(part))
+    pieces(text).filter(|piece| is_address(piece))
 }
 
-fn parts(text: &str) -> impl Iterator<Item = &str> {
+/// Splits a text wherever an address can begin.
+fn pieces(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| letter.is_whitespace() || matches!(letter, '(' | '<' | '['))
 }
 
-fn is_address(part: &str) -> bool {
-    part.len() > 8
-        && part.contains('.')
-        && (part.contains("://") || part.starts_with("www.") || part.rfind('@') > Some(0))
+fn is_address(piece: &str) -> bool {
+    if piece.len() <= 8 || !piece.contains('.') {
+        return false;
+    }
+
+    let is_web_address = piece.contains("://") || piece.starts_with("www.");
+    is_web_address || piece.rfind('@').is_some_and(|at| at > 0)
 }

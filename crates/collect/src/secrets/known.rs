@@ -5,10 +5,14 @@ use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 use records::{Function, Rejection};
 use serde_json::Value;
 
-use super::{MAX_FILE_VALUES, ProjectSecrets, is_active, mask_text, mask_value, repeated_in, without_repeats};
+use super::{
+    MAX_FILE_VALUES, is_active,
+    masking::{mask_json, mask_text, repeated_in, without_repeats},
+    project::ProjectSecrets,
+};
 use crate::{CollectSettings, size_limit::shortened_rejection};
 
-/// Cheap to clone.
+/// The secrets of an item's own file, and those of other files of its project. This is cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct KnownSecrets {
     of_file: Arc<[String]>,
@@ -16,61 +20,77 @@ pub(crate) struct KnownSecrets {
 }
 
 impl KnownSecrets {
-    /// Begins with those of the item's own file or row.
+    /// Begins with the secrets of the item's own file or row.
     pub fn of_file(values: &[String]) -> Self {
         Self { of_file: values.into(), of_other_files: Vec::new() }
     }
 
-    pub fn add(&mut self, of_other_files: Arc<ProjectSecrets>) {
-        self.of_other_files.extend((!of_other_files.is_empty()).then_some(of_other_files));
+    /// Adds secrets of other files.
+    pub fn add(&mut self, secrets: Arc<ProjectSecrets>) {
+        if !secrets.is_empty() {
+            self.of_other_files.push(secrets);
+        }
     }
 
-    /// Those of other files in a function, in its hints, or in the `source` that its rejection would show.
+    /// Returns the secrets of other files that occur in a function, in its notes or calls, or in the `source` that its
+    /// rejection would show.
     pub fn in_function(&self, function: &Function, source: &str) -> Vec<String> {
         let mut texts = vec![&*function.code, &*function.context, source];
         texts.extend(function.extraction.iter().map(|extraction| &*extraction.notes));
         texts.extend(function.calls.iter().flat_map(|call| &call.arguments).map(|(_, value)| value.as_str()));
         texts.extend(function.calls.iter().filter_map(|call| call.expected.as_deref()));
+
         texts.into_iter().flat_map(|text| self.in_text(text, &[])).collect()
     }
 
-    /// The rejection as it is stored: without secrets, and shortened if it is too long.
+    /// Returns the rejection as it is stored: without secrets, and shortened if it is too long.
     pub fn mask(&self, mut rejection: Box<Rejection>, settings: &CollectSettings) -> Box<Rejection> {
         if is_active(settings) {
             self.mask_repeats(&mut rejection, settings);
 
-            // What is left shows by its own name or form.
-            let mut values = Vec::new();
-            mask_value(&mut rejection.record, &mut values);
-            mask_text(&mut rejection.detail, &mut values);
+            // The remaining secrets are found by their name or their shape.
+            let mut seen_secrets = Vec::new();
+            mask_json(&mut rejection.record, &mut seen_secrets);
+            mask_text(&mut rejection.detail, &mut seen_secrets);
         }
+
         shortened_rejection(rejection)
     }
 
-    fn mask_repeats(&self, Rejection { record, detail, .. }: &mut Rejection, settings: &CollectSettings) {
-        let (of_file, searched) = if settings.has_current_rules() {
-            (&*self.of_file, Some(record))
-        } else {
-            (&[][..], record.get_mut("content"))
-        };
+    /// Masks the known secrets in the detail and the record of a rejection.
+    fn mask_repeats(&self, rejection: &mut Rejection, settings: &CollectSettings) {
+        // Runs up to 0.9.0 look only for the secrets of other files, and search only the `content` of the record.
+        let has_current_rules = settings.has_current_rules();
+        let file_secrets: &[String] = if has_current_rules { &self.of_file } else { &[] };
+        let searched =
+            if has_current_rules { Some(&mut rejection.record) } else { rejection.record.get_mut("content") };
+
         let mask = |text: &mut String| {
-            let values = self.in_text(text, of_file);
-            if !values.is_empty() {
-                *text = without_repeats(text, &values);
+            let secrets = self.in_text(text, file_secrets);
+            if !secrets.is_empty() {
+                *text = without_repeats(text, &secrets);
             }
         };
 
-        mask(detail);
-        searched.into_iter().for_each(|value| for_each_text(value, &mask));
+        mask(&mut rejection.detail);
+        if let Some(searched) = searched {
+            for_each_text(searched, &mask);
+        }
     }
 
-    /// The longest come first, so that masking leaves no part of a value that contains another.
-    fn in_text(&self, text: &str, of_file: &[String]) -> Vec<String> {
-        let own = repeated_in(text, of_file).map(String::as_str);
-        let others = self.of_other_files.iter().flat_map(|secrets| secrets.in_text(text));
-        let mut values = BTreeSet::new();
-        values.extend(own.chain(others).map(|value| (Reverse(value.len()), value)));
-        values.into_iter().take(MAX_FILE_VALUES + of_file.len()).map(|(_, value)| value.to_owned()).collect()
+    /// Returns those of `file_secrets` and of the other files' secrets that a text contains. The longest come first, so
+    /// that masking leaves no part of a secret that contains another one.
+    fn in_text(&self, text: &str, file_secrets: &[String]) -> Vec<String> {
+        let from_file = repeated_in(text, file_secrets).map(String::as_str);
+        let from_other_files = self.of_other_files.iter().flat_map(|secrets| secrets.in_text(text));
+
+        let mut longest_first = BTreeSet::new();
+        for secret in from_file.chain(from_other_files) {
+            longest_first.insert((Reverse(secret.len()), secret));
+        }
+
+        let limit = MAX_FILE_VALUES + file_secrets.len();
+        longest_first.into_iter().take(limit).map(|(_, secret)| secret.to_owned()).collect()
     }
 }
 
@@ -78,7 +98,7 @@ fn for_each_text(value: &mut Value, change: &impl Fn(&mut String)) {
     match value {
         Value::String(text) => change(text),
         Value::Array(entries) => entries.iter_mut().for_each(|entry| for_each_text(entry, change)),
-        Value::Object(table) => table.values_mut().for_each(|entry| for_each_text(entry, change)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| for_each_text(field, change)),
         _ => {}
     }
 }

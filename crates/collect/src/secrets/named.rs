@@ -1,60 +1,87 @@
-//! Secrets that the name beside them reveals, as in `password = "…"`.
+//! Finds secrets that the name beside them reveals, as in `password = "…"`.
+//!
+//! In this file, `before` and `after` are the whole text before and after such a name.
 
 use std::ops::Range;
 
-use super::text::{Finding, has_letter_and_digit, is_placeholder, leading};
+use super::text::{SecretSpan, count_changes, has_letter_and_digit, is_placeholder, leading, skip_leading};
 
 const QUOTES: [char; 2] = ['"', '\''];
 
-/// What a name says about its value. The vaguer the name, the more the value has to look like a secret.
+const PASSWORD_ENDINGS: [&str; 5] = ["password", "passwd", "passphrase", "secret_key", "_secret"];
+const CREDENTIAL_ENDINGS: [&str; 9] =
+    ["pwd", "pw", "pass", "secret", "apikey", "api_key", "api-key", "access_key", "_token"];
+const VAGUE_ENDINGS: [&str; 4] = ["key", "token", "auth", "credentials"];
+
+/// At most this much of the line before a name is searched for the start of a comment or a string.
+const MAX_LINE_BYTES: usize = 200;
+
+/// What a name says about its value. The vaguer the name is, the more the value has to look like a secret.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum NameHint {
     Password,
     Credential,
-    /// `key` and `token` have many other meanings.
+    /// Names such as `key` and `token` have many other meanings.
     Vague,
 }
 
 impl NameHint {
+    /// Judges a name by its ending, apart from a number as in `password_2`.
     fn of(name: &str) -> Option<Self> {
-        let name = name.trim_end_matches(|it: char| it.is_ascii_digit() || it == '_').as_bytes();
-        // Most words end otherwise than all of the names below.
+        let name = name.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '_').as_bytes();
+
+        // This runs for every word of every file, so most words are ruled out quickly. The pairs are the last two letters
+        // of all endings above.
         let [.., before_last, last] = name else { return None };
-        let ending = [before_last.to_ascii_lowercase(), last.to_ascii_lowercase()];
-        if !matches!(&ending, b"rd" | b"wd" | b"se" | b"ey" | b"et" | b"pw" | b"ss" | b"en" | b"th" | b"ls") {
+        let last_two = [before_last.to_ascii_lowercase(), last.to_ascii_lowercase()];
+        if !matches!(&last_two, b"rd" | b"wd" | b"se" | b"ey" | b"et" | b"pw" | b"ss" | b"en" | b"th" | b"ls") {
             return None;
         }
-        let ends = |end: &&str| {
-            name.len().checked_sub(end.len()).is_some_and(|at| name[at..].eq_ignore_ascii_case(end.as_bytes()))
+
+        let has_ending = |ending: &&str| {
+            let start = name.len().checked_sub(ending.len());
+            start.is_some_and(|start| name[start..].eq_ignore_ascii_case(ending.as_bytes()))
         };
-        if ["password", "passwd", "passphrase", "secret_key", "_secret"].iter().any(ends) {
+        if PASSWORD_ENDINGS.iter().any(has_ending) {
             Some(Self::Password)
-        } else if ["pwd", "pw", "pass", "secret", "apikey", "api_key", "api-key", "access_key", "_token"]
-            .iter()
-            .any(ends)
-        {
+        } else if CREDENTIAL_ENDINGS.iter().any(has_ending) {
             Some(Self::Credential)
+        } else if VAGUE_ENDINGS.iter().any(has_ending) {
+            Some(Self::Vague)
         } else {
-            ["key", "token", "auth", "credentials"].iter().any(ends).then_some(Self::Vague)
+            None
         }
     }
 
+    /// Whether the value is a secret if it stands beside such a name.
     fn accepts(self, value: &str) -> bool {
-        let changes =
-            |class: fn(&u8) -> bool| value.as_bytes().windows(2).filter(|it| class(&it[0]) != class(&it[1])).count();
-        let is_random = value.len() >= 16
-            && leading(value, "_-+/=.:") == value
-            && has_letter_and_digit(value)
-            && changes(u8::is_ascii_digit) >= 5
-            || value.len() >= 16 && changes(u8::is_ascii_uppercase) * 3 > value.len();
-        let fits = match self {
+        let is_random = looks_random(value);
+        let looks_secret = match self {
             Self::Password => value.len() >= 4,
-            Self::Credential => is_random || value.len() >= 7 && has_letter_and_digit(value),
+            Self::Credential => is_random || (value.len() >= 7 && has_letter_and_digit(value)),
             Self::Vague => is_random,
         };
-        let is_path_or_pattern = !is_random && value.starts_with(['/', '^', '\\', '(', '[']) || value.contains("://");
-        fits && !value.contains(' ') && !is_path_or_pattern && !is_placeholder(value)
+
+        let is_path_or_pattern = !is_random && value.starts_with(['/', '^', '\\', '(', '[']);
+        let is_url = value.contains("://");
+        looks_secret && !value.contains(' ') && !is_path_or_pattern && !is_url && !is_placeholder(value)
     }
+
+    /// What a message calls such a secret.
+    fn kind(self) -> &'static str {
+        if self == Self::Password { "a password" } else { "a key or a password" }
+    }
+}
+
+/// Whether a value is long, and often changes between digits and letters, or between upper and lower case.
+fn looks_random(value: &str) -> bool {
+    if value.len() < 16 {
+        return false;
+    }
+
+    let is_one_word = leading(value, "_-+/=.:") == value;
+    let mixes_digits = is_one_word && has_letter_and_digit(value) && count_changes(value, u8::is_ascii_digit) >= 5;
+    mixes_digits || count_changes(value, u8::is_ascii_uppercase) * 3 > value.len()
 }
 
 /// Whether something with this name can hold a secret.
@@ -64,106 +91,169 @@ pub(super) fn is_telling(name: &str) -> bool {
 
 /// Whether a field with this name and value is a secret.
 pub(super) fn is_secret(name: &str, value: &str) -> bool {
-    NameHint::of(name).is_some_and(|role| role.accepts(value))
+    NameHint::of(name).is_some_and(|hint| hint.accepts(value))
 }
 
-/// The secret that is assigned to this word, compared with it, or passed to it.
-pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<Finding> {
-    let (before, name, rest) = (&text[..word.start], &text[word.clone()], &text[word.end..]);
-    let (role, value) = match login_password(name, rest) {
-        Some(value) => (NameHint::Password, value),
-        None => (
-            NameHint::of(name)?,
-            compared(before).or_else(|| unpacked(before, rest)).or_else(|| assigned(before, rest))?,
-        ),
-    };
-    let start = value.as_ptr().addr() - text.as_ptr().addr();
-    let kind = if role == NameHint::Password { "a password" } else { "a key or a password" };
-    role.accepts(value).then_some((start..start + value.len(), kind))
-}
+/// Finds the secret that is assigned to this word of the text, compared with it, or passed to it.
+pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<SecretSpan> {
+    let before = &text[..word.start];
+    let after = &text[word.end..];
+    let name = &text[word];
 
-/// The random texts in a list that is assigned to a word such as `API_KEYS`.
-pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<Finding> {
-    let is_plural = text[word.clone()].strip_suffix(['s', 'S']).and_then(NameHint::of).is_some();
-    let mut findings = Vec::new();
-    if is_plural
-        && let Some(value) = text[word.end..].trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':'])
-        && let Some(list) = value.trim_start().strip_prefix(['[', '(', '{'])
-    {
-        for value in leading(list, "_-+/=.:,'\" \t\r\n").split(QUOTES).skip(1).step_by(2) {
-            let start = value.as_ptr().addr() - text.as_ptr().addr();
-            if has_letter_and_digit(value) && NameHint::Vague.accepts(value) {
-                findings.push((start..start + value.len(), "a key or a password"));
-            }
-        }
+    if let Some(password) = login_password(name, after) {
+        return secret_span(text, password, NameHint::Password);
     }
-    findings
+
+    let hint = NameHint::of(name)?;
+    let value = compared(before).or_else(|| unpacked(before, after)).or_else(|| assigned(before, after))?;
+    secret_span(text, value, hint)
+}
+
+/// Finds the random texts in a list that is assigned to a word in the plural, such as `API_KEYS`.
+pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<SecretSpan> {
+    let singular = text[word.clone()].strip_suffix(['s', 'S']);
+    if !singular.is_some_and(is_telling) {
+        return Vec::new();
+    }
+    let Some(list) = assigned_list(&text[word.end..]) else { return Vec::new() };
+
+    // Every second piece lies between two quotes.
+    let strings = list.split(QUOTES).skip(1).step_by(2);
+    strings
+        .filter(|value| has_letter_and_digit(value))
+        .filter_map(|value| secret_span(text, value, NameHint::Vague))
+        .collect()
+}
+
+/// Returns the place of `value`, which must be a slice of `text`, if the hint accepts it as a secret.
+fn secret_span(text: &str, value: &str, hint: NameHint) -> Option<SecretSpan> {
+    let start = value.as_ptr().addr() - text.as_ptr().addr();
+    hint.accepts(value).then(|| SecretSpan::new(start, value, hint.kind()))
+}
+
+/// The inside of the brackets in `names = ["…", "…"]`.
+fn assigned_list(after: &str) -> Option<&str> {
+    let value = after.trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':'])?;
+    let inside = value.trim_start().strip_prefix(['[', '(', '{'])?;
+    Some(leading(inside, "_-+/=.:,'\" \t\r\n"))
 }
 
 /// The second argument in `login(user, "…")` and `auth=(user, "…")`.
-fn login_password<'a>(name: &str, rest: &'a str) -> Option<&'a str> {
+fn login_password<'a>(name: &str, after: &'a str) -> Option<&'a str> {
     if !matches!(name, "login" | "auth" | "HTTPBasicAuth" | "HTTPDigestAuth") {
         return None;
     }
-    let arguments = rest.trim_start_matches([' ', '=']).strip_prefix('(')?;
-    literal(arguments[leading(arguments, "_-.@'\" \n").len()..].strip_prefix(',')?)
+
+    let arguments = after.trim_start_matches([' ', '=']).strip_prefix('(')?;
+    let after_user = skip_leading(arguments, "_-.@'\" \n");
+    literal(after_user.strip_prefix(',')?)
 }
 
-/// The text in `"…" == name`.
+/// The text in `"…" == name` and `"…" != name`.
 fn compared(before: &str) -> Option<&str> {
-    let left = before.trim_end().strip_suffix('=')?.strip_suffix(['=', '!'])?.trim_end();
-    left.strip_suffix(QUOTES)?.rsplit(QUOTES).next()
+    let left_side = before.trim_end().strip_suffix('=')?.strip_suffix(['=', '!'])?.trim_end();
+    left_side.strip_suffix(QUOTES)?.rsplit(QUOTES).next()
 }
 
 /// The second text in `user, name = "…", "…"`.
 fn unpacked<'a>(before: &str, after: &'a str) -> Option<&'a str> {
-    let values = after.strip_prefix(" = ").filter(|_| before.ends_with(", "))?;
-    literal(values[leading(values, "_-.@'\"").len()..].strip_prefix(',')?)
+    if !before.ends_with(", ") {
+        return None;
+    }
+
+    let values = after.strip_prefix(" = ")?;
+    let after_first = skip_leading(values, "_-.@'\"");
+    literal(after_first.strip_prefix(',')?)
 }
 
-/// The value that belongs to the name between `before` and `after`.
+/// The value that follows a name, in one of the many ways to assign or compare it.
 fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
+    // The name may be in quotes and brackets, as in `config["name"] = …`.
     let rest = after.trim_start_matches(['"', '\'', ']', ')', ' ', '\t']);
-    if let Some(default) = rest.strip_prefix(',') {
-        let call = before.strip_suffix(QUOTES)?.trim_end();
-        let is_lookup = ["env(", "get(", "setdefault("].iter().any(|name| call.ends_with(name));
-        return literal(default.trim_start().trim_start_matches("default=")).filter(|_| is_lookup);
+    if let Some(next_argument) = rest.strip_prefix(',') {
+        return default_of_lookup(before, next_argument);
     }
-    let value = ["==", "!=", ":=", "=", ":", "or ", "in "].iter().find_map(|operator| rest.strip_prefix(operator))?;
-    let fallback = || value.trim_start()[leading(value.trim_start(), "_.").len()..].strip_prefix(" or ");
-    if let Some(content) = literal(value).or_else(|| literal(fallback()?)).or_else(|| default_of_variable(value)) {
-        // In `input("Password: ").strip()`, the quote ends a string.
-        return Some(content).filter(|it| !it.starts_with([')', ',', '+', '.', ']', ':', ';', '}']));
+
+    let operators = ["==", "!=", ":=", "=", ":", "or ", "in "];
+    let value = operators.iter().find_map(|operator| rest.strip_prefix(operator))?;
+    if let Some(content) = literal(value).or_else(|| fallback(value)).or_else(|| default_of_variable(value)) {
+        // In `input("Password: ").strip()`, the quote ends a string. What seems to be its content is code.
+        let is_code = content.starts_with([')', ',', '+', '.', ']', ':', ';', '}']);
+        return if is_code { None } else { Some(content) };
     }
+
     let has_colon = rest.starts_with(':');
-    if has_colon && let Some(annotated) = value[leading(value, "_.[]| ").len()..].strip_prefix('=').and_then(literal) {
-        return Some(annotated);
+    if has_colon && let Some(content) = after_annotation(value) {
+        return Some(content);
     }
-    // A value without quotes counts only in a comment, a query or a connection string. Elsewhere it is a variable.
-    let line = before.bytes().rev().take(200).take_while(|it| *it != b'\n');
-    let is_in_text = before.ends_with([';', '?', '&'])
-        || line.clone().any(|it| it == b'#')
-        || line.filter(|it| b"\"'".contains(it)).count() % 2 == 1;
-    let value = value.trim_start_matches(' ');
-    let bare = leading(value, "_-+/!@#$%*");
-    let is_code = after.starts_with(QUOTES) || value[bare.len()..].starts_with(['(', '[']);
-    ((is_in_text || has_colon) && !is_code && bare.len() >= 7 && has_letter_and_digit(bare)).then_some(bare)
+
+    // A value without quotes counts only after a colon or in plain text. Elsewhere it is a variable.
+    if has_colon || is_in_plain_text(before) { unquoted(after, value) } else { None }
+}
+
+/// The second argument in `getenv("name", "…")`, `get("name", "…")` and `setdefault("name", "…")`.
+fn default_of_lookup<'a>(before: &str, next_argument: &'a str) -> Option<&'a str> {
+    let call = before.strip_suffix(QUOTES)?.trim_end();
+    let is_lookup = ["env(", "get(", "setdefault("].iter().any(|function| call.ends_with(function));
+
+    if is_lookup { default_argument(next_argument) } else { None }
+}
+
+/// The text in `given or "…"`.
+fn fallback(value: &str) -> Option<&str> {
+    let after_variable = skip_leading(value.trim_start(), "_.");
+    literal(after_variable.strip_prefix(" or ")?)
 }
 
 /// The second text in `os.getenv("NAME", "…")`, or the one after `os.getenv("NAME") or`.
 fn default_of_variable(value: &str) -> Option<&str> {
     let call = value.trim_start().trim_start_matches("os.");
-    let arguments = ["getenv(", "environ.get("].iter().find_map(|name| call.strip_prefix(name))?;
-    let rest = &arguments[leading(arguments, "_'\" \r\n").len()..];
-    let default = rest.strip_prefix(',').or_else(|| rest.strip_prefix(") or "))?;
-    literal(default.trim_start().trim_start_matches("default="))
+    let arguments = ["getenv(", "environ.get("].iter().find_map(|function| call.strip_prefix(function))?;
+
+    let after_name = skip_leading(arguments, "_'\" \r\n");
+    let default = after_name.strip_prefix(',').or_else(|| after_name.strip_prefix(") or "))?;
+    default_argument(default)
 }
 
-/// The content of the string literal at the start of `text`. It may be cut off.
+/// The text in `"…"` or `default="…"`.
+fn default_argument(argument: &str) -> Option<&str> {
+    literal(argument.trim_start().trim_start_matches("default="))
+}
+
+/// The text in `str = "…"`, which follows the colon of a type annotation.
+fn after_annotation(value: &str) -> Option<&str> {
+    let after_type = skip_leading(value, "_.[]| ");
+    literal(after_type.strip_prefix('=')?)
+}
+
+/// Whether a name stands in a comment, in a string, in the query of a URL or in a connection string.
+fn is_in_plain_text(before: &str) -> bool {
+    let line_backwards = || before.bytes().rev().take(MAX_LINE_BYTES).take_while(|byte| *byte != b'\n');
+    let is_in_comment = || line_backwards().any(|byte| byte == b'#');
+    let is_in_string = || line_backwards().filter(|byte| b"\"'".contains(byte)).count() % 2 == 1;
+
+    before.ends_with([';', '?', '&']) || is_in_comment() || is_in_string()
+}
+
+/// The word at the start of `value`, if it looks like a secret and not like code.
+fn unquoted<'a>(after: &str, value: &'a str) -> Option<&'a str> {
+    let value = value.trim_start_matches(' ');
+    let word = leading(value, "_-+/!@#$%*");
+
+    // In `"name": value1`, `name: value1(…)` and `name: value1[…]`, the word is a variable or a function.
+    let is_code = after.starts_with(QUOTES) || value[word.len()..].starts_with(['(', '[']);
+    let looks_secret = word.len() >= 7 && has_letter_and_digit(word);
+    (looks_secret && !is_code).then_some(word)
+}
+
+/// The content of the string literal at the start of `text`. The literal may lack its closing quote.
 fn literal(text: &str) -> Option<&str> {
     let text = text.trim_start_matches([' ', '\t']);
+    // After `(` or `\`, the literal may be on the next line.
     let text = text.strip_prefix(['(', '\\']).map_or(text, str::trim_start);
     let text = text.trim_start_matches(['b', 'r', 'u', 'f']);
-    let quote = ["\"\"\"", "'''", "\"", "'"].into_iter().find(|quote| text.starts_with(quote))?;
-    text[quote.len()..].split([quote.chars().next()?, '\n']).next().map(str::trim_end)
+
+    let opening = ["\"\"\"", "'''", "\"", "'"].into_iter().find(|quote| text.starts_with(quote))?;
+    let quote = opening.chars().next()?;
+    text[opening.len()..].split([quote, '\n']).next().map(str::trim_end)
 }

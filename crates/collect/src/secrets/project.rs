@@ -1,13 +1,18 @@
-//! The secrets of a project. One file may name a key that others repeat without a telling name.
+//! The secrets of a project. One file may name a key that other files repeat without a telling name.
 
 use aho_corasick::AhoCorasick;
 use inputs::calls::CallIndex;
 
-use super::{named, text::has_letter_and_digit};
+use super::{
+    named,
+    search::has_secret,
+    text::{count_changes, has_letter_and_digit},
+};
 
-/// The search needs memory for each byte of the values.
+/// The size of all secrets together is limited, because the search needs memory for each of their bytes.
 const MAX_TOTAL_BYTES: usize = 1 << 18;
 
+/// Searches texts for all secrets of a project at once.
 #[derive(Debug, Default)]
 pub(crate) struct ProjectSecrets {
     /// `None` if there are no secrets.
@@ -15,20 +20,28 @@ pub(crate) struct ProjectSecrets {
 }
 
 impl ProjectSecrets {
-    /// Takes the distinctive ones among these values.
+    /// Takes the distinctive ones among these values. If they are too many, it takes the shortest.
     pub fn new<'a>(values: impl IntoIterator<Item = &'a str>) -> Self {
-        let mut values = Vec::from_iter(values);
-        // A value of a known form, such as an address, is found without this search.
-        values.retain(|value| is_distinctive(value) && !super::has_secret(value));
+        // A value with a known shape, such as an address, is found without this search.
+        let mut values: Vec<&str> =
+            values.into_iter().filter(|value| is_distinctive(value) && !has_secret(value)).collect();
         values.sort_unstable_by_key(|value| (value.len(), *value));
         values.dedup();
-        let mut bytes = 0;
-        values.retain(|value| {
-            bytes += value.len();
-            bytes <= MAX_TOTAL_BYTES
-        });
-        let search = (!values.is_empty()).then(|| AhoCorasick::new(values).expect("the size is limited"));
-        Self { search }
+
+        let mut total_bytes = 0;
+        let mut kept = Vec::new();
+        for value in values {
+            total_bytes += value.len();
+            if total_bytes > MAX_TOTAL_BYTES {
+                break;
+            }
+            kept.push(value);
+        }
+
+        if kept.is_empty() {
+            return Self::default();
+        }
+        Self { search: Some(AhoCorasick::new(kept).expect("the size is limited")) }
     }
 
     /// Takes the texts that are passed to a parameter with a telling name.
@@ -40,21 +53,23 @@ impl ProjectSecrets {
         self.search.is_none()
     }
 
-    /// Those that a text contains. They can overlap.
+    /// Returns the secrets that a text contains. They can overlap.
     pub(super) fn in_text<'t>(&self, text: &'t str) -> impl Iterator<Item = &'t str> {
         let matches = self.search.iter().flat_map(move |search| search.find_overlapping_iter(text));
         matches.map(|found| &text[found.range()])
     }
 }
 
-/// The texts that these calls pass to a parameter with a telling name.
+/// Returns the texts that these calls pass to a parameter with a telling name.
 pub(super) fn passed_secrets(calls: &CallIndex) -> impl Iterator<Item = &str> {
     calls.passed_texts().filter(|(parameter, text)| named::is_secret(parameter, text)).map(|(_, text)| text)
 }
 
-/// A weak password, such as `password123` or the hexadecimal digits, may occur in other files by chance.
+/// Whether a value is unlikely to occur in another file by chance. A weak password, such as `password123` or the
+/// hexadecimal digits, is not distinctive.
 pub(super) fn is_distinctive(value: &str) -> bool {
-    let changes = value.as_bytes().windows(2).filter(|pair| pair[0].is_ascii_digit() != pair[1].is_ascii_digit());
-    let is_mixed = value.len() >= 8 && has_letter_and_digit(value) && changes.count() >= 3;
-    is_mixed || named::is_secret("key", value)
+    let mixes_digits = value.len() >= 8 && has_letter_and_digit(value) && count_changes(value, u8::is_ascii_digit) >= 3;
+
+    // Beside the vague name `key`, only a value that looks random is a secret.
+    mixes_digits || named::is_secret("key", value)
 }

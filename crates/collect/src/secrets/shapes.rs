@@ -1,79 +1,118 @@
-//! Secrets that their form reveals: keys of known services, private keys, passwords in URLs and e-mail addresses.
+//! Finds secrets that their shape reveals: keys of known services, private keys, passwords in URLs and e-mail addresses.
 
 use std::ops::Range;
 
-use super::text::{Finding, has_letter_and_digit, is_placeholder, leading};
+use super::text::{SecretSpan, has_letter_and_digit, is_placeholder, leading};
 
+// The words of the following lists are separated by spaces.
+
+/// The keys of known services begin with one of these.
 const KEY_PREFIXES: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- sk- sk_live_ sk_test_ rk_live_ whsec_ xoxb- \
                             xoxp- xoxa- xoxs- xapp- AIza GOCSPX- hf_ gsk_ xai- npm_ pypi- shpat_ dop_v1_ dckr_pat_";
+/// An e-mail address must end with one of these. That tells it from a matrix product such as `a@self.weight`.
+const TOP_LEVEL_DOMAINS: &str = "com org net edu gov mil info biz dev app xyz tech online email cloud name pro io ai co me eu \
+                                 us uk de fr it es pt nl be ch at se no dk fi pl cz sk hu ro bg gr ru ua by tr il ir in pk bd \
+                                 cn tw hk jp kr sg my id vn th ph au nz ca mx br ar cl za ng ke ie is ee lt lv si hr rs fm cc";
+const EXAMPLE_DOMAINS: &str = "example test domain host foo bar yourdomain mydomain";
+const EXAMPLE_USERS: &str = "git user username name email you someone test foo example noreply no-reply";
 
-/// The key that starts with this word, or follows it.
-pub(super) fn key(text: &str, word: Range<usize>) -> Option<Finding> {
-    let (name, rest) = (&text[word.clone()], &text[word.end..]);
-    let token = |separator: &str, min_bytes: usize| {
-        let value = leading(rest.strip_prefix(separator)?, "_-./+=");
-        let start = word.end + separator.len();
+/// Finds the key that is this word of the text, or that follows it.
+pub(super) fn key(text: &str, range: Range<usize>) -> Option<SecretSpan> {
+    let word = &text[range.clone()];
+    let after = &text[range.end..];
+    let token_after = |separator: &str, min_bytes: usize| {
+        let value = leading(after.strip_prefix(separator)?, "_-./+=");
         let is_token = value.len() >= min_bytes && has_letter_and_digit(value) && !is_placeholder(value);
-        is_token.then_some((start..start + value.len(), "a token"))
+        is_token.then(|| SecretSpan::new(range.end + separator.len(), value, "a token"))
     };
-    match name {
-        "PRIVATE" => private_key(text, word.end),
-        "Bearer" | "Basic" | "Token" => token(" ", 16),
-        "SG" | "ya29" => token(".", 40),
-        "hooks" => token(".slack.com/services/", 24),
-        "discord" | "discordapp" => token(".com/api/webhooks/", 24),
-        _ if name.starts_with("eyJ") && rest.starts_with(".eyJ") => token(".", 16),
-        _ if name.len() < 20 => None,
-        _ => {
-            let is_aws =
-                name.len() == 20 && (name.starts_with("AKIA") || name.starts_with("ASIA")) && !name.contains('_');
-            let is_random =
-                |part: &str| part.len() >= 12 && (has_letter_and_digit(part) || part.contains(char::is_uppercase));
-            let has_prefix = || KEY_PREFIXES.split(' ').any(|prefix| name.starts_with(prefix));
-            let is_key = is_aws || name.split(['_', '-']).any(is_random) && has_prefix();
-            (is_key && !is_placeholder(name)).then_some((word, "a key"))
-        }
+
+    match word {
+        "PRIVATE" => private_key(text, range.end),
+        "Bearer" | "Basic" | "Token" => token_after(" ", 16),
+        // The keys of SendGrid, and Google's access tokens.
+        "SG" | "ya29" => token_after(".", 40),
+        "hooks" => token_after(".slack.com/services/", 24),
+        "discord" | "discordapp" => token_after(".com/api/webhooks/", 24),
+        // The first two parts of a JSON Web Token begin with `{"` in Base64.
+        _ if word.starts_with("eyJ") && after.starts_with(".eyJ") => token_after(".", 16),
+        _ if is_key_of_service(word) => Some(SecretSpan::new(range.start, word, "a key")),
+        _ => None,
     }
 }
 
-/// The body of a PEM block. A header alone is no secret.
-fn private_key(text: &str, at: usize) -> Option<Finding> {
-    let rest = [" KEY-----", " KEY BLOCK-----"].iter().find_map(|end| text[at..].strip_prefix(end))?;
+fn is_key_of_service(word: &str) -> bool {
+    if word.len() < 20 {
+        return false;
+    }
+
+    let is_aws_key = word.len() == 20 && (word.starts_with("AKIA") || word.starts_with("ASIA")) && !word.contains('_');
+    let is_random = |part: &str| part.len() >= 12 && (has_letter_and_digit(part) || part.contains(char::is_uppercase));
+    let has_prefix = || KEY_PREFIXES.split(' ').any(|prefix| word.starts_with(prefix));
+    let is_other_key = word.split(['_', '-']).any(is_random) && has_prefix();
+
+    (is_aws_key || is_other_key) && !is_placeholder(word)
+}
+
+/// Finds the body of a PEM block, whose header has the word `PRIVATE` right before `at`. A header alone is no secret.
+fn private_key(text: &str, at: usize) -> Option<SecretSpan> {
+    let after_header = [" KEY-----", " KEY BLOCK-----"].iter().find_map(|end| text[at..].strip_prefix(end))?;
     let header = text[..at].rsplit('-').next()?;
-    let (start, body) = (text.len() - rest.len(), rest.split("-----").next()?);
-    let mut runs = body.split(|it: char| !it.is_ascii_alphanumeric() && !"+/".contains(it));
-    (header.starts_with("BEGIN") && runs.any(|run| run.len() >= 24))
-        .then_some((start..start + body.len(), "a private key"))
+    let body = after_header.split("-----").next()?;
+
+    let is_base64 = |letter: char| letter.is_ascii_alphanumeric() || "+/".contains(letter);
+    let has_data = || body.split(|letter| !is_base64(letter)).any(|run| run.len() >= 24);
+    if !header.starts_with("BEGIN") || !has_data() {
+        return None;
+    }
+    Some(SecretSpan::new(text.len() - after_header.len(), body, "a private key"))
 }
 
-/// The password in `scheme://user:password@host`. `at` is the position of a colon.
-pub(super) fn url_password(text: &str, at: usize) -> Option<Finding> {
+/// Finds the password in `scheme://user:password@host`. `at` is the position of the first colon.
+pub(super) fn url_password(text: &str, at: usize) -> Option<SecretSpan> {
     let authority = leading(text[at..].strip_prefix("://")?, "_-.~%!$&*+=:@#^{}");
-    let (user, password) = authority.rsplit_once('@')?.0.split_once(':')?;
-    let start = at + "://".len() + user.len() + 1;
-    (!is_placeholder(password)).then_some((start..start + password.len(), "a password"))
+    let (login, _host) = authority.rsplit_once('@')?;
+    let (user, password) = login.split_once(':')?;
+    if is_placeholder(password) {
+        return None;
+    }
+
+    let start = at + "://".len() + user.len() + ":".len();
+    Some(SecretSpan::new(start, password, "a password"))
 }
 
-/// The e-mail address around the `@` at this position.
-pub(super) fn address(text: &str, at: usize) -> Option<Finding> {
-    // A list tells addresses from matrix products such as `a@self.weight`.
-    const ENDINGS: &str = "com org net edu gov mil info biz dev app xyz tech online email cloud name pro io ai co me eu \
-                           us uk de fr it es pt nl be ch at se no dk fi pl cz sk hu ro bg gr ru ua by tr il ir in pk bd \
-                           cn tw hk jp kr sg my id vn th ph au nz ca mx br ar cl za ng ke ie is ee lt lv si hr rs fm cc";
-    const EXAMPLE_DOMAINS: &str = "example test domain host foo bar yourdomain mydomain";
-    const EXAMPLE_USERS: &str = "git user username name email you someone test foo example noreply no-reply";
-    let is_in = |list: &str, word: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+/// Finds the e-mail address around the `@` at this position.
+pub(super) fn address(text: &str, at: usize) -> Option<SecretSpan> {
+    let before = text[..at].trim_end_matches(|letter: char| letter.is_ascii_alphanumeric() || "._+-".contains(letter));
+    let user = &text[before.len()..at];
     let domain = leading(&text[at + 1..], "-._").trim_end_matches(['.', '-']);
-    let before = text[..at].trim_end_matches(|it: char| it.is_ascii_alphanumeric() || "._+-".contains(it));
-    let (user, end) = (&text[before.len()..at], at + 1 + domain.len());
+    let end = at + 1 + domain.len();
+
+    // In `mail.shop.org`, the top level is `org` and the owner is `shop`.
     let mut labels = domain.rsplit('.');
-    let (ending, owner) = (labels.next()?, labels.next()?);
+    let top_level = labels.next()?;
+    let owner = labels.next()?;
+    if !user.contains(char::is_alphanumeric) || !is_listed(TOP_LEVEL_DOMAINS, top_level) {
+        return None;
+    }
+
     let is_example = owner.len() < 2
-        || is_in(EXAMPLE_DOMAINS, owner)
+        || is_listed(EXAMPLE_DOMAINS, owner)
         || domain.starts_with("example.")
-        || is_in(EXAMPLE_USERS, user);
-    let is_in_url = before.trim_end_matches(|it: char| it.is_ascii_alphanumeric() || it == ':').ends_with("//");
-    let is_code = user.len() == 1 && before.ends_with(['%', '\\']) || text[end..].starts_with('(') || owner == "self";
-    let is_address = user.contains(char::is_alphanumeric) && is_in(ENDINGS, ending);
-    (is_address && !is_example && !is_in_url && !is_code).then_some((before.len()..end, "an e-mail address"))
+        || is_listed(EXAMPLE_USERS, user);
+    // As in `https://user:password@host.org`.
+    let is_in_url =
+        before.trim_end_matches(|letter: char| letter.is_ascii_alphanumeric() || letter == ':').ends_with("//");
+    // As in `%s@shop.org` and `\n@shop.org`.
+    let is_format_or_escape = user.len() == 1 && before.ends_with(['%', '\\']);
+    // As in `a@self.net` and `a@model.net(x)`.
+    let is_matrix_product = owner == "self" || text[end..].starts_with('(');
+
+    if is_example || is_in_url || is_format_or_escape || is_matrix_product {
+        return None;
+    }
+    Some(SecretSpan { range: before.len()..end, kind: "an e-mail address" })
+}
+
+fn is_listed(list: &str, word: &str) -> bool {
+    list.split(' ').any(|entry| entry.eq_ignore_ascii_case(word))
 }

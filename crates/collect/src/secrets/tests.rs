@@ -1,3 +1,5 @@
+use serde_json::Value;
+
 use super::*;
 use crate::Collector;
 
@@ -68,7 +70,9 @@ fn no_item_contains_a_secret_unless_the_screen_is_off() {
     });
     let collect = |settings| -> Vec<_> {
         let outcomes = Collector::new(&paths, &settings).expect("inputs").map(|item| item.expect("an item").outcome);
-        outcomes.map(|it| (format!("{it:?}").contains(VALUE), it.err().map(|rejection| rejection.reason))).collect()
+        outcomes
+            .map(|outcome| (format!("{outcome:?}").contains(VALUE), outcome.err().map(|rejection| rejection.reason)))
+            .collect()
     };
     let (on, broken) = (CollectSettings::default(), Some(Reason::SyntaxError));
     assert_eq!(collect(on.clone()), [(false, Some(Reason::Secret)), (false, None), (false, broken)]);

@@ -1,12 +1,15 @@
-//! Reads what the top of a source file says about its licence. A file that was copied into a project keeps its own.
+//! Reads what the top of a source file says about its licence, by the rules of release 0.7.0.
 
 use super::texts::recognise;
-use crate::origin::names::{Claim, families_in, is_restricted};
+use crate::origin::{
+    comments::begins_definition,
+    names::{Claim, families_in},
+};
 
 const SPDX_TAG: &str = "SPDX-License-Identifier:";
-/// Only so many bytes of a file are searched.
+/// Only this many bytes of a file are searched.
 const MAX_BYTES: usize = 8_000;
-/// The terms in a header begin with one of these phrases, and mostly end with one of the others.
+/// The terms in a header begin with one of these phrases.
 const OPENINGS: [&str; 7] = [
     "permission is hereby granted",
     "permission to use",
@@ -16,84 +19,109 @@ const OPENINGS: [&str; 7] = [
     "subject to the terms",
     "provided 'as-is'",
 ];
+/// The terms in a header mostly end with one of these phrases.
 const ENDINGS: [&str; 7] =
     ["in the software.", "such damage.", "this software.", "under the license.", "gnu.org/", " usa", "mozilla.org/"];
-/// Without an opening or one of these, a header says nothing about a licence.
+/// Without an opening or one of these signs, a header says nothing about a licence.
 #[rustfmt::skip]
 const SIGNS: [&str; 12] = [
     "licen", "copyright", "gpl", "proprietary", "cc by", "cc-by", "creative commons", "creativecommons", "non-commercial",
     "noncommercial", "commercial use", "research use",
 ];
-/// The name of a licence follows these.
+/// The name of a licence follows these words.
 const LEADS: [&str; 4] = ["license:", "__license__ =", "licensed under", "released under"];
 
-/// The licence of a file with this source, in a folder that has the licence `inherited`.
+/// Returns the licence of a file with this source, in a folder that has the licence `inherited`.
 pub fn license_of(source: &str, inherited: Option<&str>) -> Option<String> {
-    let lines = prose_of(&source[..source.floor_char_boundary(MAX_BYTES)]);
-    let tagged = lines.iter().filter(|line| line.contains(SPDX_TAG));
-    let mut tags: Vec<&str> = tagged.filter_map(|line| Some(line.split_once(SPDX_TAG)?.1.trim())).collect();
+    let lines = header_lines(&source[..source.floor_char_boundary(MAX_BYTES)]);
+
+    let mut tags: Vec<&str> =
+        lines.iter().filter_map(|line| line.split_once(SPDX_TAG)).map(|(_, tag)| tag.trim()).collect();
     tags.dedup();
     match tags[..] {
         [] => {}
         [tag] => return Claim::of_name(tag).exact().map(str::to_owned),
         _ => return None,
     }
+
     let Some(claim) = claim_in(&lines) else { return inherited.map(str::to_owned) };
     inherited.filter(|license| claim.fits(license)).or(claim.exact()).map(str::to_owned)
 }
 
-/// The lines of comments and docstrings before the first function or class, and one that sets `__license__`. The file
-/// has not been parsed yet, and need not be valid.
-fn prose_of(source: &str) -> Vec<&str> {
-    let (mut lines, mut is_in_text, mut is_docstring) = (Vec::new(), false, false);
+/// Returns the lines before the first function or class that are in a comment or a docstring, or that set `__license__`.
+/// The file has not been parsed yet, and need not be valid.
+fn header_lines(source: &str) -> Vec<&str> {
+    let mut lines = Vec::new();
+    let mut is_in_long_string = false;
+    let mut is_in_docstring = false;
+
     for line in source.split(['\n', '\r']).filter(|line| !line.is_empty()) {
-        if !is_in_text {
-            if ["def ", "class ", "async def "].iter().any(|start| line.starts_with(start)) {
+        if !is_in_long_string {
+            if begins_definition(line) {
                 break;
             }
-            is_docstring = line.trim_start_matches(['r', 'u']).starts_with(['"', '\'']) || line.starts_with("__licen");
+            is_in_docstring =
+                line.trim_start_matches(['r', 'u']).starts_with(['"', '\'']) || line.starts_with("__licen");
         }
-        let is_comment = !is_in_text && line.trim_start().starts_with('#');
-        if is_docstring || is_comment {
+
+        let is_comment = !is_in_long_string && line.trim_start().starts_with('#');
+        if is_in_docstring || is_comment {
             lines.push(line.trim_matches(['#', '"', '\'', '*', ' ', '\t']));
         }
-        let quotes = line.as_bytes().windows(3).filter(|three| matches!(*three, b"\"\"\"" | b"'''")).count();
-        is_in_text ^= !is_comment && quotes % 2 == 1;
+
+        let triple_quotes = line.as_bytes().windows(3).filter(|bytes| matches!(*bytes, b"\"\"\"" | b"'''")).count();
+        if !is_comment && triple_quotes % 2 == 1 {
+            is_in_long_string = !is_in_long_string;
+        }
     }
     lines
 }
 
+/// Returns `None` if the lines say nothing about a licence.
 fn claim_in(lines: &[&str]) -> Option<Claim> {
     let text = lines.join(" ").to_ascii_lowercase();
-    let opening = OPENINGS.iter().filter(|phrase| text.contains(**phrase)).filter_map(|phrase| text.find(phrase)).min();
-    if opening.is_none() && !SIGNS.iter().any(|word| text.contains(word)) {
+    let terms_start =
+        OPENINGS.iter().filter(|phrase| text.contains(**phrase)).filter_map(|phrase| text.find(phrase)).min();
+    if terms_start.is_none() && !SIGNS.iter().any(|sign| text.contains(sign)) {
         return None;
     }
-    if let Some((before, rest)) = opening.map(|start| text.split_at(start)) {
-        // A description may follow the terms.
-        let end = ENDINGS.iter().filter_map(|words| Some(rest.rfind(words)? + words.len())).max();
-        let (terms, after) = rest.split_at(end.unwrap_or(rest.len()));
-        if let Some(id) = recognise(terms) {
-            let is_alone = of_prose(&format!("{before} {after}")).fits(id);
-            return Some(if is_alone { Claim::Exact(id.to_owned()) } else { Claim::Unclear });
-        }
+
+    if let Some(claim) = terms_start.and_then(|start| claim_of_known_terms(&text, start)) {
+        return Some(claim);
     }
-    let prose = of_prose(&text);
-    let named = lines.iter().find_map(|line| {
-        let line = line.to_ascii_lowercase().replace("licence", "license");
-        let (_, name) = LEADS.iter().find_map(|lead| line.split_once(lead))?;
-        Claim::of_name(name.trim_matches([' ', '.', '"', '\''])).exact().map(str::to_owned)
-    });
+
+    let prose_claim = claim_of_prose(&text);
+    if let Some(license) = lines.iter().find_map(|line| license_named_in(line)) {
+        return Some(if prose_claim.fits(&license) { Claim::Exact(license) } else { prose_claim });
+    }
+
     let points_to_file = lines.iter().any(|line| line.contains("LICENSE") || line.contains("COPYING"));
-    Some(match named {
-        Some(license) if prose.fits(&license) => Claim::Exact(license),
-        // These are terms of no known family.
-        None if opening.is_some() && prose == Claim::Vague([].into()) && !points_to_file => Claim::Unclear,
-        _ => prose,
-    })
+    let has_terms_of_unknown_family = terms_start.is_some() && prose_claim == Claim::ANY && !points_to_file;
+    Some(if has_terms_of_unknown_family { Claim::Unclear } else { prose_claim })
 }
 
-fn of_prose(text: &str) -> Claim {
-    let (families, words) = families_in(text);
-    if is_restricted(&words) { Claim::Unclear } else { Claim::Vague(families) }
+/// Returns `None` unless the terms that begin at `start` are those of a known licence.
+fn claim_of_known_terms(text: &str, start: usize) -> Option<Claim> {
+    let (before, rest) = text.split_at(start);
+
+    // A description of the code may follow the terms.
+    let end = ENDINGS.iter().filter_map(|ending| Some(rest.rfind(ending)? + ending.len())).max();
+    let (terms, after) = rest.split_at(end.unwrap_or(rest.len()));
+
+    let id = recognise(terms)?;
+    let surroundings_agree = claim_of_prose(&format!("{before} {after}")).fits(id);
+    Some(if surroundings_agree { Claim::Exact(id.to_owned()) } else { Claim::Unclear })
+}
+
+/// Reads a line such as `License: MIT`.
+fn license_named_in(line: &str) -> Option<String> {
+    let line = line.to_ascii_lowercase().replace("licence", "license");
+    let (_, name) = LEADS.iter().find_map(|lead| line.split_once(lead))?;
+
+    Claim::of_name(name.trim_matches([' ', '.', '"', '\''])).exact().map(str::to_owned)
+}
+
+fn claim_of_prose(text: &str) -> Claim {
+    let named = families_in(text);
+    if named.is_restricted() { Claim::Unclear } else { Claim::Vague(named.families) }
 }

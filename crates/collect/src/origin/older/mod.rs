@@ -1,4 +1,5 @@
-//! How 0.7.0 reads licences. They decide which items a run has, so a run that it began goes on with these rules.
+//! How release 0.7.0 reads licences. Licences decide which items a run has, so a run that 0.7.0 has begun goes on with
+//! these rules.
 
 mod header;
 mod texts;
@@ -7,9 +8,10 @@ pub use self::header::license_of;
 use self::texts::recognise;
 use super::names::Claim;
 
-/// A longer text is no mere name of a licence.
+/// A text up to this length is read as the name of a licence.
 const MAX_NAME_BYTES: usize = 150;
 
+/// Judges the text of a licence file, or a field of metadata.
 pub(super) fn of_text(text: &str) -> Claim {
     if text.len() <= MAX_NAME_BYTES {
         return Claim::of_name(text);

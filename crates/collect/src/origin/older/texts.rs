@@ -1,4 +1,5 @@
-//! Recognises the text of a licence. `spdx` finds the most similar one, which counts only if no terms were added to it.
+//! Recognises the text of a licence by the rules of release 0.7.0. The library `spdx` finds the most similar known text,
+//! which is called a reference. The reference counts only if no terms were added to it.
 
 use std::sync::{LazyLock, OnceLock};
 
@@ -8,13 +9,13 @@ use spdx::detection::TextData;
 
 use crate::origin::names::without_later_versions;
 
-/// These are compared first, because preparing the hundreds of other texts takes long.
+/// These licences are compared first, because preparing the hundreds of other texts takes long.
 #[rustfmt::skip]
 const COMMON: [&str; 15] = [
     "MIT", "MIT-0", "Apache-2.0", "GPL-2.0", "GPL-3.0", "LGPL-2.0", "LGPL-2.1", "LGPL-3.0", "AGPL-3.0", "BSD-2-Clause",
     "BSD-3-Clause", "ISC", "0BSD", "MPL-2.0", "Unlicense",
 ];
-/// The words at which the notices begin and end that licences recommend for the top of a file.
+/// The first and the last words of the notices that licences recommend for the top of a file.
 const NOTICES: [(&str, &str); 4] = [
     ("Licensed under the Apache License", "limitations under the License."),
     ("This program is free software", "Also add information"),
@@ -22,113 +23,186 @@ const NOTICES: [(&str, &str); 4] = [
     ("This Source Code Form is subject", "If it is not possible"),
 ];
 const MIN_SCORE: f32 = 0.8;
-/// A text may have so many words of its own, such as a title and names, and one more in each hundred.
-const OWN_WORDS: usize = 14;
-/// Among its own words, these may change the terms.
+/// A text may add this many words to its reference, such as a title and names, and one more for each hundred words.
+const MAX_ADDED_WORDS: usize = 14;
+/// If a text adds one of these words to its reference, it may change the terms.
 #[rustfmt::skip]
 const TERMS: [&str; 28] = [
     "academic", "additional", "affero", "cannot", "commercial", "commercially", "except", "excluding", "forbidden", "lesser",
     "may", "military", "must", "never", "no", "non", "noncommercial", "not", "only", "personal", "prohibited", "requires",
     "restricted", "sell", "shall", "train", "training", "unless",
 ];
-/// A text that lacks one of these words of its reference grants less.
+/// If a text lacks one of these words of its reference, it grants less.
 const RIGHTS: [&str; 3] = ["distribute", "modify", "sell"];
-/// A long licence has the first words of most bans, such as "you may not use this". So many may follow the "not".
+/// An added word counts as a ban if "not" is among this many words before it. The "not" itself may not seem to be added,
+/// because a long licence has the first words of most bans, such as "you may not use this".
 const BAN_WORDS: usize = 4;
-/// The results for so many texts are remembered.
+/// The end of the Latin letters in Unicode.
+const LAST_LATIN_LETTER: char = '\u{24f}';
+/// The results for at most this many texts are remembered.
 const MAX_REMEMBERED: usize = 100_000;
 
-struct Reference {
+struct OlderReference {
     id: &'static str,
     text: &'static str,
+    /// The text as `spdx` compares it. This is prepared when it is first needed.
     data: OnceLock<TextData>,
 }
 
-static REFERENCES: LazyLock<Vec<Reference>> = LazyLock::new(|| {
+static REFERENCES: LazyLock<Vec<OlderReference>> = LazyLock::new(|| {
     let mut references = Vec::new();
+
+    // Ids such as `GPL-2.0-only` and `GPL-2.0-or-later` would only repeat a text.
     for (id, text) in spdx::text::LICENSE_TEXTS.iter().copied().filter(|(id, _)| without_later_versions(id) == *id) {
-        let notice = |(first, last): &(&str, &str)| text[text.rfind(first)?..].split_inclusive(last).next();
-        let part = match id {
-            // The list of SPDX appends the GPL to it.
-            "LGPL-3.0" => text.split("GNU GENERAL PUBLIC LICENSE").next(),
-            _ if COMMON.contains(&id) => NOTICES.iter().find_map(notice),
-            _ => None,
-        };
-        references.extend([text].into_iter().chain(part).map(|text| Reference { id, text, data: OnceLock::new() }));
+        references.push(OlderReference { id, text, data: OnceLock::new() });
+        if let Some(excerpt) = usual_excerpt(id, text) {
+            references.push(OlderReference { id, text: excerpt, data: OnceLock::new() });
+        }
     }
     references
 });
 
-/// The SPDX id of the licence that is this text, or whose usual notice it is.
+/// Returns the part of a licence's text that projects use on its own, such as its notice.
+fn usual_excerpt(id: &str, text: &'static str) -> Option<&'static str> {
+    // The list of SPDX appends the whole GPL to this licence.
+    if id == "LGPL-3.0" {
+        return text.split("GNU GENERAL PUBLIC LICENSE").next();
+    }
+    if !COMMON.contains(&id) {
+        return None;
+    }
+
+    NOTICES.iter().find_map(|(first_words, last_words)| {
+        let start = text.rfind(first_words)?;
+        text[start..].split_inclusive(last_words).next()
+    })
+}
+
+/// Returns the SPDX id of the licence that is this text, or whose usual notice is this text.
 pub(super) fn recognise(text: &str) -> Option<&'static str> {
-    static REMEMBERED: LazyLock<Mutex<HashMap<blake3::Hash, Option<&str>>>> = LazyLock::new(Mutex::default);
-    let remembered = || REMEMBERED.lock();
-    let words = words_of(&Vec::from_iter(text.lines().filter(|line| !is_copyright(line))).join("\n"));
+    static CACHE: LazyLock<Mutex<HashMap<blake3::Hash, Option<&str>>>> = LazyLock::new(Mutex::default);
+
+    let lines: Vec<&str> = text.lines().filter(|line| !is_copyright(line)).collect();
+    let words = words_of(&lines.join("\n"));
     let key = blake3::hash(words.as_bytes());
-    if let Some(id) = remembered().get(&key) {
+    if let Some(id) = CACHE.lock().get(&key) {
         return *id;
     }
-    let data = data_of(&words);
-    let among = |are_common: bool| {
-        let has_like_length =
-            |reference: &&Reference| (words.len() * 4 / 5..words.len() * 3 / 2).contains(&reference.text.len());
-        let references =
-            REFERENCES.iter().filter(has_like_length).filter(|reference| COMMON.contains(&reference.id) == are_common);
-        let score = |reference: &Reference| {
-            reference.data.get_or_init(|| data_of(&words_of(reference.text))).match_score(&data)
-        };
-        references.map(|reference| (score(reference), reference)).max_by(|one, other| one.0.total_cmp(&other.0))
-    };
-    let fits = |(score, reference): &(f32, &Reference)| {
-        *score >= MIN_SCORE && !has_own_terms(&words, &words_of(reference.text))
-    };
-    let common = among(true);
-    let rare = || among(false).filter(|rare| common.is_none_or(|common| common.0 < rare.0));
-    let id = common.filter(fits).or_else(|| rare().filter(fits)).map(|(_, reference)| reference.id);
-    if remembered().len() < MAX_REMEMBERED {
-        remembered().insert(key, id);
+
+    let id = recognise_words(&words);
+    if CACHE.lock().len() < MAX_REMEMBERED {
+        CACHE.lock().insert(key, id);
     }
     id
 }
 
-/// `spdx` drops a first line that has the word "copyright", so the words get a line before them.
+fn recognise_words(words: &str) -> Option<&'static str> {
+    let data = data_of(words);
+
+    let common = most_similar(words, &data, |id| COMMON.contains(&id));
+    if let Some(common) = &common
+        && common.is_good_for(words)
+    {
+        return Some(common.reference.id);
+    }
+
+    let rare = most_similar(words, &data, |id| !COMMON.contains(&id))?;
+    let is_more_similar = common.is_none_or(|common| common.score < rare.score);
+    (is_more_similar && rare.is_good_for(words)).then_some(rare.reference.id)
+}
+
+struct ScoredReference {
+    reference: &'static OlderReference,
+    /// The similarity to the text, from 0 to 1.
+    score: f32,
+}
+
+impl ScoredReference {
+    fn is_good_for(&self, words: &str) -> bool {
+        self.score >= MIN_SCORE && !changes_terms(words, &words_of(self.reference.text))
+    }
+}
+
+/// Compares a text with the references that have a wanted id and about the same length.
+fn most_similar(words: &str, data: &TextData, is_wanted: impl Fn(&str) -> bool) -> Option<ScoredReference> {
+    let possible_lengths = words.len() * 4 / 5..words.len() * 3 / 2;
+
+    REFERENCES
+        .iter()
+        .filter(|reference| possible_lengths.contains(&reference.text.len()) && is_wanted(reference.id))
+        .map(|reference| {
+            let reference_data = reference.data.get_or_init(|| data_of(&words_of(reference.text)));
+            ScoredReference { reference, score: reference_data.match_score(data) }
+        })
+        .max_by(|left, right| left.score.total_cmp(&right.score))
+}
+
+/// Prepares words for `spdx`. It drops a first line that has the word "copyright", so the words get a line before them.
 fn data_of(words: &str) -> TextData {
     TextData::new(&format!("text\nof {words}")).without_text()
 }
 
-/// The words in lower case, with one space between them, and without addresses.
+/// Returns the words in lower case, with one space between them, and without addresses.
 fn words_of(text: &str) -> String {
-    let parts = text.split_whitespace().filter(|part| !part.contains("://") && !part.contains('@'));
-    let words = parts.flat_map(|part| part.split(|letter: char| !letter.is_alphanumeric()));
-    Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ").to_lowercase()
+    let words: Vec<&str> = text
+        .split_whitespace()
+        .filter(|piece| !piece.contains("://") && !piece.contains('@'))
+        .flat_map(|piece| piece.split(|letter: char| !letter.is_alphanumeric()))
+        .filter(|word| !word.is_empty())
+        .collect();
+
+    words.join(" ").to_lowercase()
 }
 
 /// Whether the line only says whose the code is.
 fn is_copyright(line: &str) -> bool {
     let line = line.trim_start_matches(|letter: char| !letter.is_alphabetic() && letter != '©').to_lowercase();
-    let has_mark = || line.contains("(c)") || line.contains(|letter: char| letter == '©' || letter.is_numeric());
-    let is_notice =
-        line.starts_with('©') || line.starts_with("all rights reserved") || line.starts_with("copyright") && has_mark();
-    is_notice && line.len() < 200 && !words_of(&line).split(' ').any(|word| TERMS.contains(&word))
+    let has_mark_or_year =
+        || line.contains("(c)") || line.contains(|letter: char| letter == '©' || letter.is_numeric());
+
+    let begins_like_one = line.starts_with('©')
+        || line.starts_with("all rights reserved")
+        || (line.starts_with("copyright") && has_mark_or_year());
+    begins_like_one && line.len() < 200 && !words_of(&line).split(' ').any(|word| TERMS.contains(&word))
 }
 
-/// A word is the text's own unless the reference has it with two of its neighbours.
-fn has_own_terms(words: &str, reference: &str) -> bool {
-    let [words, reference] = [words, reference].map(|text| Vec::from_iter(text.split(' ')));
-    let known: HashSet<&[&str]> = reference.windows(3).collect();
-    let mut is_own = vec![true; words.len()];
-    for (at, _) in words.windows(3).enumerate().filter(|(_, three)| known.contains(three)) {
-        is_own[at..at + 3].fill(false);
-    }
-    let own: Vec<usize> = (0..words.len()).filter(|at| is_own[*at]).collect();
-    let is_term = |at: &usize| {
-        let is_other_version = words[..*at].last() == Some(&"version") && !reference.contains(&words[*at]);
-        let before = &words[at.saturating_sub(BAN_WORDS + 1)..*at];
-        let is_banned = before.windows(2).any(|pair| pair[0] != "if" && pair[1] == "not");
-        // Terms in another script cannot be judged.
-        let is_foreign = words[*at].chars().any(|letter| letter > '\u{24f}');
-        is_other_version || is_banned || is_foreign || TERMS.contains(&words[*at])
-    };
+/// Whether a text may have other terms than its reference. Both are results of [`words_of`].
+fn changes_terms(words: &str, reference: &str) -> bool {
+    let words: Vec<&str> = words.split(' ').collect();
+    let reference: Vec<&str> = reference.split(' ').collect();
+
     let lacks_right = RIGHTS.iter().any(|right| reference.contains(right) && !words.contains(right));
-    lacks_right || own.len() > OWN_WORDS + words.len() / 100 || own.iter().any(is_term)
+    let added = added_positions(&words, &reference);
+    let adds_too_much = added.len() > MAX_ADDED_WORDS + words.len() / 100;
+
+    lacks_right || adds_too_much || added.iter().any(|at| may_add_term(&words, *at, &reference))
+}
+
+/// Returns the positions of the added words. A word is added unless it is among three words in a row that the reference
+/// has too.
+fn added_positions(words: &[&str], reference: &[&str]) -> Vec<usize> {
+    let reference_triples: HashSet<&[&str]> = reference.windows(3).collect();
+
+    let mut is_added = vec![true; words.len()];
+    for (start, triple) in words.windows(3).enumerate() {
+        if reference_triples.contains(triple) {
+            is_added[start..start + 3].fill(false);
+        }
+    }
+
+    (0..words.len()).filter(|at| is_added[*at]).collect()
+}
+
+/// Judges the added word at a position.
+fn may_add_term(words: &[&str], at: usize, reference: &[&str]) -> bool {
+    let word = words[at];
+    let words_before = &words[at.saturating_sub(BAN_WORDS + 1)..at];
+
+    let is_other_version = words_before.last() == Some(&"version") && !reference.contains(&word);
+    // The words "if not" ban nothing.
+    let is_banned = words_before.windows(2).any(|pair| pair[0] != "if" && pair[1] == "not");
+    // Terms in another script cannot be judged.
+    let is_foreign = word.chars().any(|letter| letter > LAST_LATIN_LETTER);
+
+    is_other_version || is_banned || is_foreign || TERMS.contains(&word)
 }
