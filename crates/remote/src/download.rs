@@ -1,4 +1,10 @@
-//! Keeps copies of inputs that are read several times, such as test sets and samples.
+//! Keeps local copies of remote inputs that are read several times, such as test sets and samples.
+//!
+//! The user's cache folder for case2code has:
+//!
+//! - `HASH/NAME/`: a copy of some files. `HASH` stands for their URLs and versions, so changed files get a new copy.
+//! - `files/HASH`: a hard link to each downloaded file, through which the copies share their files.
+//! - `last-HASH`: a symbolic link to the last copy of a URL.
 
 use std::{
     fs, io,
@@ -7,9 +13,11 @@ use std::{
 
 use runtime::{
     error::Failure,
+    new_file::NewFile,
     output_folder::{PARTS, SampleFiles, shard_manifest},
     print_note,
 };
+use tempfile::NamedTempFile;
 
 use crate::{
     Found, Named, Object, find,
@@ -17,9 +25,10 @@ use crate::{
     is_url,
 };
 
-/// See [`Needed::ToLookAt`].
+/// With [`Needed::ToLookAt`], `rejected/` and `stages/` are each downloaded only up to this size.
 const MAX_UNASKED_BYTES: u64 = 1 << 30;
-/// A run that is still going may replace a file between the listing and the download.
+/// The files of a run are listed up to this many times. If the run is still going, it may replace a file between the
+/// listing and the download.
 const MAX_LISTINGS: usize = 4;
 
 /// Which files of an output folder a command reads.
@@ -27,133 +36,196 @@ const MAX_LISTINGS: usize = 4;
 pub enum Needed {
     /// The tables of samples and answers.
     Samples,
-    /// Everything but the complete records.
+    /// Everything but the complete records in `stages/outcomes/`.
     Tables,
     /// Everything, but `rejected/` and `stages/` only if they are small.
     ToLookAt,
-    /// Also rejections, complete records and the report.
+    /// Everything, including the rejections, the complete records and the report.
     All,
 }
 
-/// A path is returned as it is. The files of a URL are downloaded to the user's cache, unless they are there already.
-/// If the Hub is off limits or out of reach, the last copy of that URL is used.
+/// Returns a path on this machine for an argument. A path is returned as it is. The files of a URL are downloaded to the
+/// user's cache, unless they are there already. If the Hub must not be asked or does not answer, the last copy of the URL
+/// is used.
 ///
 /// # Errors
 /// As for [`find`], or the cache cannot be written.
 pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     let Some(url) = argument.to_str().filter(|text| is_url(text)) else { return Ok(argument.to_owned()) };
-    let cache = std::env::var_os("XDG_CACHE_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
-    let cache = cache.or_else(|| Some(std::env::home_dir()?.join(".cache"))).unwrap_or_default().join("case2code");
-    let link =
-        |needed| cache.join(format!("last-{}", &blake3::hash(format!("{needed:?} {url}").as_bytes()).to_hex()[..16]));
-    let mut found = match find_file_or_folder(url) {
+    let cache = cache_folder();
+
+    let found = match find_file_or_folder(url) {
+        Ok(found) => found,
         Err(failure) if hub::is_url(url) && hub::is_out_of_reach() => {
-            let last = [needed, Needed::All, Needed::ToLookAt].into_iter().find_map(|it| link(it).canonicalize().ok());
-            last.iter().for_each(|_| tracing::warn!("the Hub cannot be asked, so the last copy of {url} is used"));
-            return last.ok_or(failure);
+            let Some(path) = last_copy(url, needed, &cache) else { return Err(failure) };
+            tracing::warn!("the Hub cannot be asked, so the last copy of {url} is used");
+            return Ok(path);
         }
-        found => found?,
+        Err(failure) => return Err(failure),
     };
-    let left_out = left_out(url, &found, needed);
-    let mut listings = 1;
-    let path = loop {
-        match download_all(url, &found, needed, &left_out, &cache) {
-            Err(_) if listings < MAX_LISTINGS && found.objects.iter().any(|it| is_of_parts(name_in(&found, it))) => {
-                found = find_file_or_folder(url)?;
-                listings += 1;
-            }
-            result => break result?,
-        }
-    };
-    _ = fs::remove_file(link(needed));
-    _ = std::os::unix::fs::symlink(std::path::absolute(&path)?, link(needed));
+    let path = download_with_new_listings(url, found, needed, &cache)?;
+
+    // The link matters only while the Hub is out of reach, so the command goes on without it.
+    let link = link_to_last_copy(url, needed, &cache);
+    _ = fs::remove_file(&link);
+    _ = std::os::unix::fs::symlink(std::path::absolute(&path)?, link);
     Ok(path)
 }
 
-/// `run --out` takes a folder without a `/` at its end, so its readers do too.
-fn find_file_or_folder(url: &str) -> Result<Found, Failure> {
-    find(url, &Commits::new()).or_else(|failure| {
-        if hub::is_url(url) || url.ends_with('/') {
-            return Err(failure);
-        }
-        find(&format!("{url}/"), &Commits::new()).ok().filter(|found| !found.objects.is_empty()).ok_or(failure)
-    })
+fn cache_folder() -> PathBuf {
+    let user_cache = match std::env::var_os("XDG_CACHE_HOME") {
+        Some(folder) if !folder.is_empty() => PathBuf::from(folder),
+        _ => std::env::home_dir().map(|home| home.join(".cache")).unwrap_or_default(),
+    };
+    user_cache.join("case2code")
 }
 
-/// The folders that are not downloaded.
-fn left_out(url: &str, found: &Found, needed: Needed) -> Vec<&'static str> {
-    let is_large = |folder: &&str| {
-        let start = format!("{}{folder}", found.folder);
-        let bytes: u64 = found.objects.iter().filter(|it| it.key.starts_with(&start)).map(|it| it.size).sum();
-        if bytes > MAX_UNASKED_BYTES {
-            let gigabytes = bytes as f64 / 1e9;
-            print_note!("leaving out {folder} with its {gigabytes:.1} GB; to read that too, copy {url} to a folder");
-        }
-        bytes > MAX_UNASKED_BYTES
+fn link_to_last_copy(url: &str, needed: Needed, cache: &Path) -> PathBuf {
+    let hash = blake3::hash(format!("{needed:?} {url}").as_bytes());
+    cache.join(format!("last-{}", &hash.to_hex()[..16]))
+}
+
+/// Finds the last copy of a URL. A copy that was made for a command that needs all or nearly all files will do too.
+fn last_copy(url: &str, needed: Needed, cache: &Path) -> Option<PathBuf> {
+    let usable = [needed, Needed::All, Needed::ToLookAt];
+    usable.into_iter().find_map(|needed| link_to_last_copy(url, needed, cache).canonicalize().ok())
+}
+
+/// Like [`find`], but the URL of a folder may lack the `/` at its end, as it may for `run --out`.
+fn find_file_or_folder(url: &str) -> Result<Found, Failure> {
+    let failure = match find(url, &Commits::new()) {
+        Ok(found) => return Ok(found),
+        Err(failure) => failure,
     };
+    if hub::is_url(url) || url.ends_with('/') {
+        return Err(failure);
+    }
+
+    match find(&format!("{url}/"), &Commits::new()) {
+        Ok(found) if !found.objects.is_empty() => Ok(found),
+        _ => Err(failure),
+    }
+}
+
+/// Downloads the files. If that fails, and a run may have changed them, this lists them again and repeats the download.
+fn download_with_new_listings(url: &str, mut found: Found, needed: Needed, cache: &Path) -> Result<PathBuf, Failure> {
+    let left_out = folders_to_leave_out(url, &found, needed);
+
+    for _ in 1..MAX_LISTINGS {
+        let result = download_all(url, &found, needed, &left_out, cache);
+        if result.is_ok() || !has_files_of_parts(&found) {
+            return result;
+        }
+        found = find_file_or_folder(url)?;
+    }
+    download_all(url, &found, needed, &left_out, cache)
+}
+
+fn folders_to_leave_out(url: &str, found: &Found, needed: Needed) -> Vec<&'static str> {
     match needed {
         Needed::Samples => vec!["stages/", "rejected/"],
         Needed::Tables => vec!["stages/outcomes/"],
-        Needed::ToLookAt => ["stages/", "rejected/"].into_iter().filter(is_large).collect(),
+        Needed::ToLookAt => leave_out_large_folders(url, found),
         Needed::All => Vec::new(),
     }
 }
 
+/// Returns the folders that are too large to download unasked, and tells the user about each.
+fn leave_out_large_folders(url: &str, found: &Found) -> Vec<&'static str> {
+    let mut large_folders = Vec::new();
+
+    for folder in ["stages/", "rejected/"] {
+        let objects = found.objects.iter().filter(|object| name_in(found, object).starts_with(folder));
+        let bytes: u64 = objects.map(|object| object.size).sum();
+
+        if bytes > MAX_UNASKED_BYTES {
+            let gigabytes = bytes as f64 / 1e9;
+            print_note!("leaving out {folder} with its {gigabytes:.1} GB; to read that too, copy {url} to a folder");
+            large_folders.push(folder);
+        }
+    }
+    large_folders
+}
+
+/// Downloads the needed files into one folder of the cache. Returns that folder, or the file if the URL names a single one.
+fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cache: &Path) -> Result<PathBuf, Failure> {
+    let mut objects: Vec<&Object> =
+        found.objects.iter().filter(|object| !is_volatile(name_in(found, object))).collect();
+
+    // The copy keeps the name of the remote folder, because that name may say which split the folder holds.
+    let folder_name = Path::new(&found.folder).file_name().unwrap_or("files".as_ref());
+    let folder = cache.join(format!("{:.16}", hash_of(&objects))).join(folder_name);
+
+    if found.named == Named::Folder {
+        keep_needed(&mut objects, found, needed, left_out);
+    }
+    // The files in `parts/` come first. A run soon deletes the pieces of its backup there, while the files of shards stay.
+    objects.sort_by_key(|object| !is_in_parts(name_in(found, object)));
+
+    let mut last_file = None;
+    for object in objects {
+        let name = Path::new(name_in(found, object));
+        // A name with `..` could lead out of the cache.
+        if !name.components().all(|component| matches!(component, Component::Normal(_))) {
+            return Err(Failure::Usage(format!("input {}: a file cannot have this name", object.url)));
+        }
+
+        let file = folder.join(name);
+        download(object, &file, cache).map_err(|error| {
+            Failure::Unavailable(format!("downloading {} to {}: {error}", object.url, folder.display()))
+        })?;
+        last_file = Some(file);
+    }
+
+    let last_file = last_file.ok_or_else(|| Failure::Unavailable(format!("input {url}: it has no files")))?;
+    Ok(if found.named == Named::File { last_file } else { folder })
+}
+
+/// Removes the objects of an output folder that the command does not read.
+fn keep_needed(objects: &mut Vec<&Object>, found: &Found, needed: Needed, left_out: &[&str]) {
+    let is_run_unfinished =
+        has_files_of_parts(found) && !found.objects.iter().any(|object| name_in(found, object) == "run.json");
+
+    objects.retain(|object| {
+        let name = name_in(found, object);
+        // The samples of shards that are not written yet are made from these files.
+        if is_run_unfinished && (is_in_parts(name) || name.starts_with(shard_manifest::FOLDER)) {
+            return true;
+        }
+
+        let is_read = needed != Needed::Samples || SampleFiles::is_table(name) || name.ends_with("README.md");
+        is_read && !left_out.iter().any(|folder| name.starts_with(folder))
+    });
+}
+
+/// The path of an object below the folder that was listed.
 fn name_in<'a>(found: &Found, object: &'a Object) -> &'a str {
     &object.key[found.folder.len()..]
 }
 
-fn is_of_parts(name: &str) -> bool {
+/// Whether a file is in `parts/`, where the parts of a run keep their status and their backups.
+fn is_in_parts(name: &str) -> bool {
     name.split_once('/').is_some_and(|(folder, _)| folder == PARTS)
 }
 
-/// Whether a run may rewrite a file every few seconds. Of its backup, readers need only the journals and the wording.
+fn has_files_of_parts(found: &Found) -> bool {
+    found.objects.iter().any(|object| is_in_parts(name_in(found, object)))
+}
+
+/// Whether a run may rewrite a file every few seconds. Such a file is never downloaded.
 fn is_volatile(name: &str) -> bool {
-    let is_rewritten = match name.split_once(".backup/") {
-        Some((_, copy)) => !copy.starts_with("journal-") && !copy.ends_with(".toml"),
-        None => name.ends_with(".status.json") || name.ends_with(".usage.json"),
-    };
-    is_of_parts(name) && is_rewritten
-}
-
-/// Whether the files are those of a run that has not ended.
-fn is_unfinished(found: &Found) -> bool {
-    let names = || found.objects.iter().map(|object| name_in(found, object));
-    names().any(is_of_parts) && !names().any(|name| name == "run.json")
-}
-
-fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cache: &Path) -> Result<PathBuf, Failure> {
-    let mut objects: Vec<&Object> = found.objects.iter().filter(|it| !is_volatile(name_in(found, it))).collect();
-    // The name of a folder may say which split it holds.
-    let name = Path::new(&found.folder).file_name().unwrap_or("files".as_ref());
-    let folder = cache.join(format!("{:.16}", hash_of(&objects))).join(name);
-    let has_open_shards = is_unfinished(found);
-    let is_needed = |path: &str| {
-        // The samples of open shards are made from these.
-        if has_open_shards && (is_of_parts(path) || path.starts_with(shard_manifest::FOLDER)) {
-            return true;
-        }
-        let is_read = needed != Needed::Samples || SampleFiles::is_table(path) || path.ends_with("README.md");
-        is_read && !left_out.iter().any(|folder| path.starts_with(folder))
-    };
-    objects.retain(|it| found.named != Named::Folder || is_needed(name_in(found, it)));
-    // The pieces of a backup are soon deleted, while the files of shards stay.
-    objects.sort_by_key(|it| !is_of_parts(name_in(found, it)));
-    let mut last = None;
-    for object in objects {
-        let below = Path::new(name_in(found, object));
-        if !below.components().all(|part| matches!(part, Component::Normal(_))) {
-            return Err(Failure::Usage(format!("input {}: a file cannot have this name", object.url)));
-        }
-        let file = last.insert(folder.join(below));
-        download(object, file, cache).map_err(|error| {
-            Failure::Unavailable(format!("downloading {} to {}: {error}", object.url, folder.display()))
-        })?;
+    if !is_in_parts(name) {
+        return false;
     }
-    let last = last.ok_or_else(|| Failure::Unavailable(format!("input {url}: it has no files")))?;
-    Ok(if found.named == Named::File { last } else { folder })
+
+    match name.split_once(".backup/") {
+        // Of a backup, readers need only the journals and the wording, which is TOML.
+        Some((_, name_in_backup)) => !name_in_backup.starts_with("journal-") && !name_in_backup.ends_with(".toml"),
+        None => name.ends_with(".status.json") || name.ends_with(".usage.json"),
+    }
 }
 
+/// Hashes the URLs and versions of some objects.
 fn hash_of(objects: &[&Object]) -> String {
     let mut hasher = blake3::Hasher::new();
     for Object { url, version, .. } in objects {
@@ -162,21 +234,30 @@ fn hash_of(objects: &[&Object]) -> String {
     hasher.finalize().to_string()
 }
 
-/// Copies share their files, so a second look at a growing dataset downloads only what is new.
+/// Downloads an object to `path`, unless the cache has it already. Copies share their files through hard links. So a second
+/// look at a growing dataset downloads only what is new.
 fn download(object: &Object, path: &Path, cache: &Path) -> io::Result<()> {
-    let Some(folder) = path.parent().filter(|_| !path.exists()) else { return Ok(()) };
-    let shared = cache.join("files");
-    fs::create_dir_all(folder)?;
-    fs::create_dir_all(&shared)?;
-    let shared = shared.join(hash_of(&[object]));
-    if fs::hard_link(&shared, path).is_ok() {
+    if path.exists() {
         return Ok(());
     }
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    let Some(folder) = path.parent() else { return Ok(()) };
+
+    let shared_folder = cache.join("files");
+    fs::create_dir_all(folder)?;
+    fs::create_dir_all(&shared_folder)?;
+
+    let shared_file = shared_folder.join(hash_of(&[object]));
+    if fs::hard_link(&shared_file, path).is_ok() {
+        return Ok(());
+    }
+
+    // Only the user can read a `NamedTempFile`, and the downloaded file keeps these permissions.
+    let mut file = NewFile::from(NamedTempFile::new_in(folder)?);
     io::copy(&mut object.open(), &mut file)?;
-    file.as_file().sync_all()?;
-    file.persist(path)?;
-    _ = fs::hard_link(path, shared); // some file systems have no links
+    file.commit(path)?;
+
+    // This may fail, because some file systems have no hard links.
+    _ = fs::hard_link(path, shared_file);
     Ok(())
 }
 

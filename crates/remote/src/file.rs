@@ -1,4 +1,8 @@
-//! Reads objects like files.
+//! Reads a remote object like a file.
+//!
+//! The object is fetched in *blocks*. Each block is fetched completely, so that a slow reader keeps no connection open. A
+//! block that continues another one is twice as large. So a reader that stops early has fetched little, and a reader that
+//! goes on needs few requests.
 
 use std::{
     collections::VecDeque,
@@ -11,32 +15,47 @@ use tables::{Options, ReadPlan, Table};
 
 use crate::Object;
 
-/// A block is fetched completely, so that a slow reader keeps no connection open. One that continues another is twice as
-/// large. So a reader that stops early has fetched little, and one that goes on needs few requests.
 const MIN_BLOCK_BYTES: u64 = 64 << 10;
 const MAX_BLOCK_BYTES: u64 = 4 << 20;
 /// The columns of a Parquet file are read in turn, so several blocks are kept.
 const CACHED_BLOCKS: usize = 32;
 const CACHED_BYTES: usize = 32 << 20;
-/// Fetching so few unneeded bytes is quicker than another request.
+/// Fetching this many unneeded bytes is quicker than making another request.
 const MAX_GAP_BYTES: u64 = 8 << 10;
 
 /// An object that can be read from any position.
 pub struct ObjectFile {
     object: Object,
     position: u64,
+    /// The ranges that the Parquet reader will read. This stays unset for other formats, and while it reads the metadata.
     plan: ReadPlan,
-    /// Offset and content of the last blocks, the last used one first.
-    blocks: VecDeque<(u64, Bytes)>,
+    /// The cached blocks, beginning with the one that was used last.
+    blocks: VecDeque<CachedBlock>,
+}
+
+#[derive(Clone)]
+struct CachedBlock {
+    start: u64,
+    bytes: Bytes,
+}
+
+impl CachedBlock {
+    fn length(&self) -> u64 {
+        self.bytes.len() as u64
+    }
+
+    fn end(&self) -> u64 {
+        self.start + self.length()
+    }
 }
 
 impl Object {
-    /// Fetches nothing yet.
+    /// Opens the object as a file. Nothing is fetched yet.
     pub fn open(&self) -> ObjectFile {
         ObjectFile { object: self.clone(), position: 0, plan: ReadPlan::default(), blocks: VecDeque::new() }
     }
 
-    /// Opens it as a table. Of a Parquet file, only the needed columns are fetched.
+    /// Opens the object as a table. Of a Parquet file, only the needed columns are fetched.
     ///
     /// # Errors
     /// As for [`tables::open`].
@@ -48,49 +67,86 @@ impl Object {
 }
 
 impl ObjectFile {
-    /// The bytes from the position to the end of its block. Empty at the end of the object.
+    /// Returns the bytes from the position to the end of its block. They are empty at the end of the object.
     fn rest_of_block(&mut self) -> io::Result<Bytes> {
-        let position = self.position;
-        if position >= self.object.size {
+        if self.position >= self.object.size {
             return Ok(Bytes::new());
         }
-        let cached =
-            self.blocks.iter().position(|(start, block)| (*start..start + block.len() as u64).contains(&position));
-        let (start, block) = match cached.and_then(|index| self.blocks.remove(index)) {
-            Some(cached) => cached,
+
+        let block = match self.take_cached_block() {
+            Some(block) => block,
             None => {
-                let range = self.next_block();
-                (range.start, self.object.fetch(range)?)
+                let range = self.range_to_fetch();
+                CachedBlock { start: range.start, bytes: self.object.fetch(range)? }
             }
         };
-        self.blocks.push_front((start, block.clone()));
-        while self.blocks.len() > CACHED_BLOCKS
-            || self.blocks.iter().map(|(_, it)| it.len()).sum::<usize>() > CACHED_BYTES
-        {
-            self.blocks.pop_back();
-        }
-        Ok(block.slice(usize::try_from(position - start).map_err(io::Error::other)?..))
+        self.cache(block.clone());
+
+        let offset = usize::try_from(self.position - block.start).map_err(io::Error::other)?;
+        Ok(block.bytes.slice(offset..))
     }
 
-    fn next_block(&self) -> Range<u64> {
-        let (position, size) = (self.position, self.object.size);
-        let ends = || self.blocks.iter().map(|(start, block)| (start + block.len() as u64, block.len() as u64));
-        let before = ends().find(|(end, _)| *end == position).map_or(0, |(_, length)| length);
-        let cached_after = self.blocks.iter().map(|(start, _)| *start).filter(|start| *start > position).min();
-        let limit = (position + (2 * before).clamp(MIN_BLOCK_BYTES, MAX_BLOCK_BYTES)).min(cached_after.unwrap_or(size));
-        let Some(plan) = self.plan.get() else {
-            // Parquet's metadata is at the end, and is read backwards.
-            let cached_before = ends().map(|(end, _)| end).filter(|end| *end <= position).max().unwrap_or(0);
-            return position.min(size.saturating_sub(MIN_BLOCK_BYTES).max(cached_before))..limit;
-        };
-        let mut end = position;
-        for range in &plan[plan.partition_point(|range| range.end <= position)..] {
-            if range.start > end + MAX_GAP_BYTES || end >= limit {
+    /// Removes the block that has the position from the cache.
+    fn take_cached_block(&mut self) -> Option<CachedBlock> {
+        let index = self.blocks.iter().position(|block| (block.start..block.end()).contains(&self.position))?;
+        self.blocks.remove(index)
+    }
+
+    /// Puts a block first in the cache, and drops the oldest blocks if the cache is too large.
+    fn cache(&mut self, block: CachedBlock) {
+        self.blocks.push_front(block);
+
+        while self.blocks.len() > CACHED_BLOCKS || self.cached_bytes() > CACHED_BYTES {
+            self.blocks.pop_back();
+        }
+    }
+
+    fn cached_bytes(&self) -> usize {
+        self.blocks.iter().map(|block| block.bytes.len()).sum()
+    }
+
+    /// Chooses the next block, which must contain the position.
+    fn range_to_fetch(&self) -> Range<u64> {
+        let latest_end = self.latest_end();
+
+        match self.plan.get() {
+            Some(plan) => self.position..self.planned_end(plan, latest_end),
+            None => self.unplanned_start()..latest_end,
+        }
+    }
+
+    /// The next block ends at its full size at the latest, or where a cached block or the object's end is reached.
+    fn latest_end(&self) -> u64 {
+        let continued = self.blocks.iter().find(|block| block.end() == self.position);
+        let full_size = (2 * continued.map_or(0, CachedBlock::length)).clamp(MIN_BLOCK_BYTES, MAX_BLOCK_BYTES);
+
+        let next_cached = self.blocks.iter().map(|block| block.start).filter(|start| *start > self.position).min();
+        (self.position + full_size).min(next_cached.unwrap_or(self.object.size))
+    }
+
+    /// A block starts at the position, unless that is near the end of the object. The metadata of Parquet is there, and
+    /// is read backwards. So the block then has the whole last [`MIN_BLOCK_BYTES`], apart from what is cached.
+    fn unplanned_start(&self) -> u64 {
+        let tail_start = self.object.size.saturating_sub(MIN_BLOCK_BYTES);
+        let previous_cached_end = self.blocks.iter().map(CachedBlock::end).filter(|end| *end <= self.position).max();
+
+        self.position.min(tail_start.max(previous_cached_end.unwrap_or(0)))
+    }
+
+    /// Follows the planned ranges from the position on, as long as the gaps between them are small.
+    fn planned_end(&self, plan: &[Range<u64>], latest_end: u64) -> u64 {
+        let first_unread = plan.partition_point(|range| range.end <= self.position);
+
+        let mut end = self.position;
+        for range in &plan[first_unread..] {
+            if range.start > end + MAX_GAP_BYTES || end >= latest_end {
                 break;
             }
             end = range.end;
         }
-        position..if end > position { end.min(limit) } else { limit }
+
+        let is_in_plan = end > self.position;
+        if is_in_plan { end.min(latest_end) } else { latest_end }
     }
 }
 
@@ -98,6 +154,7 @@ impl Read for ObjectFile {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let rest = self.rest_of_block()?;
         let length = rest.len().min(buffer.len());
+
         buffer[..length].copy_from_slice(&rest[..length]);
         self.position += length as u64;
         Ok(length)
@@ -111,6 +168,7 @@ impl Seek for ObjectFile {
             SeekFrom::End(offset) => self.object.size.checked_add_signed(offset),
             SeekFrom::Current(offset) => self.position.checked_add_signed(offset),
         };
+
         self.position = position.ok_or(io::ErrorKind::InvalidInput)?;
         Ok(self.position)
     }

@@ -1,11 +1,12 @@
 //! Reads files from object stores and from the Hugging Face Hub, for synchronous code.
 //!
 //! - [`find`] lists the [`Object`]s that a URL names: in a `store` (`s3://`, `gs://`, `file://`) or on the [`hub`] (`hf://`).
-//! - [`ObjectFile`] reads one at any position, and [`local_path`] downloads small inputs as a whole.
+//! - [`ObjectFile`] reads an object at any position, and [`local_path`] downloads small inputs as a whole.
 //! - [`Mirror`] fetches many small files at once.
 //! - [`SharedFolder`] passes files between processes.
 //!
-//! `http` repeats the requests that are not made by the library `object_store`.
+//! The library `object_store` makes the requests to stores, and `store_errors` handles its errors. `http` makes and
+//! repeats all other requests.
 
 mod download;
 mod file;
@@ -16,6 +17,7 @@ mod mirror;
 mod object;
 mod shared_folder;
 mod store;
+mod store_errors;
 
 use std::sync::LazyLock;
 
@@ -25,19 +27,22 @@ pub use listing::{Found, Named, find, is_url};
 pub use mirror::{Mirror, PendingFile};
 pub use object::Object;
 pub use shared_folder::SharedFolder;
-pub use store::{ObjectUrl, again_if_cut};
+pub use store::ObjectUrl;
+pub use store_errors::again_if_cut;
 use tokio::runtime::{Builder, Runtime};
 
 /// The error is a message for the user. It holds no token and no signed URL.
-type Outcome<T> = Result<T, String>;
+type RemoteResult<T> = Result<T, String>;
 
-fn runtime() -> Outcome<&'static Runtime> {
+/// The runtime for all requests of this crate. It starts when it is first needed.
+fn tokio_runtime() -> RemoteResult<&'static Runtime> {
     static RUNTIME: LazyLock<std::io::Result<Runtime>> =
         LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).enable_all().build());
+
     RUNTIME.as_ref().map_err(ToString::to_string)
 }
 
-/// Runs requests and waits for their result. Must not be called from asynchronous code.
-fn wait<T>(requests: impl Future<Output = Outcome<T>>) -> Outcome<T> {
-    runtime()?.block_on(requests)
+/// Runs requests and waits for their result. This must not be called from asynchronous code.
+fn wait<T>(requests: impl Future<Output = RemoteResult<T>>) -> RemoteResult<T> {
+    tokio_runtime()?.block_on(requests)
 }

@@ -1,7 +1,6 @@
-//! Reads Parquet and Arrow.
+//! Reads the rows of Parquet and Arrow. Their libraries decode a *batch* of rows at a time.
 
 use std::{
-    borrow::Cow,
     fmt::Display,
     io::{self, Read, Seek},
     iter,
@@ -10,237 +9,237 @@ use std::{
     sync::Arc,
 };
 
-use arrow_array::{Array, ArrayRef, RecordBatch, RecordBatchReader, cast::AsArray};
-use arrow_cast::cast;
+use arrow_array::{Array, RecordBatch, RecordBatchReader, cast::AsArray};
 use arrow_ipc::reader::{FileReader, StreamReader};
-use arrow_json::writer::{EncoderOptions, make_encoder};
-use arrow_schema::{ArrowError, DataType, Field, FieldRef, Schema};
-use parquet::arrow::{
-    ProjectionMask,
-    arrow_reader::{ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReaderBuilder},
+use arrow_schema::{ArrowError, FieldRef, Schema};
+use parquet::{
+    arrow::{
+        ProjectionMask,
+        arrow_reader::{
+            ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReader, ParquetRecordBatchReaderBuilder,
+        },
+    },
+    errors::ParquetError,
+    file::{metadata::ParquetMetaData, reader::ChunkReader},
 };
 
-use crate::{Columns, Options, Row, RowError, Table, items, projection, shared_file::SharedFile};
+use crate::{
+    Columns, Options, Row, RowError, Table,
+    arrow_cells::{ArrowColumn, columns_for_json, row_at, with_text_views},
+    items, projection,
+    shared_file::SharedFile,
+};
 
-/// Rows that are decoded at a time: as many as fill [`BATCH_BYTES`] on average, and at most [`MAX_BATCH_ROWS`].
+/// A batch of a Parquet file has about this size, unless it reaches [`MAX_BATCH_ROWS`] first.
 const BATCH_BYTES: i64 = 8 << 20;
 const MAX_BATCH_ROWS: i64 = 64;
 
 pub(crate) fn parquet(file: impl Read + Seek + Send + 'static, options: &Options) -> io::Result<Table> {
     let file = SharedFile::new(file)?;
-    let (schema, length, batches) = guarded(|| {
-        let metadata = ArrowReaderMetadata::load(&file, ArrowReaderOptions::new())?;
-        // Views point into the decoded page. A long text that many rows repeat is then in memory only once.
-        let fields = metadata.schema().fields().iter().map(|field| with_types(field, &as_view));
-        let views = ArrowReaderOptions::new().with_schema(Arc::new(Schema::new(fields.collect::<Vec<_>>())));
-        let metadata = ArrowReaderMetadata::try_new(Arc::clone(metadata.metadata()), views).unwrap_or(metadata);
-        let groups = metadata.metadata().row_groups().iter();
-        let row_bytes = groups.map(|group| group.total_byte_size() / group.num_rows().max(1)).max().unwrap_or(0);
-        let batch_rows = (BATCH_BYTES / row_bytes.max(1)).clamp(1, MAX_BATCH_ROWS) as usize;
-        let schema = Arc::clone(metadata.schema());
-        let leaves = projection::leaves(&schema, options);
-        if let Some(plan) = &options.plan {
-            plan.get_or_init(|| projection::byte_ranges(metadata.metadata(), &leaves));
-        }
-        let mask = ProjectionMask::leaves(metadata.parquet_schema(), leaves);
-        let length = u64::try_from(metadata.metadata().file_metadata().num_rows()).ok();
-        let mut builder = ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata);
-        if let Some(rows) = &options.rows {
-            let (groups, skipped) = projection::row_groups(builder.metadata(), rows);
-            builder = builder.with_row_groups(groups).with_offset(skipped).with_limit((rows.end - rows.start) as usize);
-        }
-        Ok((schema, length, builder.with_projection(mask).with_batch_size(batch_rows).build()?))
-    })?;
-    Ok(Table { length, ..table(&schema, batches, options) })
+    let metadata = guarded(|| Ok(load_metadata(&file)?))?;
+    let schema = Arc::clone(metadata.schema());
+    let length = u64::try_from(metadata.metadata().file_metadata().num_rows()).ok();
+
+    let batches = guarded(|| Ok(parquet_batches(file, metadata, options)?))?;
+    Ok(Table { length, ..table_of_batches(&schema, batches, options) })
 }
 
 pub(crate) fn arrow_stream(stream: impl Read + Send + 'static, options: &Options) -> io::Result<Table> {
-    arrow(guarded(|| StreamReader::try_new(stream, None))?, options)
+    let batches = guarded(|| StreamReader::try_new(stream, None))?;
+    Ok(table_of_arrow(batches, options))
 }
 
 pub(crate) fn arrow_file(file: impl Read + Seek + Send + 'static, options: &Options) -> io::Result<Table> {
-    arrow(guarded(|| FileReader::try_new_buffered(file, None))?, options)
+    let batches = guarded(|| FileReader::try_new_buffered(file, None))?;
+    Ok(table_of_arrow(batches, options))
 }
 
-fn arrow(batches: impl RecordBatchReader + Send + 'static, options: &Options) -> io::Result<Table> {
-    let schema = batches.schema();
-    let needed = projection::roots(&schema, options);
-    Ok(table(&schema, batches.map(move |batch| batch?.project(&needed)), options))
-}
-
-/// The libraries panic at some kinds of damage.
+/// Calls the libraries, and turns their errors into ours. It also catches panics, which some kinds of damage cause.
 fn guarded<T>(read: impl FnOnce() -> Result<T, ArrowError>) -> io::Result<T> {
     let damaged = |error: &dyn Display| {
         io::Error::new(io::ErrorKind::InvalidData, format!("not readable as Parquet or Arrow: {error}"))
     };
-    catch_unwind(AssertUnwindSafe(read)).map_err(|_| damaged(&"its metadata is damaged"))?.map_err(|it| damaged(&it))
+
+    match catch_unwind(AssertUnwindSafe(read)) {
+        Ok(result) => result.map_err(|error| damaged(&error)),
+        Err(_panic) => Err(damaged(&"its metadata is damaged")),
+    }
 }
 
-fn table(
+/// Reads the metadata of a Parquet file, and asks for texts as views if the file allows that. Views point into the
+/// decoded page. So a long text that many rows repeat is in memory only once.
+fn load_metadata(file: &impl ChunkReader) -> Result<ArrowReaderMetadata, ParquetError> {
+    let plain = ArrowReaderMetadata::load(file, ArrowReaderOptions::new())?;
+
+    let with_views = ArrowReaderOptions::new().with_schema(Arc::new(with_text_views(plain.schema())));
+    Ok(ArrowReaderMetadata::try_new(Arc::clone(plain.metadata()), with_views).unwrap_or(plain))
+}
+
+/// Prepares to decode the columns and rows that `options` ask for.
+fn parquet_batches(
+    file: impl ChunkReader + 'static,
+    metadata: ArrowReaderMetadata,
+    options: &Options,
+) -> Result<ParquetRecordBatchReader, ParquetError> {
+    let batch_rows = rows_per_batch(metadata.metadata());
+    let leaves = projection::needed_leaves(metadata.schema(), options);
+    if let Some(plan) = &options.plan {
+        plan.get_or_init(|| projection::byte_ranges(metadata.metadata(), &leaves));
+    }
+    let mask = ProjectionMask::leaves(metadata.parquet_schema(), leaves);
+
+    let mut builder = ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata);
+    if let Some(rows) = &options.rows {
+        let (groups, skipped_rows) = projection::row_groups(builder.metadata(), rows);
+        builder =
+            builder.with_row_groups(groups).with_offset(skipped_rows).with_limit((rows.end - rows.start) as usize);
+    }
+    builder.with_projection(mask).with_batch_size(batch_rows).build()
+}
+
+/// Goes by the row group whose rows are largest on average.
+fn rows_per_batch(metadata: &ParquetMetaData) -> usize {
+    let averages = metadata.row_groups().iter().map(|group| group.total_byte_size() / group.num_rows().max(1));
+    let row_bytes = averages.max().unwrap_or(0).max(1);
+
+    (BATCH_BYTES / row_bytes).clamp(1, MAX_BATCH_ROWS) as usize
+}
+
+fn table_of_arrow(batches: impl RecordBatchReader + Send + 'static, options: &Options) -> Table {
+    let schema = batches.schema();
+    let needed = projection::needed_columns(&schema, options);
+
+    table_of_batches(&schema, batches.map(move |batch| batch?.project(&needed)), options)
+}
+
+fn table_of_batches(
     schema: &Schema,
-    mut batches: impl Iterator<Item = Result<RecordBatch, ArrowError>> + Send + 'static,
+    batches: impl Iterator<Item = Result<RecordBatch, ArrowError>> + Send + 'static,
     options: &Options,
 ) -> Table {
-    let lists = projection::item_lists(schema, options);
-    let fields = schema.fields().iter().chain(lists.values().flat_map(|fields| *fields));
-    let header = fields.map(|field| field.name().clone()).collect();
-    let (lists, own): (Vec<String>, _) =
-        (lists.keys().map(|at| schema.field(*at).name().clone()).collect(), options.clone());
-    let (mut batch, mut rest, mut number, mut items) = (Vec::new(), 0..0, 0, None::<Items>);
-    let mut next_row = move || loop {
-        if let Some(row) = items.as_mut().map(|items| items.next(number, &own)).transpose()?.flatten() {
-            return Ok(Some(row));
-        }
-        let Some(at) = rest.next() else {
-            let Some(next) = batches.next().transpose()? else { return Ok(None) };
-            (batch, rest) = (for_json(&next)?, 0..next.num_rows());
-            continue;
-        };
-        number += 1;
-        if lists.is_empty() {
-            return Ok(Some(Row::new(number, columns_of(&batch, at, own.max_row_bytes)?)));
-        }
-        items = Some(Items::of(&batch, &lists, at, own.max_row_bytes)?);
+    // The fields of items become columns too, so the header has them.
+    let item_lists = projection::item_lists(schema, options);
+    let item_fields = item_lists.values().flat_map(|fields| *fields);
+    let header = schema.fields().iter().chain(item_fields).map(|field| field.name().clone()).collect();
+
+    let mut reader = BatchRows {
+        batches,
+        options: options.clone(),
+        item_lists: item_lists.keys().map(|position| schema.field(*position).name().clone()).collect(),
+        batch: Vec::new(),
+        unread_rows: 0..0,
+        row_number: 0,
+        items: None,
     };
-    let rows = iter::from_fn(move || guarded(&mut next_row).transpose());
+    let rows = iter::from_fn(move || guarded(|| reader.next_row()).transpose());
     Table { is_typed: true, ..Table::new(Some(header), Box::new(rows), options) }
 }
 
-/// The objects in the lists of one row. They are converted one at a time, because a repository can be large.
-struct Items {
-    others: Result<Columns, RowError>,
-    /// Each list with the fields of its objects, and the positions of those that are left.
-    lists: Vec<(FieldRef, Batch, Range<usize>)>,
-    count: u64,
+/// Turns batches into rows.
+struct BatchRows<B> {
+    batches: B,
+    options: Options,
+    /// The names of the columns whose objects become rows. See [`Options::item_columns`].
+    item_lists: Vec<String>,
+    batch: Vec<ArrowColumn>,
+    /// The positions in `batch` that are still to be read.
+    unread_rows: Range<usize>,
+    /// The number of the current row in the file.
+    row_number: u64,
+    /// The items of the current row, if there are `item_lists`.
+    items: Option<RowItems>,
 }
 
-type Batch = Vec<(FieldRef, ArrayRef)>;
+impl<B: Iterator<Item = Result<RecordBatch, ArrowError>>> BatchRows<B> {
+    fn next_row(&mut self) -> Result<Option<Row>, ArrowError> {
+        let max_bytes = self.options.max_row_bytes;
 
-impl Items {
-    fn of(batch: &Batch, names: &[String], at: usize, max_bytes: u64) -> Result<Self, ArrowError> {
-        let (lists, others): (Batch, Batch) =
-            batch.iter().cloned().partition(|(field, _)| names.contains(field.name()));
-        let objects_of = |(list, column): (FieldRef, ArrayRef)| {
-            let objects =
-                column.as_list_opt::<i32>().map_or_else(|| column.as_list::<i64>().value(at), |it| it.value(at));
-            let (rest, objects) = (0..objects.len(), objects.as_struct());
-            (list, objects.fields().iter().cloned().zip(objects.columns().iter().cloned()).collect(), rest)
-        };
-        let lists = lists.into_iter().filter(|(_, column)| column.is_valid(at)).map(objects_of).collect();
-        Ok(Self { others: columns_of(&others, at, max_bytes)?, lists, count: 0 })
-    }
-
-    fn next(&mut self, number: u64, options: &Options) -> Result<Option<Row>, ArrowError> {
-        let next = self.lists.iter_mut().find_map(|(list, fields, rest)| Some((list, fields, rest.next()?)));
-        let Some((list, fields, at)) = next else { return Ok(None) };
-        let join = |item| Ok(items::joined(self.others.as_ref().map_err(Clone::clone)?, list.name(), item, options));
-        let columns = columns_of(fields, at, options.max_row_bytes)?.and_then(join);
-        self.count += 1;
-        Ok(Some(Row { number, item: Some(self.count), columns }))
-    }
-}
-
-/// Applies `change` to the type of a field, and to all types inside it.
-fn with_types(field: &Field, change: &impl Fn(DataType) -> DataType) -> FieldRef {
-    let inside = |field: &FieldRef| with_types(field, change);
-    let kind = match field.data_type() {
-        DataType::Struct(fields) => DataType::Struct(fields.iter().map(inside).collect()),
-        DataType::List(item) => DataType::List(inside(item)),
-        DataType::LargeList(item) => DataType::LargeList(inside(item)),
-        DataType::FixedSizeList(item, length) => DataType::FixedSizeList(inside(item), *length),
-        DataType::Map(entries, is_sorted) => DataType::Map(inside(entries), *is_sorted),
-        other => other.clone(),
-    };
-    Arc::new(field.clone().with_data_type(change(kind)))
-}
-
-fn as_view(kind: DataType) -> DataType {
-    if matches!(kind, DataType::Utf8 | DataType::LargeUtf8) { DataType::Utf8View } else { kind }
-}
-
-/// The writer of JSON supports time zones only as offsets, and only texts as keys.
-fn as_json(kind: DataType) -> DataType {
-    match kind {
-        DataType::Timestamp(unit, Some(_)) => DataType::Timestamp(unit, Some("+00:00".into())),
-        DataType::Map(entries, is_sorted) => {
-            let mut entries = entries.as_ref().clone();
-            if let DataType::Struct(fields) = entries.data_type()
-                && let [key, value] = &fields[..]
+        loop {
+            if let Some(items) = &mut self.items
+                && let Some(row) = items.next_row(self.row_number, &self.options)?
             {
-                let key = Arc::new(key.as_ref().clone().with_data_type(DataType::Utf8));
-                entries.set_data_type(DataType::Struct([key, Arc::clone(value)].into_iter().collect()));
+                return Ok(Some(row));
             }
-            DataType::Map(Arc::new(entries), is_sorted)
+
+            let Some(position) = self.next_position()? else { return Ok(None) };
+            self.row_number += 1;
+            if self.item_lists.is_empty() {
+                return Ok(Some(Row::new(self.row_number, row_at(&self.batch, position, max_bytes)?)));
+            }
+            self.items = Some(RowItems::of(&self.batch, &self.item_lists, position, max_bytes)?);
         }
-        other => other,
+    }
+
+    /// Returns the position of the next row in `batch`. If the batch is used up, this decodes the next one.
+    fn next_position(&mut self) -> Result<Option<usize>, ArrowError> {
+        while self.unread_rows.is_empty() {
+            let Some(batch) = self.batches.next().transpose()? else { return Ok(None) };
+            self.batch = columns_for_json(&batch)?;
+            self.unread_rows = 0..batch.num_rows();
+        }
+        Ok(self.unread_rows.next())
     }
 }
 
-fn for_json(batch: &RecordBatch) -> Result<Vec<(FieldRef, ArrayRef)>, ArrowError> {
-    let fields = batch.schema_ref().fields().iter().map(|field| with_types(field, &as_json));
-    let columns = fields.zip(batch.columns());
-    columns.map(|(field, column)| cast(column, field.data_type()).map(|column| (field, column))).collect()
+/// The objects in the lists of one row. They are converted one at a time, because a row can hold a whole repository.
+struct RowItems {
+    /// The columns of the row apart from the lists.
+    other_columns: Result<Columns, RowError>,
+    lists: Vec<ItemList>,
+    returned_items: u64,
 }
 
-fn text_at(column: &dyn Array, at: usize) -> Option<&str> {
-    let plain = || column.as_string_opt::<i32>().map(|texts| texts.value(at));
-    let large = || column.as_string_opt::<i64>().map(|texts| texts.value(at));
-    column.as_string_view_opt().map(|texts| texts.value(at)).or_else(plain).or_else(large)
+/// The objects in one list.
+struct ItemList {
+    /// The column that has the list.
+    column: FieldRef,
+    /// Each field of the objects, as a column with one cell for each object.
+    fields: Vec<ArrowColumn>,
+    unread_objects: Range<usize>,
 }
 
-/// Code that is stored as bytes. Other bytes, such as hashes, are written in hexadecimal.
-fn source_at(column: &dyn Array, at: usize) -> Option<Cow<'_, str>> {
-    let plain = || column.as_binary_opt::<i32>().map(|cells| cells.value(at));
-    let large = || column.as_binary_opt::<i64>().map(|cells| cells.value(at));
-    let bytes = column.as_binary_view_opt().map(|cells| cells.value(at)).or_else(plain).or_else(large)?;
-    python::decode(bytes).ok().filter(|text| text.contains(['\n', ' ']))
-}
+impl RowItems {
+    fn of(batch: &[ArrowColumn], list_names: &[String], position: usize, max_bytes: u64) -> Result<Self, ArrowError> {
+        let mut lists = Vec::new();
+        let mut others = Vec::new();
 
-/// The size of the texts in a cell, without copying them.
-fn text_bytes(column: &dyn Array, at: usize) -> u64 {
-    let of_all = |items: &dyn Array| (0..items.len()).map(|at| text_bytes(items, at)).sum();
-    match column.data_type() {
-        DataType::List(_) => of_all(&column.as_list::<i32>().value(at)),
-        DataType::LargeList(_) => of_all(&column.as_list::<i64>().value(at)),
-        DataType::Map(..) => of_all(&column.as_map().value(at)),
-        DataType::Struct(_) => column.as_struct().columns().iter().map(|field| text_bytes(field, at)).sum(),
-        _ => text_at(column, at).map_or(0, |text| text.len() as u64),
-    }
-}
-
-fn columns_of(
-    batch: &[(FieldRef, ArrayRef)],
-    at: usize,
-    max_bytes: u64,
-) -> Result<Result<Columns, RowError>, ArrowError> {
-    let cells = || batch.iter().filter(|(_, column)| column.is_valid(at) && !column.data_type().is_null());
-    let texts = || cells().filter_map(|(_, column)| text_at(column, at));
-    let mut bytes = cells().map(|(_, column)| text_bytes(column, at)).sum();
-    if bytes > max_bytes {
-        let longest = texts().max_by_key(|text| text.len()).unwrap_or_default();
-        return Ok(Err(RowError::too_large(bytes, longest.as_bytes())));
-    }
-    let (mut columns, options) = (Columns::new(), EncoderOptions::default());
-    for (field, column) in cells() {
-        let value = match text_at(column, at) {
-            Some(text) => text.into(),
-            None if let Some(source) = source_at(column, at).filter(|it| it.len() as u64 <= max_bytes) => source.into(),
-            None => {
-                let mut json = Vec::new();
-                make_encoder(field, column, &options)?.encode(at, &mut json);
-                bytes += (json.len() as u64).saturating_sub(text_bytes(column, at));
-                if bytes > max_bytes {
-                    return Ok(Err(RowError::too_large(bytes, &json)));
-                }
-                match serde_json::from_slice(&json) {
-                    Ok(value) => value,
-                    Err(error) => {
-                        return Ok(Err(RowError::invalid(format!("column `{}`: {error}", field.name()), &json)));
-                    }
-                }
+        for column in batch {
+            if !list_names.contains(column.field.name()) {
+                others.push(column.clone());
+            } else if column.cells.is_valid(position) {
+                lists.push(ItemList::of(column, position));
             }
-        };
-        columns.insert(field.name().clone(), value);
+        }
+        Ok(Self { other_columns: row_at(&others, position, max_bytes)?, lists, returned_items: 0 })
     }
-    Ok(Ok(columns))
+
+    fn next_row(&mut self, number: u64, options: &Options) -> Result<Option<Row>, ArrowError> {
+        for list in &mut self.lists {
+            let Some(position) = list.unread_objects.next() else { continue };
+            let item = row_at(&list.fields, position, options.max_row_bytes)?;
+
+            let columns = item.and_then(|item| match &self.other_columns {
+                Ok(others) => Ok(items::joined(others, list.column.name(), item, options)),
+                Err(error) => Err(error.clone()),
+            });
+            self.returned_items += 1;
+            return Ok(Some(Row { number, item: Some(self.returned_items), columns }));
+        }
+        Ok(None)
+    }
+}
+
+impl ItemList {
+    fn of(column: &ArrowColumn, position: usize) -> Self {
+        let list = match column.cells.as_list_opt::<i32>() {
+            Some(lists) => lists.value(position),
+            None => column.cells.as_list::<i64>().value(position),
+        };
+        let objects = list.as_struct();
+
+        let fields = iter::zip(objects.fields(), objects.columns())
+            .map(|(field, cells)| ArrowColumn { field: Arc::clone(field), cells: Arc::clone(cells) })
+            .collect();
+        Self { column: Arc::clone(&column.field), fields, unread_objects: 0..objects.len() }
+    }
 }

@@ -1,20 +1,29 @@
-//! Matches the columns of a file with those that the caller wants.
+//! Matches the columns of a file with those that the caller wants. A wanted name `a.b` is the field `b` of the column `a`.
 
 use std::path::Path;
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
+use crate::nested::nested_value;
+
+/// In the name of a folder, this stands for a missing value.
+const MISSING_PARTITION: &str = "__HIVE_DEFAULT_PARTITION__";
+
 /// The values of a row by column. Parquet, Arrow and CSV leave out empty cells.
 pub type Columns = Map<String, Value>;
 
-/// `Repo Name`, `repo-name` and `repoName` are all `repo_name`. But `_id` is not `id`.
+/// Whether a column has the wanted name. `Repo Name`, `repo-name` and `repoName` are all `repo_name`. But `_id` is not `id`.
 pub fn is_same(column: &str, wanted: &str) -> bool {
-    fn letters(name: &str) -> impl Iterator<Item = u8> {
-        let bytes = name.bytes().enumerate().filter(|(at, byte)| *at == 0 || !matches!(byte, b' ' | b'_' | b'-'));
-        bytes.map(|(_, byte)| byte.to_ascii_lowercase())
-    }
-    letters(column.trim()).eq(letters(wanted))
+    significant_letters(column.trim()).eq(significant_letters(wanted))
+}
+
+/// Returns the bytes of a name in lower case, without separators. A separator at the start stays.
+fn significant_letters(name: &str) -> impl Iterator<Item = u8> {
+    name.bytes()
+        .enumerate()
+        .filter(|(position, byte)| *position == 0 || !matches!(byte, b' ' | b'_' | b'-'))
+        .map(|(_, byte)| byte.to_ascii_lowercase())
 }
 
 /// Whether `column` is the wanted one, or may have it as a field.
@@ -24,6 +33,12 @@ pub(crate) fn holds(column: &str, wanted: &str) -> bool {
 
 pub(crate) fn is_wanted(column: &str, wanted: &[String]) -> bool {
     wanted.iter().any(|name| holds(column, name))
+}
+
+/// Returns `field` for each of the `names` that has the form `column.field`.
+pub(crate) fn fields_within<'a>(column: &str, names: &'a [String]) -> impl Iterator<Item = &'a str> {
+    let dotted_names = names.iter().filter_map(|name| name.split_once('.'));
+    dotted_names.filter(move |(outer, _)| is_same(column, outer)).map(|(_, field)| field)
 }
 
 /// Adds the wanted columns that the row spells differently, or has inside another column.
@@ -37,60 +52,38 @@ pub(crate) fn add_wanted(columns: &mut Columns, wanted: &[String]) {
     }
 }
 
+/// Returns a copy of the value with a wanted name.
 pub(crate) fn find(columns: &Columns, name: &str) -> Option<Value> {
-    let get = |name: &str| columns.iter().find(|(column, _)| is_same(column, name)).map(|(_, value)| value);
-    get(name).cloned().or_else(|| {
-        let (outer, inner) = name.split_once('.')?;
-        match get(outer)? {
-            Value::Object(fields) => find(fields, inner),
-            // CSV, and some Parquet files, have an object as text.
-            Value::String(text) => find(nested_value(text)?.as_object()?, inner),
-            _ => None,
-        }
-    })
-}
-
-/// Reads a list or an object that was saved as text: as JSON, or as Python prints it.
-pub fn nested_value(text: &str) -> Option<Value> {
-    let text = Some(text.trim()).filter(|text| text.starts_with(['[', '{']))?;
-    serde_json::from_str(text).ok().or_else(|| python::literals::parse_as_json(&with_commas(text)))
-}
-
-/// Like [`nested_value`], for a column that can hold nothing else. So it also reads what DuckDB writes.
-pub fn list_or_object(text: &str) -> Option<Value> {
-    nested_value(text).or_else(|| crate::duckdb::value_of(text))
-}
-
-/// The columns in the names of a file's folders, such as `license=mit/`.
-pub fn partitions(file: &Path) -> Columns {
-    let folders = file.parent().into_iter().flatten().filter_map(|folder| folder.to_str()?.split_once('='));
-    let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
-    let values = folders.filter(|(_, value)| *value != "__HIVE_DEFAULT_PARTITION__");
-    values.map(|(name, value)| (decoded(name), decoded(value).into())).collect()
-}
-
-/// numpy prints an array without commas. Python would join its texts into one.
-fn with_commas(text: &str) -> String {
-    let (mut result, mut quote, mut is_escaped, mut is_after_item) = (String::new(), None, false, false);
-    for char in text.chars() {
-        match quote {
-            Some(_) if is_escaped => is_escaped = false,
-            Some(_) if char == '\\' => is_escaped = true,
-            Some(open) => quote = Some(open).filter(|open| *open != char),
-            None if char.is_whitespace() => {}
-            None => {
-                if is_after_item && result.ends_with(char::is_whitespace) && !",:]})".contains(char) {
-                    result.push(',');
-                }
-                (quote, is_after_item) = (Some(char).filter(|it| "'\"".contains(*it)), !",:[{(".contains(char));
-            }
-        }
-        result.push(char);
+    let value_of = |name: &str| columns.iter().find(|(column, _)| is_same(column, name)).map(|(_, value)| value);
+    if let Some(value) = value_of(name) {
+        return Some(value.clone());
     }
-    result
+
+    let (outer, inner) = name.split_once('.')?;
+    match value_of(outer)? {
+        Value::Object(fields) => find(fields, inner),
+        // CSV, and some Parquet files, have an object as text.
+        Value::String(text) => find(nested_value(text)?.as_object()?, inner),
+        _ => None,
+    }
 }
 
-/// The type of a value for messages, such as "a list".
+/// Returns the columns that stand in the names of a file's folders, such as `license=mit/`.
+pub fn partitions(file: &Path) -> Columns {
+    let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+    let mut columns = Columns::new();
+
+    for folder in file.parent().into_iter().flatten() {
+        if let Some((name, value)) = folder.to_str().and_then(|folder| folder.split_once('='))
+            && value != MISSING_PARTITION
+        {
+            columns.insert(decoded(name), decoded(value).into());
+        }
+    }
+    columns
+}
+
+/// Names the type of a value for messages, such as "a list".
 pub fn type_name(value: &Value) -> &'static str {
     match value {
         Value::Null => "null",

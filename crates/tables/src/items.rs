@@ -1,56 +1,76 @@
-//! Makes a row of each object in a list, such as each file of a repository.
+//! Makes a row of each object in a list, such as each file of a repository. Such an object is called an *item*. See
+//! [`Options::item_columns`].
 
 use serde_json::Value;
 
 use crate::{
     Columns, Options,
-    columns::{find, is_same},
+    columns::{fields_within, find, is_same},
 };
 
-/// Whether the objects in the column `list` become rows if they have this field.
+/// A list with this name is special in two ways. It counts as a list of items even if it is empty. And its items become
+/// rows even if their row has a `text` of its own, such as a description.
+const FILES: &str = "files";
+
+/// Whether this field makes an item of an object in the column `list`.
 pub(crate) fn is_item_field(list: &str, field: &str, options: &Options) -> bool {
-    let is_named = |(outer, inner)| is_same(list, outer) && is_same(field, inner);
-    options.item_columns.iter().any(|name| is_same(field, name) || name.split_once('.').is_some_and(is_named))
+    options.item_columns.iter().any(|name| is_same(field, name))
+        || fields_within(list, &options.item_columns).any(|name| is_same(field, name))
 }
 
-/// This list counts even if it is empty, and even if its row has a text of its own, such as a description.
-pub(crate) const FILES: &str = "files";
-
-/// Whether the objects in the column `list` become rows, given which columns their row `has`.
-pub(crate) fn takes_place_of_row(list: &str, has: impl Fn(&str) -> bool, options: &Options) -> bool {
-    let own = options.item_columns.iter().filter(|name| !is_same(list, FILES) || *name != "text");
-    !options.item_columns.is_empty() && !own.into_iter().any(|name| has(name))
-}
-
-/// The columns whose objects become rows. An empty list counts if it is `known`.
-pub(crate) fn lists_in(row: &Columns, known: &[String], options: &Options) -> Vec<String> {
-    let has_field = |list: &str, item: &Value| {
-        item.as_object().is_some_and(|it| it.keys().any(|field| is_item_field(list, field, options)))
-    };
-    let is_list = |(name, value): &(&String, &Value)| {
-        let Some(items) = value.as_array() else { return false };
-        let has = |own: &str| find(row, own).is_some_and(|value| !value.is_null());
-        let is_known = known.contains(name) || *name == FILES && !has("text");
-        (items.is_empty() && is_known || items.iter().any(|it| has_field(name, it)))
-            && takes_place_of_row(name, has, options)
-    };
-    row.iter().filter(is_list).map(|(name, _)| name.clone()).collect()
-}
-
-/// The row of one object. Its fields win over the other columns, and are also there as `list.field`.
-pub(crate) fn joined(others: &Columns, list: &str, item: Columns, options: &Options) -> Columns {
-    let mut row = others.clone();
-    let is_in = |group: &[&str], column: &str| group.iter().any(|name| is_same(column, name));
-    for group in options
-        .synonyms
-        .iter()
-        .filter(|group| item.iter().any(|(field, value)| !value.is_null() && is_in(group, field)))
-    {
-        row.retain(|column, _| !is_in(group, column));
+/// Whether the items in the column `list` take the place of their row. They do unless the row has one of the item columns
+/// itself.
+pub(crate) fn takes_place_of_row(list: &str, row_has: impl Fn(&str) -> bool, options: &Options) -> bool {
+    if options.item_columns.is_empty() {
+        return false;
     }
-    if options.columns.iter().any(|name| name.split_once('.').is_some_and(|(outer, _)| is_same(list, outer))) {
+
+    let is_description = |name: &str| name == "text" && is_same(list, FILES);
+    !options.item_columns.iter().any(|name| !is_description(name) && row_has(name))
+}
+
+/// Returns the columns of a row whose items become rows. An empty list counts if its name is among `known_lists`.
+pub(crate) fn lists_in(row: &Columns, known_lists: &[String], options: &Options) -> Vec<String> {
+    let row_has = |name: &str| find(row, name).is_some_and(|value| !value.is_null());
+
+    let mut lists = Vec::new();
+    for (name, value) in row {
+        let Some(entries) = value.as_array() else { continue };
+
+        let is_item_list = if entries.is_empty() {
+            known_lists.contains(name) || (name == FILES && !row_has("text"))
+        } else {
+            entries.iter().any(|entry| is_item(name, entry, options))
+        };
+        if is_item_list && takes_place_of_row(name, row_has, options) {
+            lists.push(name.clone());
+        }
+    }
+    lists
+}
+
+fn is_item(list: &str, entry: &Value, options: &Options) -> bool {
+    entry.as_object().is_some_and(|object| object.keys().any(|field| is_item_field(list, field, options)))
+}
+
+/// Returns the row for one item of the column `list`. The fields of the item win over the `other_columns` of the original
+/// row.
+pub(crate) fn joined(other_columns: &Columns, list: &str, item: Columns, options: &Options) -> Columns {
+    let mut row = other_columns.clone();
+
+    for synonyms in &options.synonyms {
+        let is_synonym = |column: &str| synonyms.iter().any(|name| is_same(column, name));
+        let item_has_one = item.iter().any(|(field, value)| !value.is_null() && is_synonym(field));
+        if item_has_one {
+            row.retain(|column, _| !is_synonym(column));
+        }
+    }
+
+    // If the caller asks for `list.field`, the item also stands under the name of its list.
+    if fields_within(list, &options.columns).next().is_some() {
         row.insert(list.to_owned(), item.clone().into());
     }
+
     row.extend(item.into_iter().filter(|(_, value)| !value.is_null()));
     row
 }

@@ -12,7 +12,7 @@ use parquet::{
     file::reader::{ChunkReader, Length},
 };
 
-/// A position in a file.
+/// Reads a file that other readers use too. Each reader has its own position.
 pub(crate) struct SharedFile<R> {
     file: Arc<Mutex<R>>,
     length: u64,
@@ -21,7 +21,8 @@ pub(crate) struct SharedFile<R> {
 
 impl<R: Seek> SharedFile<R> {
     pub fn new(mut file: R) -> io::Result<Self> {
-        Ok(Self { length: file.seek(SeekFrom::End(0))?, file: Arc::new(Mutex::new(file)), position: 0 })
+        let length = file.seek(SeekFrom::End(0))?;
+        Ok(Self { file: Arc::new(Mutex::new(file)), length, position: 0 })
     }
 }
 
@@ -29,7 +30,10 @@ impl<R: Read + Seek> Read for SharedFile<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut file = self.file.lock();
         file.seek(SeekFrom::Start(self.position.min(self.length)))?;
-        file.read(buffer).inspect(|length| self.position += *length as u64)
+
+        let length = file.read(buffer)?;
+        self.position += length as u64;
+        Ok(length)
     }
 }
 
@@ -47,9 +51,12 @@ impl<R: Read + Seek + Send> ChunkReader for SharedFile<R> {
     }
 
     fn get_bytes(&self, start: u64, length: usize) -> Result<Bytes, ParquetError> {
-        if start.checked_add(length as u64).is_none_or(|end| end > self.length) {
+        // Damaged metadata may name any length, so it is checked before memory is allocated.
+        let is_in_file = start.checked_add(length as u64).is_some_and(|end| end <= self.length);
+        if !is_in_file {
             return Err(ParquetError::EOF(format!("{length} bytes at {start} of {}", self.length)));
         }
+
         let mut bytes = vec![0; length];
         self.get_read(start)?.read_exact(&mut bytes)?;
         Ok(bytes.into())

@@ -10,42 +10,42 @@ use serde_json::Value;
 
 use crate::columns::{self, Columns};
 
-/// Ranges of bytes, sorted by their start.
+/// The ranges of bytes that will be read of a Parquet file, sorted by their start. They are set when the file is opened.
 pub type ReadPlan = Arc<OnceLock<Vec<Range<u64>>>>;
 
 /// What the caller needs of a table.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The columns that are used. They are found whatever their letter case, and `a.b` is the field `b` of the column
-    /// `a`. Other columns may be left out.
+    /// The columns that the caller uses. They are found whatever their letter case, and `a.b` is the field `b` of the
+    /// column `a`. Other columns may be left out.
     pub columns: Vec<String>,
     /// Whether the other columns are read too.
     pub reads_all: bool,
-    /// If a row has none of these columns, but a list of objects that have one, each object becomes a row. It also gets the
-    /// other columns of the row.
+    /// A row may have none of these columns itself, but a list of objects that have one. Each of those objects, an *item*,
+    /// then becomes a row. It also gets the other columns of the original row.
     pub item_columns: Vec<String>,
-    /// Groups of columns that mean the same. If an object has one of a group, those of its row do not count.
+    /// Groups of columns that mean the same. If an item has a column of a group, it gets none of that group from its row.
     pub synonyms: Vec<Vec<&'static str>>,
     /// Values for the rows that lack these columns.
     pub constants: Columns,
-    /// Of a Parquet file, only these rows are read. They are counted from 0, and numbered as if there were no others.
+    /// Of a Parquet file, only the rows in this range are read. The range counts from 0, and its first row gets the
+    /// number 1.
     pub rows: Option<Range<u64>>,
-    /// Is told which bytes of a Parquet file will be read.
+    /// The Parquet reader notes here which bytes it will read, so that a remote file can fetch just those.
     pub plan: Option<ReadPlan>,
-    /// The columns that hold lists. CSV has these as text.
+    /// The columns that hold lists. CSV has these as text, which is then parsed.
     pub list_columns: &'static [&'static str],
     /// A larger row is reported as [`RowError::TooLarge`].
     pub max_row_bytes: u64,
-    /// Whether half of a surrogate pair in JSON becomes U+FFFD. Otherwise, its row is invalid.
+    /// Whether half of a surrogate pair in JSON becomes U+FFFD. If this is off, a row with such a half is invalid.
     pub repairs_text: bool,
 }
 
 impl Options {
     /// Reads these columns, from rows of up to 256 MiB.
     pub fn new(columns: &[&str]) -> Self {
-        let columns = columns.iter().map(|&name| name.to_owned()).collect();
         Self {
-            columns,
+            columns: columns.iter().map(|&name| name.to_owned()).collect(),
             reads_all: false,
             item_columns: Vec::new(),
             synonyms: Vec::new(),
@@ -62,9 +62,9 @@ impl Options {
 /// One row of a table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
-    /// The line in JSON Lines, or else the position among the rows. Both start at 1.
+    /// The line in JSON Lines, and in other formats the position among the rows. Both start at 1.
     pub number: u64,
-    /// Its position in the list that it comes from, from 1. See [`Options::item_columns`].
+    /// If the row was made of an item of a list, the position of that item, from 1. See [`Options::item_columns`].
     pub item: Option<u64>,
     /// Its values, or why they cannot be read. The rows after a bad one are still read.
     pub columns: Result<Columns, RowError>,
@@ -118,8 +118,11 @@ pub struct Table {
     pub is_typed: bool,
     /// The number of the last row, if the format tells it.
     pub length: Option<u64>,
+    /// See [`Options::constants`].
     pub(crate) constants: Columns,
+    /// The rows as the file has them.
     pub(crate) rows: Rows,
+    /// See [`Options::columns`].
     pub(crate) wanted: Vec<String>,
 }
 
@@ -135,9 +138,18 @@ impl Table {
         }
     }
 
-    /// Whether the header has a column that can hold `name`.
+    /// Whether the header or the constants have the column `name`, or a column that may have it as a field.
     pub fn lists(&self, name: &str) -> bool {
-        self.header.iter().flatten().chain(self.constants.keys()).any(|column| columns::holds(column, name))
+        let mut known_columns = self.header.iter().flatten().chain(self.constants.keys());
+        known_columns.any(|column| columns::holds(column, name))
+    }
+
+    /// Adds the constants to a row, and the wanted columns under the names that the caller uses.
+    fn complete(&self, row: &mut Columns) {
+        for (name, value) in &self.constants {
+            row.entry(name).or_insert_with(|| value.clone());
+        }
+        columns::add_wanted(row, &self.wanted);
     }
 }
 
@@ -145,17 +157,17 @@ impl Iterator for Table {
     type Item = io::Result<Row>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let mut row = self.rows.next()?;
-        match &mut row {
-            Ok(Row { columns: Ok(columns), .. }) => {
-                for (name, value) in &self.constants {
-                    columns.entry(name).or_insert_with(|| value.clone());
-                }
-                columns::add_wanted(columns, &self.wanted);
+        let mut row = match self.rows.next()? {
+            Ok(row) => row,
+            Err(error) => {
+                self.rows = Box::new(std::iter::empty());
+                return Some(Err(error));
             }
-            Ok(_) => {}
-            Err(_) => self.rows = Box::new(std::iter::empty()),
+        };
+
+        if let Ok(columns) = &mut row.columns {
+            self.complete(columns);
         }
-        Some(row)
+        Some(Ok(row))
     }
 }

@@ -2,85 +2,85 @@
 
 use std::sync::Arc;
 
-use reqwest::StatusCode;
+use reqwest::{Response, StatusCode};
 use serde::{Deserialize, de::DeserializeOwned};
 use url::Url;
 
 use super::{
     Commits, HubFile, HubUrl,
-    account::{Account, error_code, snapshot},
+    account::{Account, error_code},
     cached,
+    file::RepositoryCommit,
 };
 use crate::{
-    Object, Outcome,
+    Object, RemoteResult,
     http::{self, Retries},
     listing::{folder_of_pattern, parent_of},
-    object::Place,
+    object::ObjectHost,
 };
 
 #[derive(Deserialize)]
 struct Revision {
+    /// The commit that the revision stands for.
     sha: String,
 }
 
+/// A file or a folder in a listing.
 #[derive(Deserialize)]
-struct Entry {
+struct TreeEntry {
     r#type: String,
     path: String,
     #[serde(default)]
     size: u64,
+    /// Git's hash of the content.
     #[serde(default)]
     oid: String,
 }
 
-/// An answer with the link to its next page, or the message that the revision or the path does not exist.
-type Page<T> = Result<(T, Option<Url>), String>;
+impl TreeEntry {
+    fn is_file(&self) -> bool {
+        self.r#type == "file"
+    }
+}
+
+/// What the Hub answers to a request about a dataset that exists.
+enum HubAnswer<T> {
+    Page {
+        content: T,
+        next_page: Option<Url>,
+    },
+    /// The revision or the path does not exist.
+    Missing {
+        message: String,
+    },
+}
+
+/// How much of a folder is listed.
+#[derive(Clone, Copy, PartialEq)]
+enum ListingDepth {
+    OneLevel,
+    Recursive,
+}
 
 impl HubUrl {
-    async fn get<T: DeserializeOwned>(&self, url: &Url) -> Outcome<Page<T>> {
-        let (account, mut retries) = (Account::get()?, Retries::few());
-        loop {
-            let response = account.request(url, None, &mut retries).await;
-            cached::note_outage(response.is_err() && retries.are_used_up());
-            let response = response?;
-            if !response.status().is_success() {
-                let is_missing = response.status() == StatusCode::NOT_FOUND && error_code(&response) != "RepoNotFound";
-                let message = account.refusal(&response, &self.repository);
-                return if is_missing { Ok(Err(message)) } else { Err(message) };
-            }
-            let links = http::text(response.headers(), "link").split('<').filter_map(|link| link.split_once('>'));
-            let next =
-                links.filter(|(_, kind)| kind.contains("next")).find_map(|(next, _)| response.url().join(next).ok());
-            match response.bytes().await.map_err(http::describe) {
-                Ok(body) => match serde_json::from_slice(&body) {
-                    Ok(answer) => return Ok(Ok((answer, next))),
-                    Err(error) if error.is_eof() => retries.after("an answer of the Hub broke off".into()).await?,
-                    Err(_) => return Err("the server does not answer as the Hub does; check HF_ENDPOINT".into()),
-                },
-                Err(problem) => retries.after(problem).await?,
-            }
-        }
-    }
-
-    fn api(&self, kind: &str, revision: &str, path: &str) -> Outcome<Url> {
-        let parts = ["api", "datasets"].into_iter().chain(self.repository.split('/')).chain([kind, revision]);
-        Ok(Account::get()?.url(parts.chain(path.split('/'))))
-    }
-
-    /// The commit that the revision stands for, unless an earlier one is `pinned`.
-    pub(super) async fn commit(&self, pinned: Option<&String>) -> Outcome<String> {
+    /// Returns the `pinned` commit if it still exists, and else the commit that the revision stands for now.
+    pub(super) async fn commit(&self, pinned: Option<&String>) -> RemoteResult<String> {
         if !self.is_read_from_cache() {
-            match self.commit_on_hub(pinned).await {
-                Err(problem) if self.falls_back(&problem, pinned) => {}
-                commit => return commit,
+            let problem = match self.commit_on_hub(pinned).await {
+                Ok(commit) => return Ok(commit),
+                Err(problem) => problem,
+            };
+            if !self.fall_back_to_cache(&problem, pinned) {
+                return Err(problem);
             }
         }
-        Ok(snapshot(&self.repository, pinned.unwrap_or(&self.revision))?.0)
+
+        Ok(self.snapshot(pinned)?.commit)
     }
 
-    async fn commit_on_hub(&self, pinned: Option<&String>) -> Outcome<String> {
+    async fn commit_on_hub(&self, pinned: Option<&String>) -> RemoteResult<String> {
         if let Some(pinned) = pinned {
-            if self.get::<Revision>(&self.api("revision", pinned, "")?).await?.is_ok() {
+            if let HubAnswer::Page { .. } = self.get_revision(pinned).await? {
                 return Ok(pinned.clone());
             }
             tracing::warn!(
@@ -88,60 +88,141 @@ impl HubUrl {
                 self.repository
             );
         }
-        Ok(self.get::<Revision>(&self.api("revision", &self.revision, "")?).await??.0.sha)
+
+        match self.get_revision(&self.revision).await? {
+            HubAnswer::Page { content, .. } => Ok(content.sha),
+            HubAnswer::Missing { message } => Err(message),
+        }
     }
 
-    /// The files that the URL may name. The caller picks those that match.
-    pub(crate) async fn list(&self, commits: &Commits) -> Outcome<Vec<Object>> {
+    async fn get_revision(&self, revision: &str) -> RemoteResult<HubAnswer<Revision>> {
+        self.get(&self.api_url("revision", revision, "")?).await
+    }
+
+    /// Lists the files that the URL may name. The caller picks those that match.
+    pub(crate) async fn list(&self, commits: &Commits) -> RemoteResult<Vec<Object>> {
         let commit = match commits.get(&self.name()) {
             Some(commit) => commit.clone(),
             None => self.commit(None).await?,
         };
+
         let folder = folder_of_pattern(&self.path).unwrap_or(&self.path);
-        let is_deep = folder == self.path || self.path[folder.len()..].contains('/') || self.path.contains("**");
-        let mut entries = self.entries(&commit, folder, is_deep).await?;
-        let pattern = glob::Pattern::new(&self.path).ok().filter(|_| !is_deep);
-        let is_matched_folder =
-            |it: &Entry| it.r#type != "file" && pattern.as_ref().is_some_and(|own| own.matches(&it.path));
-        if entries.iter().flatten().any(is_matched_folder) {
-            entries = self.entries(&commit, folder, true).await?;
-        }
-        let entries = match entries {
-            Ok(entries) if !entries.is_empty() || folder.is_empty() => entries,
-            // The Hub lists only folders, so this may be a file.
-            _ => {
-                let mut entries = self.entries(&commit, parent_of(&self.path), false).await?.unwrap_or_default();
-                entries.retain(|entry| entry.path == self.path);
-                Some(entries).filter(|it| !it.is_empty()).ok_or(match self.path.split('/').next() {
-                    Some("tree" | "blob" | "resolve") => {
-                        "leave out `tree/main` or `blob/main`; a revision follows the name, after an @"
-                    }
-                    _ => "the dataset has no such file or folder",
-                })?
-            }
+        let entries = match self.entries_to_match(&commit, folder).await? {
+            Some(entries) if !entries.is_empty() || folder.is_empty() => entries,
+            // The Hub lists only folders, so the path may be that of a file.
+            _ => self.entries_of_single_file(&commit).await?,
         };
-        let version = Arc::new((self.repository.clone(), commit));
-        let object = |Entry { path, size, oid, .. }| {
-            Object::new(&self.base, path, size, oid, Place::Hub(HubFile::new(Arc::clone(&version))))
+
+        let version = Arc::new(RepositoryCommit { repository: self.repository.clone(), commit });
+        let to_object = |TreeEntry { path, size, oid, .. }| {
+            Object::new(&self.base, path, size, oid, ObjectHost::Hub(HubFile::new(Arc::clone(&version))))
         };
-        Ok(entries.into_iter().filter(|entry| entry.r#type == "file").map(object).collect())
+        Ok(entries.into_iter().filter(TreeEntry::is_file).map(to_object).collect())
     }
 
-    async fn entries(&self, commit: &str, folder: &str, is_deep: bool) -> Outcome<Result<Vec<Entry>, String>> {
-        let (mut url, mut entries) = (self.api("tree", commit, folder)?, Vec::new());
-        url.set_query(Some(&format!("recursive={is_deep}")));
+    /// Lists `folder`, which is the URL's path up to its first wildcard, as deeply as the path needs.
+    async fn entries_to_match(&self, commit: &str, folder: &str) -> RemoteResult<Option<Vec<TreeEntry>>> {
+        let is_pattern = folder != self.path;
+        let has_several_levels = self.path[folder.len()..].contains('/') || self.path.contains("**");
+        if !is_pattern || has_several_levels {
+            return self.entries(commit, folder, ListingDepth::Recursive).await;
+        }
+
+        // For a pattern such as `data/*`, one level is enough, unless the pattern matches a folder.
+        let entries = self.entries(commit, folder, ListingDepth::OneLevel).await?;
+        let matches_folder = glob::Pattern::new(&self.path).is_ok_and(|pattern| {
+            entries.iter().flatten().any(|entry| !entry.is_file() && pattern.matches(&entry.path))
+        });
+        if matches_folder { self.entries(commit, folder, ListingDepth::Recursive).await } else { Ok(entries) }
+    }
+
+    /// Looks for the URL's path in the listing of its parent folder. Fails if it is not there.
+    async fn entries_of_single_file(&self, commit: &str) -> RemoteResult<Vec<TreeEntry>> {
+        let mut entries =
+            self.entries(commit, parent_of(&self.path), ListingDepth::OneLevel).await?.unwrap_or_default();
+        entries.retain(|entry| entry.path == self.path);
+        if !entries.is_empty() {
+            return Ok(entries);
+        }
+
+        match self.path.split('/').next() {
+            // The user has copied the path from the address of a web page.
+            Some("tree" | "blob" | "resolve") => {
+                Err("leave out `tree/main` or `blob/main`; a revision follows the name, after an @".into())
+            }
+            _ => Err("the dataset has no such file or folder".into()),
+        }
+    }
+
+    /// Reads all pages of the listing of a folder. Returns `None` if there is no such folder.
+    async fn entries(&self, commit: &str, folder: &str, depth: ListingDepth) -> RemoteResult<Option<Vec<TreeEntry>>> {
+        let mut url = self.api_url("tree", commit, folder)?;
+        url.set_query(Some(&format!("recursive={}", depth == ListingDepth::Recursive)));
+        let mut entries = Vec::new();
+
         loop {
-            let (page, next) = match self.get::<Vec<Entry>>(&url).await? {
-                Err(missing) if entries.is_empty() => return Ok(Err(missing)),
-                page => page?,
+            let (page, next_page) = match self.get::<Vec<TreeEntry>>(&url).await? {
+                HubAnswer::Page { content, next_page } => (content, next_page),
+                HubAnswer::Missing { .. } if entries.is_empty() => return Ok(None),
+                HubAnswer::Missing { message } => return Err(message),
             };
             entries.extend(page);
-            let Some(next) = next else { return Ok(Ok(entries)) };
-            // A mirror passes on the links of the Hub.
-            match Account::get()?.is_own(&next) {
-                true => url = next,
-                false => url.set_query(next.query()),
+
+            let Some(next_page) = next_page else { return Ok(Some(entries)) };
+            if Account::get()?.is_on_server(&next_page) {
+                url = next_page;
+            } else {
+                // A mirror passes on the Hub's links unchanged. Only their query is taken, to stay on the mirror.
+                url.set_query(next_page.query());
             }
         }
     }
+
+    fn api_url(&self, kind: &str, revision: &str, path: &str) -> RemoteResult<Url> {
+        let mut segments = vec!["api", "datasets"];
+        segments.extend(self.repository.split('/'));
+        segments.extend([kind, revision]);
+        segments.extend(path.split('/'));
+
+        Ok(Account::get()?.url(segments))
+    }
+
+    /// Requests one page of JSON. The request is repeated if the answer breaks off.
+    async fn get<T: DeserializeOwned>(&self, url: &Url) -> RemoteResult<HubAnswer<T>> {
+        let account = Account::get()?;
+        let mut retries = Retries::few();
+
+        loop {
+            let response = account.request(url, None, &mut retries).await;
+            let is_hub_down = response.is_err() && retries.are_used_up();
+            cached::note_outage(is_hub_down);
+
+            let response = response?;
+            if !response.status().is_success() {
+                let is_missing = response.status() == StatusCode::NOT_FOUND && error_code(&response) != "RepoNotFound";
+                let message = account.refusal(&response, &self.repository);
+                return if is_missing { Ok(HubAnswer::Missing { message }) } else { Err(message) };
+            }
+
+            let next_page = next_page_of(&response);
+            let problem = match response.bytes().await {
+                Ok(body) => match serde_json::from_slice(&body) {
+                    Ok(content) => return Ok(HubAnswer::Page { content, next_page }),
+                    Err(error) if error.is_eof() => "an answer of the Hub broke off".into(),
+                    Err(_) => return Err("the server does not answer as the Hub does; check HF_ENDPOINT".into()),
+                },
+                Err(error) => http::describe(error),
+            };
+            retries.wait_after(problem).await?;
+        }
+    }
+}
+
+/// Reads the header `Link: <URL>; rel="next"`.
+fn next_page_of(response: &Response) -> Option<Url> {
+    http::header_text(response.headers(), "link")
+        .split('<')
+        .filter_map(|link| link.split_once('>'))
+        .filter(|(_, attributes)| attributes.contains("next"))
+        .find_map(|(target, _)| response.url().join(target).ok())
 }

@@ -1,70 +1,137 @@
-//! Finds the rows in a JSON object that holds a whole table.
+//! Finds the rows in a JSON object that holds a whole table. `orient` is the argument of pandas' `to_json` that writes a
+//! layout.
 
 use serde_json::Value;
 
 use crate::{Columns, Options, columns::is_wanted, items};
 
-/// Returns `None` if the object is a single row.
-pub(super) fn rows(mut object: Columns, options: &Options) -> Option<Vec<Value>> {
-    let wanted = &options.columns;
-    let has_wanted = |row: &Columns| row.keys().any(|name| is_wanted(name, wanted));
-    // pandas, `orient="split"`
-    if let (Some(Value::Array(names)), Some(Value::Array(rows))) = (object.get("columns"), object.get("data")) {
-        let names = names.iter().map(|name| name.as_str().map_or_else(|| name.to_string(), str::to_owned));
-        let row = |values: &Value| Some(Value::Object(names.clone().zip(values.as_array()?.clone()).collect()));
-        return rows.iter().map(row).collect();
+/// Tries each layout in turn. Returns `None` if the object is a single row.
+pub(super) fn rows(object: Columns, options: &Options) -> Option<Vec<Value>> {
+    if let Some(Value::Array(names)) = object.get("columns")
+        && let Some(Value::Array(data)) = object.get("data")
+    {
+        return from_names_and_data(names, data);
     }
-    // `{"data": [row, …]}`, which is also `orient="table"`, or a list for each split
-    let is_row = |row: &Value| {
-        row.as_object().is_some_and(|row| has_wanted(row) || !items::lists_in(row, &[], options).is_empty())
-    };
-    let is_rows = |value: &Value| value.as_array().is_some_and(|rows| rows.iter().any(is_row));
-    let is_cell = |value: &Value| value.is_string() || value[0].is_string();
-    if !object.iter().any(|(name, value)| is_cell(value) && is_wanted(name, wanted)) && object.values().any(is_rows) {
-        let lists = object.into_iter().filter(|(_, rows)| is_rows(rows));
-        let rows =
-            |(name, mut rows): (String, Value)| Some(in_split(std::mem::take(rows.as_array_mut()?), &name, options));
-        return Some(lists.filter_map(rows).flatten().collect());
+    if has_lists_of_rows(&object, options) {
+        return Some(from_lists_of_rows(object, options));
     }
-    // A list for each column, as from `to_dict`
-    let length = object.values().next()?.as_array().map(Vec::len);
-    if length.is_some() && object.values().all(|values| values.as_array().map(Vec::len) == length) {
-        let row = |at: usize| object.iter_mut().map(|(name, values)| (name.clone(), values[at].take())).collect();
-        return Some((0..length?).map(row).map(Value::Object).collect());
+    if let Some(length) = common_length_of_lists(&object) {
+        return Some(from_column_lists(object, length));
     }
-    if !object.values().all(Value::is_object) {
+
+    // In the remaining layouts, all values are objects.
+    if object.is_empty() || !object.values().all(Value::is_object) {
         return None;
     }
-    // A table for each split, whose columns are lists or objects
-    let is_table =
-        |table: &Columns| has_wanted(table) && table.values().all(|column| column.is_array() || column.is_object());
-    if object.values().filter_map(Value::as_object).all(is_table)
-        && let Some(tables) = object
-            .iter()
-            .map(|(name, table)| Some(in_split(rows(table.as_object()?.clone(), options)?, name, options)))
-            .collect::<Option<Vec<_>>>()
-    {
-        return Some(tables.concat());
+    if let Some(rows) = from_table_per_split(&object, options) {
+        return Some(rows);
     }
-    // `orient="index"`
-    if object.values().filter_map(Value::as_object).any(has_wanted) {
+    // `{"0": row, "1": row}`, which is `orient="index"`.
+    if object.values().filter_map(Value::as_object).any(|row| has_wanted_column(row, options)) {
         return Some(object.into_values().collect());
     }
-    // `orient="columns"`, the default of pandas
-    let mut rows = Columns::new();
-    for (name, values) in object {
-        let Value::Object(values) = values else { continue };
-        for (index, value) in values {
-            rows.entry(index).or_insert(Value::Null)[&name] = value;
-        }
-    }
-    Some(rows.into_values().collect())
+    Some(from_column_objects(object))
 }
 
-/// Gives rows the key under which they stand as their `split`, if that column is wanted.
-fn in_split(mut rows: Vec<Value>, key: &str, options: &Options) -> Vec<Value> {
-    for row in rows.iter_mut().filter_map(Value::as_object_mut).filter(|_| is_wanted("split", &options.columns)) {
-        row.entry("split").or_insert_with(|| key.into());
+fn has_wanted_column(row: &Columns, options: &Options) -> bool {
+    row.keys().any(|name| is_wanted(name, &options.columns))
+}
+
+/// Reads `{"columns": ["a", "b"], "data": [[1, 2], …]}`, which is `orient="split"`.
+fn from_names_and_data(names: &[Value], data: &[Value]) -> Option<Vec<Value>> {
+    let names: Vec<String> =
+        names.iter().map(|name| name.as_str().map_or_else(|| name.to_string(), str::to_owned)).collect();
+
+    let mut rows = Vec::new();
+    for cells in data {
+        let row = names.iter().cloned().zip(cells.as_array()?.iter().cloned()).collect();
+        rows.push(Value::Object(row));
+    }
+    Some(rows)
+}
+
+/// Whether the object has a list of rows, and is no row itself. It is a row if a wanted column has a text or texts.
+fn has_lists_of_rows(object: &Columns, options: &Options) -> bool {
+    let is_text_cell = |value: &Value| value.is_string() || value[0].is_string();
+    let is_row_itself = object.iter().any(|(name, value)| is_text_cell(value) && is_wanted(name, &options.columns));
+
+    !is_row_itself && object.values().any(|value| is_list_of_rows(value, options))
+}
+
+fn is_list_of_rows(value: &Value, options: &Options) -> bool {
+    let is_row = |row: &Columns| has_wanted_column(row, options) || !items::lists_in(row, &[], options).is_empty();
+    value.as_array().is_some_and(|entries| entries.iter().filter_map(Value::as_object).any(is_row))
+}
+
+/// Reads `{"data": [row, …]}`, which is also `orient="table"`, and `{"train": [row, …], "test": [row, …]}`.
+fn from_lists_of_rows(object: Columns, options: &Options) -> Vec<Value> {
+    let mut all_rows = Vec::new();
+
+    for (key, value) in object {
+        if is_list_of_rows(&value, options)
+            && let Value::Array(rows) = value
+        {
+            all_rows.extend(with_split(rows, &key, options));
+        }
+    }
+    all_rows
+}
+
+/// Returns `None` unless all values are lists of the same length.
+fn common_length_of_lists(object: &Columns) -> Option<usize> {
+    let length = object.values().next()?.as_array()?.len();
+    let is_common = object.values().all(|value| value.as_array().is_some_and(|list| list.len() == length));
+    is_common.then_some(length)
+}
+
+/// Reads `{"a": [1, …], "b": [2, …]}`, as `to_dict` writes it.
+fn from_column_lists(mut object: Columns, length: usize) -> Vec<Value> {
+    let mut rows = Vec::new();
+
+    for position in 0..length {
+        let row = object.iter_mut().map(|(name, cells)| (name.clone(), cells[position].take())).collect();
+        rows.push(Value::Object(row));
+    }
+    rows
+}
+
+/// Reads `{"train": table, "test": table}`, where each table has a list or an object for each column. Returns `None` if
+/// the object has another layout.
+fn from_table_per_split(object: &Columns, options: &Options) -> Option<Vec<Value>> {
+    let is_column = |value: &Value| value.is_array() || value.is_object();
+    let is_table = |table: &Columns| has_wanted_column(table, options) && table.values().all(is_column);
+    if !object.values().filter_map(Value::as_object).all(is_table) {
+        return None;
+    }
+
+    let mut all_rows = Vec::new();
+    for (split, table) in object {
+        let rows_of_table = rows(table.as_object()?.clone(), options)?;
+        all_rows.extend(with_split(rows_of_table, split, options));
+    }
+    Some(all_rows)
+}
+
+/// Reads `{"a": {"0": 1, …}, "b": {"0": 2, …}}`, which is `orient="columns"`, the default of pandas.
+fn from_column_objects(object: Columns) -> Vec<Value> {
+    let mut rows_by_index = Columns::new();
+
+    for (column, cells) in object {
+        let Value::Object(cells) = cells else { continue };
+        for (index, cell) in cells {
+            let row = rows_by_index.entry(index).or_insert_with(|| Value::Object(Columns::new()));
+            row[&column] = cell;
+        }
+    }
+    rows_by_index.into_values().collect()
+}
+
+/// If the column `split` is wanted, the rows that lack it get the key under which they stand.
+fn with_split(mut rows: Vec<Value>, key: &str, options: &Options) -> Vec<Value> {
+    if is_wanted("split", &options.columns) {
+        for row in rows.iter_mut().filter_map(Value::as_object_mut) {
+            row.entry("split").or_insert_with(|| key.into());
+        }
     }
     rows
 }

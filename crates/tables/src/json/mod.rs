@@ -1,109 +1,196 @@
 //! Reads JSON Lines, lists of rows, and the other layouts that `json.dump` and pandas write.
+//!
+//! `split` cuts the text into *pieces*, each of which is one JSON value. A piece is mostly one row. But it can also be a
+//! row with a list of items, each of which becomes a row, or a `document` that holds the whole table.
 
 mod document;
 mod repair;
 mod split;
 
-use std::{io::BufRead, iter};
+use std::{
+    collections::VecDeque,
+    io::{self, BufRead},
+    iter,
+};
 
 pub use repair::replace_lone_surrogates;
 use serde_json::Value;
 
-use self::split::{Piece, Splitter};
+use self::split::{JsonPiece, Splitter};
 use crate::{Columns, Options, Row, RowError, Table, items, table::Rows, type_name};
 
-/// A file that is one object may hold a whole table. It is read at once, up to this many times the size of a row.
-const ROWS_IN_DOCUMENT: u64 = 16;
+/// A piece that may hold many rows can be this many times as large as a row.
+const LARGE_PIECE_FACTOR: u64 = 16;
 
 /// `start` is the beginning of `text`.
 pub(crate) fn open(text: impl BufRead + Send + 'static, start: &[u8], options: &Options) -> Table {
-    let (mut splitter, own) = (Splitter::new(text, start), options.clone());
-    let rows = iter::once_with(move || -> Rows {
-        let options = own;
-        let first = splitter.next(options.max_row_bytes.saturating_mul(ROWS_IN_DOCUMENT)).transpose();
-        let has_lists = |row: &Columns| !items::lists_in(row, &[], &options).is_empty();
-        let has_list = |piece: &Piece| parse(&piece.bytes, &options).is_ok_and(|row| has_lists(&row));
-        let second = first.as_ref().and_then(|first| first.as_ref().ok()).and_then(|first| {
-            let rows = if !options.item_columns.is_empty() && has_list(first) { ROWS_IN_DOCUMENT } else { 1 };
-            splitter.next(options.max_row_bytes.saturating_mul(rows)).transpose()
-        });
-        if let (Some(Ok(only)), None, false) = (&first, &second, splitter.is_list())
-            && only.is_whole()
-            && let Ok(object) = parse(&only.bytes, &options)
-            && let Some(rows) = document::rows(object, &options)
-        {
-            let of_row = move |(row, number): (Value, u64)| match as_columns(row) {
-                Ok(row) if let lists @ [_, ..] = &items::lists_in(&row, &[], &options)[..] => {
-                    item_rows(row, lists, number, &options)
-                }
-                Ok(row) => vec![Row::new(number, limited(row, &options))],
-                Err(error) => vec![Row::new(number, Err(error))],
-            };
-            return Box::new(rows.into_iter().zip(1..).flat_map(of_row).map(Ok));
-        }
-        let mut ahead = first.into_iter().chain(second);
-        let mut lists = Vec::new();
-        let next_rows = move || {
-            // The limit is for each object of a list, so rows with lists may be larger.
-            let max_bytes = options.max_row_bytes.saturating_mul(if lists.is_empty() { 1 } else { ROWS_IN_DOCUMENT });
-            Some(match ahead.next().or_else(|| splitter.next(max_bytes).transpose())? {
-                Ok(piece) => rows_of(&piece, &mut lists, &options).into_iter().map(Ok).collect(),
-                Err(error) => vec![Err(error)],
-            })
-        };
-        Box::new(iter::from_fn(next_rows).flatten())
-    });
-    Table::new(None, Box::new(rows.flatten()), options)
-}
-
-/// `known` has the columns whose objects have become rows in the last such row.
-fn rows_of(piece: &Piece, known: &mut Vec<String>, options: &Options) -> Vec<Row> {
-    let is_too_large = piece.length > options.max_row_bytes;
-    let may_fit = !is_too_large || piece.is_whole() && !options.item_columns.is_empty();
-    let columns = match may_fit.then(|| parse(&piece.bytes, options)) {
-        Some(Ok(row)) if let lists @ [_, ..] = &items::lists_in(&row, known, options)[..] => {
-            *known = lists.to_vec();
-            return item_rows(row, lists, piece.number, options);
-        }
-        Some(columns) if !is_too_large => columns,
-        _ => Err(RowError::too_large(piece.length, &piece.bytes)),
+    let reader = JsonReader {
+        splitter: Splitter::new(text, start),
+        options: options.clone(),
+        pieces_ahead: VecDeque::new(),
+        item_lists: Vec::new(),
     };
-    vec![Row::new(piece.number, columns)]
+
+    // Nothing is read until the caller asks for the first row.
+    let rows = iter::once_with(move || reader.into_rows()).flatten();
+    Table::new(None, Box::new(rows), options)
 }
 
-fn item_rows(mut others: Columns, lists: &[String], number: u64, options: &Options) -> Vec<Row> {
-    let mut objects = Vec::new();
+struct JsonReader<R> {
+    splitter: Splitter<R>,
+    options: Options,
+    /// The first two pieces. They are read ahead, to see whether the file has only one.
+    pieces_ahead: VecDeque<io::Result<JsonPiece>>,
+    /// The columns whose items have become rows, in the last row that had such columns.
+    item_lists: Vec<String>,
+}
+
+impl<R: BufRead + Send + 'static> JsonReader<R> {
+    fn into_rows(mut self) -> Rows {
+        self.read_ahead();
+
+        if let Some(values) = self.values_of_document() {
+            let options = self.options;
+            let rows =
+                values.into_iter().zip(1..).flat_map(move |(value, number)| rows_of_value(value, number, &options));
+            return Box::new(rows.map(Ok));
+        }
+        Box::new(iter::from_fn(move || self.rows_of_next_piece()).flatten())
+    }
+
+    fn read_ahead(&mut self) {
+        // The first piece may be a whole table.
+        let Some(first) = self.next_piece(LARGE_PIECE_FACTOR) else { return };
+
+        let second = match &first {
+            Ok(piece) if self.has_items(piece) => self.next_piece(LARGE_PIECE_FACTOR),
+            Ok(_) => self.next_piece(1),
+            Err(_) => None,
+        };
+        self.pieces_ahead.push_back(first);
+        self.pieces_ahead.extend(second);
+    }
+
+    /// Reads a piece that may be `factor` times as large as a row.
+    fn next_piece(&mut self, factor: u64) -> Option<io::Result<JsonPiece>> {
+        self.splitter.next(self.options.max_row_bytes.saturating_mul(factor)).transpose()
+    }
+
+    fn has_items(&self, piece: &JsonPiece) -> bool {
+        let options = &self.options;
+        !options.item_columns.is_empty()
+            && parse(&piece.bytes, options).is_ok_and(|row| !items::lists_in(&row, &[], options).is_empty())
+    }
+
+    /// If the file is one object that holds a whole table, returns the rows in it.
+    fn values_of_document(&self) -> Option<Vec<Value>> {
+        if self.pieces_ahead.len() != 1 || self.splitter.is_list() {
+            return None;
+        }
+
+        let piece = self.pieces_ahead[0].as_ref().ok().filter(|piece| piece.is_whole())?;
+        let object = parse(&piece.bytes, &self.options).ok()?;
+        document::rows(object, &self.options)
+    }
+
+    /// Returns `None` at the end of the file.
+    fn rows_of_next_piece(&mut self) -> Option<Vec<io::Result<Row>>> {
+        // The limit on the size is for each item, so a row with a list of items may be larger.
+        let factor = if self.item_lists.is_empty() { 1 } else { LARGE_PIECE_FACTOR };
+        let piece = self.pieces_ahead.pop_front().or_else(|| self.next_piece(factor))?;
+
+        Some(match piece {
+            Ok(piece) => self.rows_of_piece(&piece).into_iter().map(Ok).collect(),
+            Err(error) => vec![Err(error)],
+        })
+    }
+
+    fn rows_of_piece(&mut self, piece: &JsonPiece) -> Vec<Row> {
+        let options = &self.options;
+        let too_large = || vec![Row::new(piece.number, Err(RowError::too_large(piece.length, &piece.bytes)))];
+
+        let is_too_large = piece.length > options.max_row_bytes;
+        let may_have_items = piece.is_whole() && !options.item_columns.is_empty();
+        if is_too_large && !may_have_items {
+            return too_large();
+        }
+
+        let mut columns = parse(&piece.bytes, options);
+        if let Ok(row) = &mut columns {
+            let lists = items::lists_in(row, &self.item_lists, options);
+            if !lists.is_empty() {
+                self.item_lists = lists;
+                return item_rows(row, &self.item_lists, piece.number, options);
+            }
+        }
+
+        if is_too_large { too_large() } else { vec![Row::new(piece.number, columns)] }
+    }
+}
+
+/// Converts one row of a document. It becomes several rows if it has items.
+fn rows_of_value(value: Value, number: u64, options: &Options) -> Vec<Row> {
+    let mut row = match as_columns(value) {
+        Ok(row) => row,
+        Err(error) => return vec![Row::new(number, Err(error))],
+    };
+
+    let lists = items::lists_in(&row, &[], options);
+    if lists.is_empty() {
+        return vec![Row::new(number, check_size(row, options))];
+    }
+    item_rows(&mut row, &lists, number, options)
+}
+
+/// Takes the `lists` out of a row, and makes a row of each of their items.
+fn item_rows(row: &mut Columns, lists: &[String], number: u64, options: &Options) -> Vec<Row> {
+    let mut items_with_list = Vec::new();
     for list in lists {
-        if let Some(Value::Array(found)) = others.shift_remove(list) {
-            objects.extend(found.into_iter().map(|object| (list, object)));
+        if let Some(Value::Array(items)) = row.shift_remove(list) {
+            items_with_list.extend(items.into_iter().map(|item| (item, list)));
         }
     }
-    let row = |((list, object), item): ((&String, Value), u64)| {
-        let columns = as_columns(object).and_then(|object| limited(object, options));
-        Row { number, item: Some(item), columns: columns.map(|object| items::joined(&others, list, object, options)) }
-    };
-    objects.into_iter().zip(1..).map(row).collect()
+
+    let mut rows = Vec::new();
+    for (position, (item, list)) in (1..).zip(items_with_list) {
+        let item = as_columns(item).and_then(|item| check_size(item, options));
+        let columns = item.map(|item| items::joined(row, list, item, options));
+        rows.push(Row { number, item: Some(position), columns });
+    }
+    rows
 }
 
-/// Checks the size of a row that is a part of a larger text.
-fn limited(row: Columns, options: &Options) -> Result<Columns, RowError> {
+/// Checks the size of a row that was only a part of a piece.
+fn check_size(row: Columns, options: &Options) -> Result<Columns, RowError> {
     let text = serde_json::to_vec(&row).unwrap_or_default();
-    if text.len() as u64 > options.max_row_bytes { Err(RowError::too_large(text.len() as u64, &text)) } else { Ok(row) }
+    let bytes = text.len() as u64;
+
+    if bytes > options.max_row_bytes { Err(RowError::too_large(bytes, &text)) } else { Ok(row) }
 }
 
 fn parse(bytes: &[u8], options: &Options) -> Result<Columns, RowError> {
     let text = std::str::from_utf8(bytes)
         .map_err(|error| RowError::invalid(format!("not UTF-8 at byte {}", error.valid_up_to()), bytes))?;
-    let row = serde_json::from_str(text).or_else(|error| {
-        let repaired = repair::replace_non_finite(bytes);
-        let repaired = options.repairs_text.then(|| replace_lone_surrogates(&repaired)).flatten().unwrap_or(repaired);
-        serde_json::from_slice(&repaired).map_err(|_| error)
-    });
-    as_columns(row.map_err(|error| {
-        // The parser counts lines from the start of the row.
-        let message = error.to_string().replace(" at line 1 column", " at column");
-        RowError::invalid(format!("not JSON: {message}"), bytes)
-    })?)
+
+    // If the repaired text is no JSON either, the error in the original text is reported.
+    let parsed = serde_json::from_str(text).or_else(|error| parse_repaired(bytes, options).ok_or(error));
+    match parsed {
+        Ok(value) => as_columns(value),
+        Err(error) => {
+            // The parser counts lines from the start of the row, so "line 1" would mislead.
+            let message = error.to_string().replace(" at line 1 column", " at column");
+            Err(RowError::invalid(format!("not JSON: {message}"), bytes))
+        }
+    }
+}
+
+fn parse_repaired(bytes: &[u8], options: &Options) -> Option<Value> {
+    let mut repaired = repair::replace_non_finite(bytes);
+    if options.repairs_text {
+        repaired = replace_lone_surrogates(&repaired).unwrap_or(repaired);
+    }
+
+    serde_json::from_slice(&repaired).ok()
 }
 
 fn as_columns(row: Value) -> Result<Columns, RowError> {

@@ -1,47 +1,72 @@
 //! Mends what Python's `json.dumps` writes and JSON does not allow.
 
+const NON_FINITE_NUMBERS: [&[u8]; 3] = [b"NaN", b"Infinity", b"-Infinity"];
+/// The length of an escape such as `\ud83d`.
+const UNICODE_ESCAPE_BYTES: usize = 6;
+
 /// Replaces `NaN`, `Infinity` and `-Infinity` with `null`.
 pub(super) fn replace_non_finite(json: &[u8]) -> Vec<u8> {
-    let (mut repaired, mut rest, mut is_in_text) = (Vec::with_capacity(json.len()), json, false);
+    let mut repaired = Vec::with_capacity(json.len());
+    let mut rest = json;
+    let mut is_in_string = false;
+
     while let Some(&byte) = rest.first() {
-        let words: [&[u8]; 3] = [b"NaN", b"Infinity", b"-Infinity"];
-        if !is_in_text && let Some(after) = words.iter().find_map(|word| rest.strip_prefix(*word)) {
+        if !is_in_string && let Some(after) = NON_FINITE_NUMBERS.iter().find_map(|word| rest.strip_prefix(*word)) {
             repaired.extend(b"null");
             rest = after;
             continue;
         }
-        is_in_text ^= byte == b'"';
-        let (taken, after) = rest.split_at(rest.len().min(if byte == b'\\' { 2 } else { 1 }));
-        repaired.extend(taken);
+
+        if byte == b'"' {
+            is_in_string = !is_in_string;
+        }
+        let (copied, after) = rest.split_at(plain_length(rest));
+        repaired.extend(copied);
         rest = after;
     }
     repaired
 }
 
-/// Replaces surrogate escapes without their other half, which Python's `json.dumps` writes but JSON parsers reject.
-/// Returns `None` if there are none.
+/// Replaces the escape of each surrogate that lacks its other half. Python's `json.dumps` writes these, but JSON parsers
+/// reject them. Returns `None` if there are none.
 pub fn replace_lone_surrogates(json: &[u8]) -> Option<Vec<u8>> {
-    let code_unit = |at: usize| {
-        let digits = json.get(at..at + 6)?.strip_prefix(b"\\u")?;
-        u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()
-    };
-    let (mut repaired, mut at, mut is_changed) = (Vec::with_capacity(json.len()), 0, false);
-    while at < json.len() {
-        let length = match (code_unit(at), code_unit(at + 6)) {
-            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => 12,
-            (Some(0xd800..=0xdfff), _) => {
-                is_changed = true;
+    let is_high = |unit: u16| (0xd800..=0xdbff).contains(&unit);
+    let is_low = |unit: u16| (0xdc00..=0xdfff).contains(&unit);
+
+    let mut repaired = Vec::with_capacity(json.len());
+    let mut rest = json;
+    let mut is_changed = false;
+
+    while !rest.is_empty() {
+        let length = match escaped_code_unit(rest) {
+            Some(unit) if is_high(unit) && escaped_code_unit(&rest[UNICODE_ESCAPE_BYTES..]).is_some_and(is_low) => {
+                2 * UNICODE_ESCAPE_BYTES
+            }
+            Some(unit) if is_high(unit) || is_low(unit) => {
                 repaired.extend(b"\\ufffd");
-                at += 6;
+                rest = &rest[UNICODE_ESCAPE_BYTES..];
+                is_changed = true;
                 continue;
             }
-            _ if json[at] == b'\\' => 2,
-            _ => 1,
+            _ => plain_length(rest),
         };
-        repaired.extend(&json[at..(at + length).min(json.len())]);
-        at += length;
+
+        repaired.extend(&rest[..length]);
+        rest = &rest[length..];
     }
     is_changed.then_some(repaired)
+}
+
+/// How many bytes at the start of `json` are copied together. A backslash takes the next byte along, so that this byte
+/// neither ends a string nor begins an escape.
+fn plain_length(json: &[u8]) -> usize {
+    if matches!(json, [b'\\', _, ..]) { 2 } else { 1 }
+}
+
+/// Reads an escape such as `\ud83d` at the start of `json`.
+fn escaped_code_unit(json: &[u8]) -> Option<u16> {
+    let digits = json.get(..UNICODE_ESCAPE_BYTES)?.strip_prefix(b"\\u")?;
+    u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()
 }
 
 #[cfg(test)]

@@ -1,130 +1,213 @@
-//! Cuts JSON text into rows without parsing it, so that a bad or huge row costs only itself.
+//! Cuts JSON text into rows without parsing it, so that a bad or huge row does not affect the others.
 
 use std::io::{self, BufRead, ErrorKind, Read};
 
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+
 /// The text of one row.
-pub(super) struct Piece {
+pub(super) struct JsonPiece {
+    /// The line in JSON Lines, and in other layouts the position among the pieces. Both start at 1.
     pub number: u64,
-    /// Only the start, if the row is over the limit.
+    /// If the row is over the limit, this is only its start.
     pub bytes: Vec<u8>,
+    /// The full size of the row.
     pub length: u64,
 }
 
-impl Piece {
+impl JsonPiece {
     pub fn is_whole(&self) -> bool {
         self.bytes.len() as u64 == self.length
+    }
+
+    fn push(&mut self, byte: u8, max_bytes: u64) {
+        self.length += 1;
+        if self.length <= max_bytes {
+            self.bytes.push(byte);
+        }
     }
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Layout {
-    /// A row on each line, which ends with this byte.
-    Lines(u8),
-    /// Rows of several lines each, one after another.
+enum JsonLayout {
+    /// Each line is a row.
+    Lines { line_end: u8 },
+    /// Rows of several lines each follow one another.
     Indented,
-    /// Rows in a list.
+    /// The rows are in a list.
     List,
+}
+
+impl JsonLayout {
+    fn of(start: &[u8]) -> Self {
+        let line_end = if start.contains(&b'\r') && !start.contains(&b'\n') { b'\r' } else { b'\n' };
+        let start = start.trim_ascii_start();
+
+        if let [b'[', inside @ ..] = start
+            && matches!(inside.trim_ascii_start(), [b'{' | b']', ..])
+        {
+            return Self::List;
+        }
+
+        let mut lines = start.split(|byte| *byte == line_end);
+        let first_line = lines.next().unwrap_or_default().trim_ascii();
+        let second_line = lines.next().unwrap_or_default();
+        let is_open_object = first_line.starts_with(b"{") && !first_line.ends_with(b"}");
+        if first_line == b"{" || (is_open_object && second_line.starts_with(b" ")) {
+            return Self::Indented;
+        }
+
+        Self::Lines { line_end }
+    }
 }
 
 pub(super) struct Splitter<R> {
     text: R,
-    layout: Layout,
+    layout: JsonLayout,
+    /// The number of the last line or piece.
     number: u64,
-    is_in_list: bool,
+    /// This is used for all layouts but lines.
+    scanner: ValueScanner,
 }
 
 impl<R: BufRead> Splitter<R> {
     /// `start` is the beginning of `text`.
     pub fn new(text: R, start: &[u8]) -> Self {
-        let line_end = if start.contains(&b'\r') && !start.contains(&b'\n') { b'\r' } else { b'\n' };
-        let mut lines = start.trim_ascii_start().split(|byte| *byte == line_end);
-        let (first, second) = (lines.next().unwrap_or_default().trim_ascii(), lines.next().unwrap_or_default());
-        let layout = match start.trim_ascii_start() {
-            [b'[', rest @ ..] if matches!(rest.trim_ascii_start(), [b'{' | b']', ..]) => Layout::List,
-            [b'{', ..] if first == b"{" || !first.ends_with(b"}") && second.starts_with(b" ") => Layout::Indented,
-            _ => Layout::Lines(line_end),
-        };
-        Self { text, layout, number: 0, is_in_list: false }
+        let layout = JsonLayout::of(start);
+        let scanner = ValueScanner { expects_list: layout == JsonLayout::List, ..ValueScanner::default() };
+
+        Self { text, layout, number: 0, scanner }
     }
 
     pub fn is_list(&self) -> bool {
-        self.layout == Layout::List
+        self.layout == JsonLayout::List
     }
 
     /// Reads the next row, and keeps at most about `max_bytes` of it.
-    pub fn next(&mut self, max_bytes: u64) -> io::Result<Option<Piece>> {
+    pub fn next(&mut self, max_bytes: u64) -> io::Result<Option<JsonPiece>> {
         match self.layout {
-            Layout::Lines(end) => self.next_line(end, max_bytes),
-            _ => self.next_value(max_bytes),
+            JsonLayout::Lines { line_end } => self.next_line(line_end, max_bytes),
+            JsonLayout::Indented | JsonLayout::List => self.next_value(max_bytes),
         }
     }
 
-    fn next_line(&mut self, end: u8, max_bytes: u64) -> io::Result<Option<Piece>> {
+    /// Reads the next line that is not blank.
+    fn next_line(&mut self, line_end: u8, max_bytes: u64) -> io::Result<Option<JsonPiece>> {
         loop {
             self.number += 1;
             let mut bytes = Vec::new();
-            let mut length = self.text.by_ref().take(max_bytes.saturating_add(1)).read_until(end, &mut bytes)? as u64;
-            if length == 0 {
+            self.text.by_ref().take(max_bytes.saturating_add(1)).read_until(line_end, &mut bytes)?;
+            if bytes.is_empty() {
                 return Ok(None);
             }
-            if bytes.pop_if(|byte| *byte == end).is_some() {
-                length -= 1;
-            } else if length > max_bytes {
-                length += self.text.skip_until(end)?.saturating_sub(1) as u64;
+
+            let mut skipped_bytes = 0;
+            if bytes.last() == Some(&line_end) {
+                bytes.pop();
+            } else if bytes.len() as u64 > max_bytes {
+                // The line end does not count.
+                skipped_bytes = self.text.skip_until(line_end)?.saturating_sub(1);
             }
-            // Each of several joined files may have had a byte order mark.
-            if bytes.starts_with(b"\xef\xbb\xbf") {
-                bytes.drain(..3);
-                length -= 3;
+
+            // If several files were joined, each may have had a byte order mark.
+            if bytes.starts_with(BYTE_ORDER_MARK) {
+                bytes.drain(..BYTE_ORDER_MARK.len());
             }
+
             if !bytes.trim_ascii().is_empty() {
-                return Ok(Some(Piece { number: self.number, bytes, length }));
+                let length = bytes.len() as u64 + skipped_bytes as u64;
+                return Ok(Some(JsonPiece { number: self.number, bytes, length }));
             }
         }
     }
 
-    fn next_value(&mut self, max_bytes: u64) -> io::Result<Option<Piece>> {
-        let mut piece = Piece { number: self.number + 1, bytes: Vec::new(), length: 0 };
-        let (mut depth, mut is_in_text, mut is_escaped, mut is_done) = (0u64, false, false, false);
-        while !is_done {
+    /// Reads the next value, by following its brackets and quotes.
+    fn next_value(&mut self, max_bytes: u64) -> io::Result<Option<JsonPiece>> {
+        let mut piece = JsonPiece { number: self.number + 1, bytes: Vec::new(), length: 0 };
+
+        loop {
             let buffer = self.text.fill_buf()?;
             if buffer.is_empty() {
-                if self.is_in_list || depth > 0 {
+                if self.scanner.is_in_list || self.scanner.depth > 0 {
                     return Err(io::Error::new(ErrorKind::UnexpectedEof, "the JSON text is cut off"));
                 }
                 break;
             }
-            let mut used = 0;
-            for &byte in buffer {
-                let is_outside = depth == 0 && !is_in_text;
-                if is_outside && (byte.is_ascii_whitespace() || matches!(byte, b',' | b']')) && piece.length > 0 {
-                    is_done = true;
-                    break;
+
+            let end = self.scanner.scan(buffer, &mut piece, max_bytes);
+            let used = end.unwrap_or(buffer.len());
+            self.text.consume(used);
+            if end.is_some() {
+                break;
+            }
+        }
+
+        self.number += 1;
+        Ok(if piece.length == 0 { None } else { Some(piece) })
+    }
+}
+
+/// Follows the brackets and quotes of JSON text, to find where each value ends.
+#[derive(Default)]
+struct ValueScanner {
+    /// Whether the values are in a list, whose own brackets belong to no value.
+    expects_list: bool,
+    /// Whether that list has begun and not ended.
+    is_in_list: bool,
+    /// The number of open brackets in the current value.
+    depth: u64,
+    is_in_string: bool,
+    /// Whether the last byte was a backslash in a string.
+    is_escaped: bool,
+}
+
+impl ValueScanner {
+    /// Adds bytes to `piece` until its value ends. Returns the position of that end, or `None` if the value goes on after
+    /// the buffer.
+    fn scan(&mut self, buffer: &[u8], piece: &mut JsonPiece, max_bytes: u64) -> Option<usize> {
+        for (position, &byte) in buffer.iter().enumerate() {
+            if self.depth == 0 && !self.is_in_string {
+                let is_separator = byte.is_ascii_whitespace() || byte == b',';
+
+                // A value without brackets, such as a number, ends before a separator or the end of the list.
+                if piece.length > 0 && (is_separator || byte == b']') {
+                    return Some(position);
                 }
-                used += 1;
-                match byte {
-                    _ if is_escaped => is_escaped = false,
-                    b'\\' if is_in_text => is_escaped = true,
-                    b'"' => is_in_text = !is_in_text,
-                    _ if is_in_text => {}
-                    b'[' | b']' if is_outside && self.layout == Layout::List && self.is_in_list == (byte == b']') => {
-                        self.is_in_list = byte == b'[';
-                        continue;
-                    }
-                    _ if is_outside && (byte.is_ascii_whitespace() || byte == b',') => continue,
-                    b'{' | b'[' => depth += 1,
-                    b'}' | b']' => (depth, is_done) = (depth.saturating_sub(1), depth <= 1),
-                    _ => {}
+                if is_separator {
+                    continue;
                 }
-                piece.length += 1;
-                piece.bytes.extend((piece.length <= max_bytes).then_some(byte));
-                if is_done {
-                    break;
+                if self.is_bracket_of_list(byte) {
+                    self.is_in_list = !self.is_in_list;
+                    continue;
                 }
             }
-            self.text.consume(used);
+
+            piece.push(byte, max_bytes);
+            self.follow(byte);
+
+            let has_closed_value = matches!(byte, b'}' | b']') && self.depth == 0 && !self.is_in_string;
+            if has_closed_value {
+                return Some(position + 1);
+            }
         }
-        self.number += 1;
-        Ok(Some(piece).filter(|piece| piece.length > 0))
+        None
+    }
+
+    /// Whether a byte outside of all values opens or closes the list of rows.
+    fn is_bracket_of_list(&self, byte: u8) -> bool {
+        let bracket = if self.is_in_list { b']' } else { b'[' };
+        self.expects_list && byte == bracket
+    }
+
+    /// Updates the state for a byte of a value.
+    fn follow(&mut self, byte: u8) {
+        match byte {
+            _ if self.is_escaped => self.is_escaped = false,
+            b'\\' if self.is_in_string => self.is_escaped = true,
+            b'"' => self.is_in_string = !self.is_in_string,
+            _ if self.is_in_string => {}
+            b'{' | b'[' => self.depth += 1,
+            b'}' | b']' => self.depth = self.depth.saturating_sub(1),
+            _ => {}
+        }
     }
 }

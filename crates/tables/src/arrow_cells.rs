@@ -1,0 +1,158 @@
+//! Turns the cells of Arrow's columns into JSON. Parquet is decoded into such columns too.
+
+use std::{borrow::Cow, sync::Arc};
+
+use arrow_array::{Array, ArrayRef, RecordBatch, cast::AsArray};
+use arrow_cast::cast;
+use arrow_json::writer::{EncoderOptions, make_encoder};
+use arrow_schema::{ArrowError, DataType, Field, FieldRef, Schema};
+
+use crate::{Columns, RowError};
+
+/// One column of a batch of rows.
+#[derive(Clone)]
+pub(crate) struct ArrowColumn {
+    /// The name and the type.
+    pub field: FieldRef,
+    pub cells: ArrayRef,
+}
+
+/// Returns the schema with views in place of all texts.
+pub(crate) fn with_text_views(schema: &Schema) -> Schema {
+    let as_view = |data_type| match data_type {
+        DataType::Utf8 | DataType::LargeUtf8 => DataType::Utf8View,
+        other => other,
+    };
+
+    let fields: Vec<FieldRef> = schema.fields().iter().map(|field| with_types(field, &as_view)).collect();
+    Schema::new(fields)
+}
+
+/// Casts the columns of a batch to types that can be written as JSON.
+pub(crate) fn columns_for_json(batch: &RecordBatch) -> Result<Vec<ArrowColumn>, ArrowError> {
+    let mut columns = Vec::new();
+
+    for (field, cells) in batch.schema_ref().fields().iter().zip(batch.columns()) {
+        let field = with_types(field, &type_for_json);
+        let cells = cast(cells, field.data_type())?;
+        columns.push(ArrowColumn { field, cells });
+    }
+    Ok(columns)
+}
+
+/// Arrow's writer of JSON supports time zones only as offsets, and only texts as the keys of a map.
+fn type_for_json(data_type: DataType) -> DataType {
+    match data_type {
+        DataType::Timestamp(unit, Some(_)) => DataType::Timestamp(unit, Some("+00:00".into())),
+        DataType::Map(entries, is_sorted) => DataType::Map(Arc::new(with_text_keys(&entries)), is_sorted),
+        other => other,
+    }
+}
+
+/// `entries` describes the entries of a map, each of which is a struct of a key and a value.
+fn with_text_keys(entries: &Field) -> Field {
+    let DataType::Struct(fields) = entries.data_type() else { return entries.clone() };
+    let [key, value] = &fields[..] else { return entries.clone() };
+
+    let text_key = Arc::new(key.as_ref().clone().with_data_type(DataType::Utf8));
+    entries.clone().with_data_type(DataType::Struct([text_key, Arc::clone(value)].into_iter().collect()))
+}
+
+/// Applies `change` to the type of a field, and to all types inside it.
+fn with_types(field: &Field, change: &impl Fn(DataType) -> DataType) -> FieldRef {
+    let changed = |inner: &FieldRef| with_types(inner, change);
+    let data_type = match field.data_type() {
+        DataType::Struct(fields) => DataType::Struct(fields.iter().map(changed).collect()),
+        DataType::List(item) => DataType::List(changed(item)),
+        DataType::LargeList(item) => DataType::LargeList(changed(item)),
+        DataType::FixedSizeList(item, length) => DataType::FixedSizeList(changed(item), *length),
+        DataType::Map(entries, is_sorted) => DataType::Map(changed(entries), *is_sorted),
+        other => other.clone(),
+    };
+
+    Arc::new(field.clone().with_data_type(change(data_type)))
+}
+
+/// Converts the row at a position of a batch, without its empty cells. An [`ArrowError`] ends the table, while a
+/// [`RowError`] concerns only this row.
+pub(crate) fn row_at(
+    batch: &[ArrowColumn],
+    at: usize,
+    max_bytes: u64,
+) -> Result<Result<Columns, RowError>, ArrowError> {
+    let filled = || batch.iter().filter(|column| column.cells.is_valid(at) && !column.cells.data_type().is_null());
+
+    // Texts are measured before anything is copied. The size of other values is known only when they are written.
+    let mut row_bytes = filled().map(|column| text_bytes(&column.cells, at)).sum();
+    if row_bytes > max_bytes {
+        let longest = filled().filter_map(|column| text_at(&column.cells, at)).max_by_key(|text| text.len());
+        return Ok(Err(RowError::too_large(row_bytes, longest.unwrap_or_default().as_bytes())));
+    }
+
+    let mut row = Columns::new();
+    for ArrowColumn { field, cells } in filled() {
+        if let Some(text) = text_or_code_at(cells, at, max_bytes) {
+            row.insert(field.name().clone(), text.into());
+            continue;
+        }
+
+        let mut json = Vec::new();
+        make_encoder(field, cells, &EncoderOptions::default())?.encode(at, &mut json);
+        // The texts inside this cell are counted already.
+        row_bytes += (json.len() as u64).saturating_sub(text_bytes(cells, at));
+        if row_bytes > max_bytes {
+            return Ok(Err(RowError::too_large(row_bytes, &json)));
+        }
+
+        match serde_json::from_slice(&json) {
+            Ok(value) => row.insert(field.name().clone(), value),
+            Err(error) => return Ok(Err(RowError::invalid(format!("column `{}`: {error}", field.name()), &json))),
+        };
+    }
+    Ok(Ok(row))
+}
+
+/// Returns the text of a cell, or the code that it has as bytes. Other bytes, such as hashes, are left to the writer of
+/// JSON, which writes them in hexadecimal.
+fn text_or_code_at(cells: &dyn Array, at: usize, max_bytes: u64) -> Option<Cow<'_, str>> {
+    if let Some(text) = text_at(cells, at) {
+        return Some(text.into());
+    }
+
+    let decoded = python::decode(bytes_at(cells, at)?).ok()?;
+    let looks_like_code = decoded.contains(['\n', ' ']);
+    (looks_like_code && decoded.len() as u64 <= max_bytes).then_some(decoded)
+}
+
+/// Returns `None` unless the column has one of Arrow's three types for texts.
+fn text_at(cells: &dyn Array, at: usize) -> Option<&str> {
+    match cells.data_type() {
+        DataType::Utf8View => Some(cells.as_string_view().value(at)),
+        DataType::Utf8 => Some(cells.as_string::<i32>().value(at)),
+        DataType::LargeUtf8 => Some(cells.as_string::<i64>().value(at)),
+        _ => None,
+    }
+}
+
+/// Returns `None` unless the column has one of Arrow's three types for any number of bytes.
+fn bytes_at(cells: &dyn Array, at: usize) -> Option<&[u8]> {
+    match cells.data_type() {
+        DataType::BinaryView => Some(cells.as_binary_view().value(at)),
+        DataType::Binary => Some(cells.as_binary::<i32>().value(at)),
+        DataType::LargeBinary => Some(cells.as_binary::<i64>().value(at)),
+        _ => None,
+    }
+}
+
+/// Adds up the sizes of all texts in a cell, without copying them.
+fn text_bytes(cells: &dyn Array, at: usize) -> u64 {
+    let sum_over = |items: &dyn Array| (0..items.len()).map(|at| text_bytes(items, at)).sum();
+
+    match cells.data_type() {
+        DataType::List(_) => sum_over(&cells.as_list::<i32>().value(at)),
+        DataType::LargeList(_) => sum_over(&cells.as_list::<i64>().value(at)),
+        DataType::Map(..) => sum_over(&cells.as_map().value(at)),
+        DataType::Struct(_) => cells.as_struct().columns().iter().map(|field| text_bytes(field, at)).sum(),
+        _ => text_at(cells, at).map_or(0, |text| text.len() as u64),
+    }
+}
