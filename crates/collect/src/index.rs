@@ -214,7 +214,8 @@ impl Index {
         }
     }
 
-    /// Returns the first number before `number` that has this hash. If there is none, `number` has the hash from now on.
+    /// Returns the first number before `number` that has this hash. If there is none, `number` has the hash from now
+    /// on.
     pub(crate) fn claim(&self, kind: Kind, hash: u64, number: u64) -> anyhow::Result<Option<u64>> {
         let list = self.list(kind, hash)?;
         let earlier = list.before(number).next();

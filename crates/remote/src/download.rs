@@ -44,9 +44,9 @@ pub enum Needed {
     All,
 }
 
-/// Returns a path on this machine for an argument. A path is returned as it is. The files of a URL are downloaded to the
-/// user's cache, unless they are there already. If the Hub must not be asked or does not answer, the last copy of the URL
-/// is used.
+/// Returns a path on this machine for an argument. A path is returned as it is. The files of a URL are downloaded to
+/// the user's cache, unless they are there already. If the Hub must not be asked or does not answer, the last copy of
+/// the URL is used.
 ///
 /// # Errors
 /// As for [`find`], or the cache cannot be written.
@@ -147,7 +147,8 @@ fn leave_out_large_folders(url: &str, found: &Found) -> Vec<&'static str> {
     large_folders
 }
 
-/// Downloads the needed files into one folder of the cache. Returns that folder, or the file if the URL names a single one.
+/// Downloads the needed files into one folder of the cache. Returns that folder, or the file if the URL names a single
+/// one.
 fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cache: &Path) -> Result<PathBuf, Failure> {
     let mut objects: Vec<&Object> =
         found.objects.iter().filter(|object| !is_volatile(name_in(found, object))).collect();
@@ -159,7 +160,8 @@ fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cac
     if found.named == Named::Folder {
         keep_needed(&mut objects, found, needed, left_out);
     }
-    // The files in `parts/` come first. A run soon deletes the pieces of its backup there, while the files of shards stay.
+    // The files in `parts/` come first. A run soon deletes the pieces of its backup there, while the files of shards
+    // stay.
     objects.sort_by_key(|object| !is_in_parts(name_in(found, object)));
 
     let mut last_file = None;
@@ -234,8 +236,8 @@ fn hash_of(objects: &[&Object]) -> String {
     hasher.finalize().to_string()
 }
 
-/// Downloads an object to `path`, unless the cache has it already. Copies share their files through hard links. So a second
-/// look at a growing dataset downloads only what is new.
+/// Downloads an object to `path`, unless the cache has it already. Copies share their files through hard links. So a
+/// second look at a growing dataset downloads only what is new.
 fn download(object: &Object, path: &Path, cache: &Path) -> io::Result<()> {
     if path.exists() {
         return Ok(());

@@ -1,8 +1,8 @@
 //! Reads a remote object like a file.
 //!
-//! The object is fetched in *blocks*. Each block is fetched completely, so that a slow reader keeps no connection open. A
-//! block that continues another one is twice as large. So a reader that stops early has fetched little, and a reader that
-//! goes on needs few requests.
+//! The object is fetched in *blocks*. Each block is fetched completely, so that a slow reader keeps no connection open.
+//! A block that continues another one is twice as large. So a reader that stops early has fetched little, and a reader
+//! that goes on needs few requests.
 
 use std::{
     collections::VecDeque,
@@ -27,7 +27,8 @@ const MAX_GAP_BYTES: u64 = 8 << 10;
 pub struct ObjectFile {
     object: Object,
     position: u64,
-    /// The ranges that the Parquet reader will read. This stays unset for other formats, and while it reads the metadata.
+    /// The ranges that the Parquet reader will read. This stays unset for other formats, and while it reads the
+    /// metadata.
     plan: ReadPlan,
     /// The cached blocks, beginning with the one that was used last.
     blocks: VecDeque<CachedBlock>,

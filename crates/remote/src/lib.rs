@@ -1,6 +1,7 @@
 //! Reads files from object stores and from the Hugging Face Hub, for synchronous code.
 //!
-//! - [`find`] lists the [`Object`]s that a URL names: in a `store` (`s3://`, `gs://`, `file://`) or on the [`hub`] (`hf://`).
+//! - [`find`] lists the [`Object`]s that a URL names: in a `store` (`s3://`, `gs://`, `file://`) or on the [`hub`]
+//!   (`hf://`).
 //! - [`ObjectFile`] reads an object at any position, and [`local_path`] downloads small inputs as a whole.
 //! - [`Mirror`] fetches many small files at once.
 //! - [`SharedFolder`] passes files between processes.

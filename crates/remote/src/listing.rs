@@ -90,7 +90,8 @@ fn parse_key(key: &str) -> Result<Key, String> {
     Ok(parsed)
 }
 
-/// Asks a store for all objects below `folder` if the address is that of a folder or a pattern, and else for the one `key`.
+/// Asks a store for all objects below `folder` if the address is that of a folder or a pattern, and else for the one
+/// `key`.
 async fn list(address: &ObjectUrl, key: &Key, folder: &Key) -> object_store::Result<Vec<Object>> {
     let ObjectUrl { store, base, .. } = address;
 
@@ -109,8 +110,8 @@ async fn list(address: &ObjectUrl, key: &Key, folder: &Key) -> object_store::Res
     Ok(listed.into_iter().map(to_object).collect())
 }
 
-/// Keeps those of the listed objects that `key` names. As with local files, an object with exactly this name comes before
-/// a pattern.
+/// Keeps those of the listed objects that `key` names. As with local files, an object with exactly this name comes
+/// before a pattern.
 fn select(url: &str, mut objects: Vec<Object>, key: &str) -> Result<Found, Failure> {
     if objects.iter().any(|object| object.key == key) {
         objects.retain(|object| object.key == key);
@@ -139,8 +140,8 @@ impl Found {
         Self { named, folder, objects, subfolders: Vec::new() }
     }
 
-    /// Keeps the objects that match a pattern, and those in a folder that matches it. `first_wildcard` is the position of
-    /// the first wildcard in the pattern.
+    /// Keeps the objects that match a pattern, and those in a folder that matches it. `first_wildcard` is the position
+    /// of the first wildcard in the pattern.
     fn matching(pattern: &Pattern, first_wildcard: usize, objects: Vec<Object>) -> Self {
         let mut files = Vec::new();
         let mut objects_by_folder = BTreeMap::<String, Vec<Object>>::new();

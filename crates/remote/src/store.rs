@@ -36,8 +36,8 @@ pub struct ObjectUrl {
 }
 
 impl ObjectUrl {
-    /// Reads a URL. Only the path of a `file://` URL is percent-encoded. The key in a bucket is taken literally, as in the
-    /// stores' own tools.
+    /// Reads a URL. Only the path of a `file://` URL is percent-encoded. The key in a bucket is taken literally, as in
+    /// the stores' own tools.
     ///
     /// # Errors
     /// The URL or the store's settings in the environment are wrong. The message says what to change.
@@ -161,8 +161,8 @@ fn retry_config() -> RetryConfig {
 /// Returns the options of the HTTP client, with the user's own certificate authorities.
 ///
 /// A builder takes authorities only together with all other options of the client, which then replace those that it has
-/// read from the environment. So this reads the variables that begin with `prefix` again. `option_named` says which option
-/// a variable sets.
+/// read from the environment. So this reads the variables that begin with `prefix` again. `option_named` says which
+/// option a variable sets.
 fn client_options(prefix: &str, option_named: impl Fn(&str) -> Option<ClientConfigKey>) -> ClientOptions {
     let mut options = ClientOptions::new().with_allow_http(true);
 

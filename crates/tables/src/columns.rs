@@ -1,4 +1,5 @@
-//! Matches the columns of a file with those that the caller wants. A wanted name `a.b` is the field `b` of the column `a`.
+//! Matches the columns of a file with those that the caller wants. A wanted name `a.b` is the field `b` of the column
+//! `a`.
 
 use std::path::Path;
 
@@ -13,7 +14,8 @@ const MISSING_PARTITION: &str = "__HIVE_DEFAULT_PARTITION__";
 /// The values of a row by column. Parquet, Arrow and CSV leave out empty cells.
 pub type Columns = Map<String, Value>;
 
-/// Whether a column has the wanted name. `Repo Name`, `repo-name` and `repoName` are all `repo_name`. But `_id` is not `id`.
+/// Whether a column has the wanted name. `Repo Name`, `repo-name` and `repoName` are all `repo_name`. But `_id` is not
+/// `id`.
 pub fn is_same(column: &str, wanted: &str) -> bool {
     significant_letters(column.trim()).eq(significant_letters(wanted))
 }

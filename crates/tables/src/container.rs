@@ -192,8 +192,8 @@ fn peek(mut stream: Stream, length: u64) -> (Vec<u8>, BufReader<Stream>) {
     (start, BufReader::with_capacity(BUFFER_BYTES, head.followed_by(stream)))
 }
 
-/// The start of a stream, and the error that has ended it early. The error is kept for later, so that the rows before it
-/// are still read.
+/// The start of a stream, and the error that has ended it early. The error is kept for later, so that the rows before
+/// it are still read.
 struct StreamHead {
     bytes: Vec<u8>,
     error: Option<io::Error>,

@@ -206,13 +206,14 @@ impl<R: BufRead> CsvReader<R> {
         }
     }
 
-    /// Reads as much of a field as the buffers allow into `piece`. Returns the number of bytes, and what has ended them.
+    /// Reads as much of a field as the buffers allow into `piece`. Returns the number of bytes, and what has ended
+    /// them.
     fn read_piece(&mut self, piece: &mut [u8]) -> io::Result<(usize, PieceEnd)> {
         let buffer = self.text.fill_buf()?;
         let is_at_end = buffer.is_empty();
 
-        // At the end of the file, the parser gets a line end. That ends the last row, unless a quote is still open. In that
-        // case, the parser writes the line end into the field.
+        // At the end of the file, the parser gets a line end. That ends the last row, unless a quote is still open. In
+        // that case, the parser writes the line end into the field.
         let input = if is_at_end { b"\n" } else { buffer };
         let (result, used, written) = self.parser.read_field(input, piece);
         if !is_at_end {

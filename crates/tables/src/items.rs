@@ -18,8 +18,8 @@ pub(crate) fn is_item_field(list: &str, field: &str, options: &Options) -> bool 
         || fields_within(list, &options.item_columns).any(|name| is_same(field, name))
 }
 
-/// Whether the items in the column `list` take the place of their row. They do unless the row has one of the item columns
-/// itself.
+/// Whether the items in the column `list` take the place of their row. They do unless the row has one of the item
+/// columns itself.
 pub(crate) fn takes_place_of_row(list: &str, row_has: impl Fn(&str) -> bool, options: &Options) -> bool {
     if options.item_columns.is_empty() {
         return false;
@@ -53,8 +53,8 @@ fn is_item(list: &str, entry: &Value, options: &Options) -> bool {
     entry.as_object().is_some_and(|object| object.keys().any(|field| is_item_field(list, field, options)))
 }
 
-/// Returns the row for one item of the column `list`. The fields of the item win over the `other_columns` of the original
-/// row.
+/// Returns the row for one item of the column `list`. The fields of the item win over the `other_columns` of the
+/// original row.
 pub(crate) fn joined(other_columns: &Columns, list: &str, item: Columns, options: &Options) -> Columns {
     let mut row = other_columns.clone();
 

@@ -20,7 +20,8 @@ pub fn list_or_object(text: &str) -> Option<Value> {
     nested_value(text).or_else(|| duckdb::value_of(text))
 }
 
-/// Adds the commas that numpy leaves out when it prints an array. Without them, Python would read `['a' 'b']` as `['ab']`.
+/// Adds the commas that numpy leaves out when it prints an array. Without them, Python would read `['a' 'b']` as
+/// `['ab']`.
 fn with_commas(text: &str) -> String {
     let mut result = String::new();
     let mut letters = text.chars();

@@ -1,6 +1,7 @@
 //! Chooses the columns and row groups of a Parquet or Arrow file that are decoded.
 //!
-//! Parquet stores each field of a nested column on its own, as a *leaf*. The leaves of all columns are numbered in order.
+//! Parquet stores each field of a nested column on its own, as a *leaf*. The leaves of all columns are numbered in
+//! order.
 
 use std::{collections::BTreeMap, iter, ops::Range};
 

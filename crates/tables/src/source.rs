@@ -1,7 +1,7 @@
 //! Tells a file that cannot be read from one that is damaged.
 //!
-//! Decoders turn the error of a read into an error of their own, or take it for the end of the file. So the error is noted
-//! where it happens, below all decoders, and it replaces whatever they make of it.
+//! Decoders turn the error of a read into an error of their own, or take it for the end of the file. So the error is
+//! noted where it happens, below all decoders, and it replaces whatever they make of it.
 
 use std::{
     io::{self, ErrorKind, Read, Seek, SeekFrom},
@@ -38,8 +38,8 @@ pub(crate) struct WatchedReader<R> {
 }
 
 impl<R> WatchedReader<R> {
-    /// Opens a table with `open`. Once a read has failed, the table reports that failure in place of damage, of a bad row
-    /// or of its end.
+    /// Opens a table with `open`. Once a read has failed, the table reports that failure in place of damage, of a bad
+    /// row or of its end.
     pub fn open_table(reader: R, open: impl FnOnce(Self) -> io::Result<Table>) -> io::Result<Table> {
         let failure = FirstFailure::default();
         let table =

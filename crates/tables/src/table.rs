@@ -10,7 +10,8 @@ use serde_json::Value;
 
 use crate::columns::{self, Columns};
 
-/// The ranges of bytes that will be read of a Parquet file, sorted by their start. They are set when the file is opened.
+/// The ranges of bytes that will be read of a Parquet file, sorted by their start. They are set when the file is
+/// opened.
 pub type ReadPlan = Arc<OnceLock<Vec<Range<u64>>>>;
 
 /// What the caller needs of a table.
@@ -21,10 +22,11 @@ pub struct Options {
     pub columns: Vec<String>,
     /// Whether the other columns are read too.
     pub reads_all: bool,
-    /// A row may have none of these columns itself, but a list of objects that have one. Each of those objects, an *item*,
-    /// then becomes a row. It also gets the other columns of the original row.
+    /// A row may have none of these columns itself, but a list of objects that have one. Each of those objects, an
+    /// *item*, then becomes a row. It also gets the other columns of the original row.
     pub item_columns: Vec<String>,
-    /// Groups of columns that mean the same. If an item has a column of a group, it gets none of that group from its row.
+    /// Groups of columns that mean the same. If an item has a column of a group, it gets none of that group from its
+    /// row.
     pub synonyms: Vec<Vec<&'static str>>,
     /// Values for the rows that lack these columns.
     pub constants: Columns,

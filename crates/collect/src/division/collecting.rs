@@ -70,7 +70,8 @@ impl Division {
         Ok(fs::remove_dir_all(&other.own_folder)?)
     }
 
-    /// Whether the saved progress is of no use. `published` is this part's summary in the shared folder, if there is one.
+    /// Whether the saved progress is of no use. `published` is this part's summary in the shared folder, if there is
+    /// one.
     fn must_start_over(
         &self,
         mail: &Mail,
@@ -178,8 +179,8 @@ impl Division {
     }
 }
 
-/// Returns the positions of the files of a part, given the `sizes` of all files. The files of a part are consecutive, so
-/// that a repository stays together. All parts get about the same number of bytes.
+/// Returns the positions of the files of a part, given the `sizes` of all files. The files of a part are consecutive,
+/// so that a repository stays together. All parts get about the same number of bytes.
 pub(super) fn files_of(part: u32, parts: u32, sizes: &[u64]) -> Range<usize> {
     let weights = || sizes.iter().map(|size| u128::from(*size).max(1));
     let total: u128 = weights().sum();

@@ -116,7 +116,8 @@ impl<'a> KeyValue<'a> {
     }
 }
 
-/// The keys that have one kind and hash, up to [`MAX_BAND_ENTRIES`] for each split. They come in the order of their parts.
+/// The keys that have one kind and hash, up to [`MAX_BAND_ENTRIES`] for each split. They come in the order of their
+/// parts.
 #[derive(Default)]
 struct KeyGroup {
     kind_and_hash: Vec<u8>,

@@ -65,8 +65,8 @@ impl Division {
     /// Collects the files of this part, and compares its items with those of the other parts. The work goes on where an
     /// earlier process has stopped. `inputs` are the files of all parts.
     ///
-    /// While this part waits, it calls `report` again and again with the parts that it waits for. `report` returns those
-    /// of them that will never come, and this part then does their work.
+    /// While this part waits, it calls `report` again and again with the parts that it waits for. `report` returns
+    /// those of them that will never come, and this part then does their work.
     ///
     /// # Errors
     /// The input or a folder cannot be used, or `stop` is cancelled.
@@ -125,7 +125,8 @@ impl Division {
         Ok(missing_parts)
     }
 
-    /// Deletes this part's copy of the verdicts on its items. [`Self::run`] then reads them from the shared folder again.
+    /// Deletes this part's copy of the verdicts on its items. [`Self::run`] then reads them from the shared folder
+    /// again.
     pub fn forget_verdicts(&self) {
         // The file may not exist.
         let _ = fs::remove_file(self.own_folder.join(VERDICTS_FILE));
@@ -139,8 +140,8 @@ impl Division {
         if self.stop.is_cancelled() { Err(Failure::Interrupted) } else { Ok(()) }
     }
 
-    /// Does the second step for this part, and with `compares_for_others` for all parts. It skips the parts for which the
-    /// step is done. The result is the same whoever does the step, so two processes may do it at once.
+    /// Does the second step for this part, and with `compares_for_others` for all parts. It skips the parts for which
+    /// the step is done. The result is the same whoever does the step, so two processes may do it at once.
     fn compare_where_needed(&self, sent_keys: &[SentLetters], settings: &CollectSettings) -> Result<(), Failure> {
         let count = if self.compares_for_others { self.parts } else { 1 };
 
@@ -219,7 +220,8 @@ impl Division {
         Ok(sent_by_part.into_iter().flatten().collect())
     }
 
-    /// Sleeps until the next poll. The pauses grow with the number of `polls`, because a store charges for each request.
+    /// Sleeps until the next poll. The pauses grow with the number of `polls`, because a store charges for each
+    /// request.
     fn pause_after(&self, polls: u32) -> Result<(), Failure> {
         let intervals = (polls / 4).clamp(1, 20);
 

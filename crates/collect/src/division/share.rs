@@ -77,8 +77,8 @@ impl Share {
         self.verdicts.len() as u64
     }
 
-    /// Reads from the start of the segment that has `item` to the end of the spool. Returns the number of the first item
-    /// that is read, and the items. They end after the first error.
+    /// Reads from the start of the segment that has `item` to the end of the spool. Returns the number of the first
+    /// item that is read, and the items. They end after the first error.
     pub fn items_near(&self, item: u64) -> (u64, impl Iterator<Item = Result<Item, Failure>> + Send + use<>) {
         let first = self.segment_ends.iter().copied().take_while(|end| *end <= item).last().unwrap_or(0);
 

@@ -120,8 +120,9 @@ pub(super) fn without_unique_suffix(id: &str) -> String {
     [base, line].concat()
 }
 
-/// Returns the two keys by which a function is recognised under any id. The first is the key for duplicates, which holds
-/// in every file. The second holds only in the function's own file, for a sample that has masked the function's name.
+/// Returns the two keys by which a function is recognised under any id. The first is the key for duplicates, which
+/// holds in every file. The second holds only in the function's own file, for a sample that has masked the function's
+/// name.
 pub(super) fn keys_of(id: &str, program: &str) -> Vec<u64> {
     let Some(function) = CanonicalFunction::of_program(program) else { return Vec::new() };
 
@@ -134,7 +135,8 @@ pub(super) fn code_of(record: &Value) -> &str {
     record["code"].as_str().or(record["content"].as_str()).unwrap_or_default()
 }
 
-/// Hashes a function with its context. Imports and the function's name are left out, because `assemble` may change them.
+/// Hashes a function with its context. Imports and the function's name are left out, because `assemble` may change
+/// them.
 pub(super) fn program_digest(program: &str) -> Option<u64> {
     let last_definition = python::with_module(program, |module| module.definitions().pop()).ok()?;
     let name = last_definition?.name;

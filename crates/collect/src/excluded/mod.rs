@@ -2,9 +2,10 @@
 //!
 //! Different corpora may use the same ids, such as `train.jsonl:1`. So the code must agree too.
 //!
-//! - A function that a run has worked on is also recognised after a move or a small edit. `known` has the hashes for that.
-//! - What the collector has rejected is judged anew, which costs nothing. If it is rejected again, the new run leaves the
-//!   rejection out (`rejections`).
+//! - A function that a run has worked on is also recognised after a move or a small edit. `known` has the hashes for
+//!   that.
+//! - What the collector has rejected is judged anew, which costs nothing. If it is rejected again, the new run leaves
+//!   the rejection out (`rejections`).
 //!
 //! `table_hashes` reads both from the earlier output.
 

@@ -7,8 +7,8 @@ use fjall::Keyspace;
 
 use super::{Kind, ListKey};
 
-/// The filter has 2 to the power of this many words, which take 128 MiB. With ten million functions, the calculated rate
-/// of false positives is about one in eight.
+/// The filter has 2 to the power of this many words, which take 128 MiB. With ten million functions, the calculated
+/// rate of false positives is about one in eight.
 const WORD_NUMBER_BITS: u32 = 24;
 /// Each band sets up to this many bits, all in the same word.
 const BITS_PER_KEY: u32 = 3;

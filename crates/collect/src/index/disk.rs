@@ -31,8 +31,8 @@ impl DiskMaps {
     }
 }
 
-/// Splits filters and block indexes into small parts, so that they need no memory besides the cache. In each policy, the
-/// first value is for the top level of the database's files, and the second is for all deeper levels.
+/// Splits filters and block indexes into small parts, so that they need no memory besides the cache. In each policy,
+/// the first value is for the top level of the database's files, and the second is for all deeper levels.
 fn map_options() -> KeyspaceCreateOptions {
     let filter = FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(FILTER_BITS_PER_KEY));
 

@@ -1,4 +1,5 @@
-//! Finds the comments and docstrings of a source file by its lines. The file has not been parsed yet, and need not be valid.
+//! Finds the comments and docstrings of a source file by its lines. The file has not been parsed yet, and need not be
+//! valid.
 
 /// A docstring, or consecutive comment lines.
 pub(super) struct CommentBlock {

@@ -66,7 +66,8 @@ pub(super) fn names_in(folder: &Path) -> Option<Vec<String>> {
     sorted_names(folder, |_| true)
 }
 
-/// Like [`names_in`], but without the Python files that say nothing about the folder. A folder may have millions of them.
+/// Like [`names_in`], but without the Python files that say nothing about the folder. A folder may have millions of
+/// them.
 pub(super) fn names_beside_code(folder: &Path) -> Option<Vec<String>> {
     sorted_names(folder, |name| !name.ends_with(".py") || metadata::FILES.contains(&name.as_str()))
 }

@@ -140,7 +140,8 @@ impl PatternRule {
         let escaped = pattern.trim_start_matches("./").replace('[', "[[]");
         let pattern = match Pattern::new(&escaped) {
             Ok(pattern) => pattern,
-            // The library `glob` allows `**` only between slashes. Elsewhere, a `*` that crosses folders takes its place.
+            // The library `glob` allows `**` only between slashes. Elsewhere, a `*` that crosses folders takes its
+            // place.
             Err(_) => {
                 star = Star::CrossesFolders;
                 Pattern::new(&escaped.replace("**", "*")).ok()?

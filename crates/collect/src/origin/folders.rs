@@ -71,7 +71,8 @@ struct ParentFolder<'a> {
     facts: &'a FolderFacts,
 }
 
-/// Finds the origins of files. It remembers the folders above the last files, because the next ones are often in them too.
+/// Finds the origins of files. It remembers the folders above the last files, because the next ones are often in them
+/// too.
 pub(crate) struct Origins {
     folders: HashMap<PathBuf, FolderFacts>,
     threads: usize,
@@ -226,9 +227,9 @@ fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedCl
 
 /// Walks up through the `parents` of a file, which begin with the nearest.
 ///
-/// The *border* is the first folder that has a licence of its own, or other people's code. Its claim holds for the file,
-/// unless a list of files names the file. Above the border, such a list counts only if its pattern names the border, or
-/// if it is binding and the border has a claim.
+/// The *border* is the first folder that has a licence of its own, or other people's code. Its claim holds for the
+/// file, unless a list of files names the file. Above the border, such a list counts only if its pattern names the
+/// border, or if it is binding and the border has a claim.
 fn nearest_claim(file: &Path, parents: &[ParentFolder]) -> InheritedClaim {
     let mut border: Option<&Path> = None;
     let mut border_claim: Option<&Claim> = None;

@@ -1,4 +1,5 @@
-//! Asks `git` for the remote, the commit and the files of a clone. No program that the clone's configuration names is run.
+//! Asks `git` for the remote, the commit and the files of a clone. No program that the clone's configuration names is
+//! run.
 
 use std::{
     collections::BTreeMap,
@@ -17,7 +18,8 @@ use runtime::error::Failure;
 
 /// A limit is needed because a configuration may include a pipe, on which git would wait for ever.
 const TIMEOUT: Duration = Duration::from_secs(120);
-/// Without these arguments and variables, git could run a monitor of the file system, a hook, or a fetch in a partial clone.
+/// Without these arguments and variables, git could run a monitor of the file system, a hook, or a fetch in a partial
+/// clone.
 const SAFE_ARGUMENTS: [&str; 7] =
     ["--no-pager", "-c", "core.fsmonitor=", "-c", "core.hooksPath=/dev/null", "-c", "core.bare=false"];
 const SAFE_VARIABLES: [(&str, &str); 4] =
@@ -166,8 +168,8 @@ fn safe_command(folder: &Path, arguments: &[&str]) -> Command {
     command
 }
 
-/// Returns the web address of a remote, and its path. Only the host and the path are taken, so that no user, password or
-/// query comes along.
+/// Returns the web address of a remote, and its path. Only the host and the path are taken, so that no user, password
+/// or query comes along.
 fn public_url(remote: &str) -> Option<(String, String)> {
     let (scheme, after_scheme) = remote.split_once("://").unwrap_or(("", remote));
     let (login, after_login) = after_scheme.rsplit_once('@').unwrap_or(("", after_scheme));

@@ -16,7 +16,8 @@ pub(crate) struct Origin {
     pub(super) checkout: Checkout,
     /// An SPDX expression.
     pub license: Option<String>,
-    /// Whether `license` also holds for a file that names a licence of its own. If the two differ, the licence is unknown.
+    /// Whether `license` also holds for a file that names a licence of its own. If the two differ, the licence is
+    /// unknown.
     pub(super) is_binding: bool,
     /// Whether the run has the rules of 0.7.0.
     pub(super) is_older: bool,

@@ -3,8 +3,8 @@
 //!
 //! What a text or a file says about the licence is called a *claim*. Claims come from two sides:
 //!
-//! - `folders` reads the surroundings of a file: `git`, licence files (`evidence`), package `metadata` and `file_lists`.
-//!   The result is an [`Origin`].
+//! - `folders` reads the surroundings of a file: `git`, licence files (`evidence`), package `metadata` and
+//!   `file_lists`. The result is an [`Origin`].
 //! - [`header`] reads what the file says itself. That wins over its surroundings, and over the columns of [`rows`].
 //!
 //! These modules turn texts into claims:

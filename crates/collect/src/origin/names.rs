@@ -1,4 +1,5 @@
-//! Reads and compares the names of licences. A *family* is a licence without its version or variant, such as GPL or BSD.
+//! Reads and compares the names of licences. A *family* is a licence without its version or variant, such as GPL or
+//! BSD.
 
 use std::collections::BTreeSet;
 
@@ -200,8 +201,8 @@ fn spaced_words(text: &str) -> String {
     words
 }
 
-/// Removes `+`, `-only` and `-or-later` from an id. The text of a GNU licence does not say whether later versions may be
-/// used, so ids are compared without that.
+/// Removes `+`, `-only` and `-or-later` from an id. The text of a GNU licence does not say whether later versions may
+/// be used, so ids are compared without that.
 pub(crate) fn without_later_versions(id: &str) -> &str {
     id.trim_end_matches('+').trim_end_matches("-only").trim_end_matches("-or-later")
 }

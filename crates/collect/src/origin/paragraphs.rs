@@ -1,5 +1,5 @@
-//! Splits the lines of a comment or a licence file into paragraphs and sentences. Many lines there are sentences without
-//! a full stop, so the ends of sentences are guessed.
+//! Splits the lines of a comment or a licence file into paragraphs and sentences. Many lines there are sentences
+//! without a full stop, so the ends of sentences are guessed.
 
 use super::words::written_words;
 

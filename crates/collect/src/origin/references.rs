@@ -1,5 +1,5 @@
-//! The *references*: the texts of licences and of their usual notices, from the list of SPDX. A notice is the short text
-//! that a licence recommends for the top of a source file.
+//! The *references*: the texts of licences and of their usual notices, from the list of SPDX. A notice is the short
+//! text that a licence recommends for the top of a source file.
 
 use std::{
     borrow::Cow,

@@ -1,5 +1,5 @@
-//! Judges a whole text that may state a licence. The text stands for a known licence only if nothing of substance is left
-//! beside that licence's own words.
+//! Judges a whole text that may state a licence. The text stands for a known licence only if nothing of substance is
+//! left beside that licence's own words.
 
 use std::sync::LazyLock;
 

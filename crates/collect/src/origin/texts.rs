@@ -1,7 +1,8 @@
-//! Finds the text of a licence inside another text. The licence counts only if each difference is harmless, such as a name.
+//! Finds the text of a licence inside another text. The licence counts only if each difference is harmless, such as a
+//! name.
 //!
-//! A quick count of shared words first picks a few references, which are the known texts of licences. A diff then aligns
-//! the text with each of them, word by word.
+//! A quick count of shared words first picks a few references, which are the known texts of licences. A diff then
+//! aligns the text with each of them, word by word.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -44,7 +45,8 @@ struct Pairing {
     in_text: Range<usize>,
 }
 
-/// Returns the common or the rare licences that a text contains. The licence that explains most of the text comes first.
+/// Returns the common or the rare licences that a text contains. The licence that explains most of the text comes
+/// first.
 pub(super) fn find<'t>(text: &'t str, words: &'t Words, rarity: Rarity) -> impl Iterator<Item = LicenseMatch> + 't {
     let references = similar_references(words, rarity);
     references.into_iter().take(MAX_ALIGNED).filter_map(|reference| align(text, words, reference))
@@ -121,8 +123,8 @@ fn equal_runs(reference: &[Cow<str>], text: &[Cow<str>]) -> Vec<Pairing> {
         .map(|step| Pairing { in_reference: step.old_range(), in_text: step.new_range() })
         .collect();
 
-    // The diff may pair the first or last words of the reference with the same words elsewhere in the text. So the first
-    // and the last run grow outwards, as far as the words are equal.
+    // The diff may pair the first or last words of the reference with the same words elsewhere in the text. So the
+    // first and the last run grow outwards, as far as the words are equal.
     if let Some(Pairing { in_reference, in_text }) = runs.first_mut() {
         let count = count_equal(reference[..in_reference.start].iter().rev(), text[..in_text.start].iter().rev());
         in_reference.start -= count;

@@ -11,8 +11,8 @@ const MAX_REPEATED_VALUES: usize = 32;
 /// The repeats of a shorter secret are not masked.
 const MIN_REPEATED_BYTES: usize = 6;
 
-/// Returns those of a file's secrets that a text repeats. A password that is a plain word does not count, because it may
-/// occur by chance.
+/// Returns those of a file's secrets that a text repeats. A password that is a plain word does not count, because it
+/// may occur by chance.
 pub(super) fn repeated_in<'a>(text: &'a str, file_secrets: &'a [String]) -> impl Iterator<Item = &'a String> {
     file_secrets.iter().filter(move |value| is_unusual(value) && text.contains(value.as_str()))
 }

@@ -30,8 +30,8 @@ impl NameHint {
     fn of(name: &str) -> Option<Self> {
         let name = name.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '_').as_bytes();
 
-        // This runs for every word of every file, so most words are ruled out quickly. The pairs are the last two letters
-        // of all endings above.
+        // This runs for every word of every file, so most words are ruled out quickly. The pairs are the last two
+        // letters of all endings above.
         let [.., before_last, last] = name else { return None };
         let last_two = [before_last.to_ascii_lowercase(), last.to_ascii_lowercase()];
         if !matches!(&last_two, b"rd" | b"wd" | b"se" | b"ey" | b"et" | b"pw" | b"ss" | b"en" | b"th" | b"ls") {

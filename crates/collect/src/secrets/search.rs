@@ -21,8 +21,8 @@ pub(crate) fn has_secret(text: &str) -> bool {
 pub(super) fn find(text: &str) -> Vec<SecretSpan> {
     let mut findings = scan(text);
 
-    // Code inside a string, or in a broken line of JSON, has escapes. It is scanned again without them. Each replacement
-    // is as long as its escape, so that all positions stay the same.
+    // Code inside a string, or in a broken line of JSON, has escapes. It is scanned again without them. Each
+    // replacement is as long as its escape, so that all positions stay the same.
     let has_escapes = text.match_indices('\\').any(|(at, _)| text[at + 1..].starts_with(['"', 'n', 't']));
     if has_escapes {
         let unescaped = text.replace("\\\"", " \"").replace("\\n", " \n").replace("\\t", "  ");

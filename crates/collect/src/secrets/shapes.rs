@@ -1,4 +1,5 @@
-//! Finds secrets that their shape reveals: keys of known services, private keys, passwords in URLs and e-mail addresses.
+//! Finds secrets that their shape reveals: keys of known services, private keys, passwords in URLs and e-mail
+//! addresses.
 
 use std::ops::Range;
 

@@ -46,7 +46,8 @@ impl Account {
         self.endpoint.origin() == url.origin()
     }
 
-    /// Sends a GET request. If the token is refused and has been replaced meanwhile, it is sent again with the new token.
+    /// Sends a GET request. If the token is refused and has been replaced meanwhile, it is sent again with the new
+    /// token.
     pub async fn request(
         &self,
         url: &Url,

@@ -67,7 +67,8 @@ impl HubUrl {
         let revision = pinned.unwrap_or(&self.revision);
         let repository_folder = cache_folder().join(format!("datasets--{}", self.repository.replace('/', "--")));
 
-        // For a branch or a tag, a file in `refs/` has the commit. Without such a file, the revision is taken as a commit.
+        // For a branch or a tag, a file in `refs/` has the commit. Without such a file, the revision is taken as a
+        // commit.
         let reference = std::fs::read_to_string(repository_folder.join("refs").join(revision));
         let commit = reference.as_ref().unwrap_or(revision).trim().to_owned();
 

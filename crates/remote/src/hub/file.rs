@@ -1,7 +1,7 @@
 //! Reads ranges of a file on the Hub.
 //!
-//! For a large file, the Hub redirects to a signed *link* on another server. Requests to the link do not count against the
-//! Hub's rate limit, so the link is used until it expires.
+//! For a large file, the Hub redirects to a signed *link* on another server. Requests to the link do not count against
+//! the Hub's rate limit, so the link is used until it expires.
 
 use std::{ops::Range, sync::Arc};
 
@@ -49,8 +49,8 @@ impl HubFile {
         Self { version, link: SignedLink::default() }
     }
 
-    /// Fetches a range of the file that has this `path` and `size`. If a response breaks off, only the rest is requested
-    /// again.
+    /// Fetches a range of the file that has this `path` and `size`. If a response breaks off, only the rest is
+    /// requested again.
     pub async fn fetch(&self, path: &str, range: Range<u64>, size: u64) -> RemoteResult<Bytes> {
         let account = Account::get()?;
         let hub_url = self.url_on_hub(account, path);
@@ -60,7 +60,8 @@ impl HubFile {
 
         loop {
             let missing = range.start + bytes.len() as u64..range.end;
-            // The link is put back only if it works. So after it has expired, the next round asks the Hub for a fresh one.
+            // The link is put back only if it works. So after it has expired, the next round asks the Hub for a fresh
+            // one.
             let link = self.link.url.lock().take();
             let has_asked_hub = link.is_none();
             let response = request_range(account, &hub_url, link.as_ref(), &missing, &mut retries).await?;
@@ -72,8 +73,8 @@ impl HubFile {
             }
             *self.link.url.lock() = Some(response.url().clone());
 
-            // The Hub gets no range, so if it has the file itself, it sends all of it. The next round uses its URL as the
-            // link, and so asks it for the range.
+            // The Hub gets no range, so if it has the file itself, it sends all of it. The next round uses its URL as
+            // the link, and so asks it for the range.
             let is_whole_file = has_asked_hub && account.is_on_server(response.url());
             if is_whole_file && missing.start > 0 {
                 continue;
@@ -142,7 +143,8 @@ async fn request_range(
     }
 }
 
-/// Returns the position in the file at which a response begins, or `None` if the file does not have the expected `size`.
+/// Returns the position in the file at which a response begins, or `None` if the file does not have the expected
+/// `size`.
 fn start_of(response: &Response, size: u64) -> Option<u64> {
     // A server may ignore the range, and send the whole file.
     if response.status() != StatusCode::PARTIAL_CONTENT {

@@ -1,5 +1,5 @@
-//! Finds the rows in a JSON object that holds a whole table. `orient` is the argument of pandas' `to_json` that writes a
-//! layout.
+//! Finds the rows in a JSON object that holds a whole table. `orient` is the argument of pandas' `to_json` that writes
+//! a layout.
 
 use serde_json::Value;
 

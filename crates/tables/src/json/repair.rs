@@ -27,8 +27,8 @@ pub(super) fn replace_non_finite(json: &[u8]) -> Vec<u8> {
     repaired
 }
 
-/// Replaces the escape of each surrogate that lacks its other half. Python's `json.dumps` writes these, but JSON parsers
-/// reject them. Returns `None` if there are none.
+/// Replaces the escape of each surrogate that lacks its other half. Python's `json.dumps` writes these, but JSON
+/// parsers reject them. Returns `None` if there are none.
 pub fn replace_lone_surrogates(json: &[u8]) -> Option<Vec<u8>> {
     let is_high = |unit: u16| (0xd800..=0xdbff).contains(&unit);
     let is_low = |unit: u16| (0xdc00..=0xdfff).contains(&unit);

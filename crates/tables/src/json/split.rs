@@ -161,8 +161,8 @@ struct ValueScanner {
 }
 
 impl ValueScanner {
-    /// Adds bytes to `piece` until its value ends. Returns the position of that end, or `None` if the value goes on after
-    /// the buffer.
+    /// Adds bytes to `piece` until its value ends. Returns the position of that end, or `None` if the value goes on
+    /// after the buffer.
     fn scan(&mut self, buffer: &[u8], piece: &mut JsonPiece, max_bytes: u64) -> Option<usize> {
         for (position, &byte) in buffer.iter().enumerate() {
             if self.depth == 0 && !self.is_in_string {

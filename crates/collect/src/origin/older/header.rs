@@ -48,8 +48,8 @@ pub fn license_of(source: &str, inherited: Option<&str>) -> Option<String> {
     inherited.filter(|license| claim.fits(license)).or(claim.exact()).map(str::to_owned)
 }
 
-/// Returns the lines before the first function or class that are in a comment or a docstring, or that set `__license__`.
-/// The file has not been parsed yet, and need not be valid.
+/// Returns the lines before the first function or class that are in a comment or a docstring, or that set
+/// `__license__`. The file has not been parsed yet, and need not be valid.
 fn header_lines(source: &str) -> Vec<&str> {
     let mut lines = Vec::new();
     let mut is_in_long_string = false;

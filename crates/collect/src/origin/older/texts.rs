@@ -1,5 +1,5 @@
-//! Recognises the text of a licence by the rules of release 0.7.0. The library `spdx` finds the most similar known text,
-//! which is called a reference. The reference counts only if no terms were added to it.
+//! Recognises the text of a licence by the rules of release 0.7.0. The library `spdx` finds the most similar known
+//! text, which is called a reference. The reference counts only if no terms were added to it.
 
 use std::sync::{LazyLock, OnceLock};
 
@@ -34,8 +34,8 @@ const TERMS: [&str; 28] = [
 ];
 /// If a text lacks one of these words of its reference, it grants less.
 const RIGHTS: [&str; 3] = ["distribute", "modify", "sell"];
-/// An added word counts as a ban if "not" is among this many words before it. The "not" itself may not seem to be added,
-/// because a long licence has the first words of most bans, such as "you may not use this".
+/// An added word counts as a ban if "not" is among this many words before it. The "not" itself may not seem to be
+/// added, because a long licence has the first words of most bans, such as "you may not use this".
 const BAN_WORDS: usize = 4;
 /// The end of the Latin letters in Unicode.
 const LAST_LATIN_LETTER: char = '\u{24f}';
