@@ -10,7 +10,7 @@ use records::{
     ExecutedFunction, ItemOutcome,
     variants::{SwitchQuestion, SwitchReply},
 };
-use review::{Event, ModelStep, Record, Step, SwitchReview};
+use review::{Event, Machine, ModelStep, Record, Step};
 use sandbox::Executor;
 use tracing::Instrument;
 use variants::{Lab, Workshop, review::Next};
@@ -70,7 +70,7 @@ impl ReviewDriver {
     }
 
     /// Asks the machine for the next step. If the machine has just checked a derived function, its decision is counted.
-    fn next_step(&self, machine: &SwitchReview, record: Record, event: Event) -> Step {
+    fn next_step(&self, machine: &Machine, record: Record, event: Event) -> Step {
         if let Record::InReview(_, phase) = &record {
             tracing::debug!(target: "review", id = record.id(), phase = phase.name(), "a phase has ended");
         }

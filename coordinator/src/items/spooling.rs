@@ -10,7 +10,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::item_keys;
 use crate::{
-    progress::found::Found,
+    progress::found::CollectedCounts,
     sharding::Sharding,
     sink::spool::{RejectionLines, Spool},
 };
@@ -143,7 +143,7 @@ impl<I: Iterator<Item = Result<Item, Failure>>> Iterator for ChunkIterator<I> {
 }
 
 /// Makes the chunks on their own thread, so that parsing does not block other tasks. Counts their items in `found`.
-pub fn in_background(chunks: Chunks, found: watch::Sender<Found>) -> mpsc::Receiver<Result<Chunk, Failure>> {
+pub fn in_background(chunks: Chunks, found: watch::Sender<CollectedCounts>) -> mpsc::Receiver<Result<Chunk, Failure>> {
     let (sender, receiver) = mpsc::channel(CHUNKS_AHEAD);
     tokio::task::spawn_blocking(move || {
         for result in chunks {
@@ -163,7 +163,7 @@ pub fn in_background(chunks: Chunks, found: watch::Sender<Found>) -> mpsc::Recei
     receiver
 }
 
-fn count_items(chunk: &Chunk, found: &mut Found) {
+fn count_items(chunk: &Chunk, found: &mut CollectedCounts) {
     let functions = chunk.functions.len() as u64;
     let rejections: u64 = chunk.spooled.values().sum();
 

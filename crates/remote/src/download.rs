@@ -256,7 +256,8 @@ fn download(object: &Object, path: &Path, cache: &Path) -> io::Result<()> {
     // Only the user can read a `NamedTempFile`, and the downloaded file keeps these permissions.
     let mut file = NewFile::from(NamedTempFile::new_in(folder)?);
     io::copy(&mut object.open(), &mut file)?;
-    file.commit(path)?;
+    file.sync_content()?;
+    file.commit_without_sync(path)?;
 
     // This may fail, because some file systems have no hard links.
     _ = fs::hard_link(path, shared_file);

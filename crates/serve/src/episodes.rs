@@ -34,7 +34,7 @@ const GYM_ID: &str = "resources_session_id";
 #[derive(Deserialize)]
 struct CarriedEpisode {
     row: Map<String, Value>,
-    state: Option<episode::State>,
+    state: Option<episode::EpisodeState>,
 }
 
 /// Whether the message carries its whole episode, in place of a cookie.
@@ -55,7 +55,11 @@ impl Server {
         Referee { runner: &self.runner, float_tolerance: self.float_tolerance }
     }
 
-    async fn episode_of(&self, row: &Map<String, Value>, state: Option<episode::State>) -> Result<Episode, Refusal> {
+    async fn episode_of(
+        &self,
+        row: &Map<String, Value>,
+        state: Option<episode::EpisodeState>,
+    ) -> Result<Episode, Refusal> {
         Ok(Episode::new(self.in_turn(self.rows.get(self.referee(), row)).await?, state))
     }
 
