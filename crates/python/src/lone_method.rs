@@ -21,6 +21,7 @@ pub fn standalone(source: &str, imports: &AllowedImports) -> Option<String> {
         return None;
     }
 
+    // Without `@staticmethod`, the first parameter would be taken for the object once the method is in a class.
     let needs_static_decorator = !has_object && !is_static;
     let class = wrapped_in_class(&normalize(source), needs_static_decorator)?;
     with_module_for(&class, imports, |module| only_method_as_function(module, imports)).ok()?
@@ -56,7 +57,8 @@ fn wrapped_in_class(method: &str, needs_static_decorator: bool) -> Option<String
     Some(class)
 }
 
-/// Returns the indentation that the `def` line had before it was trimmed: half of the indentation of its body.
+/// Returns the indentation that the `def` line had before it was trimmed: half of the indentation of its body. That
+/// is because a method stands one level deep in its class, and its body two levels.
 fn lost_indent<'a>(body: &[&'a str]) -> &'a str {
     let indents = body.iter().filter(|line| !line.trim().is_empty()).map(|line| indent_of(line));
     let body_indent = indents.filter(|indent| !indent.is_empty()).min_by_key(|indent| indent.len()).unwrap_or("  ");

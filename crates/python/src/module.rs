@@ -117,7 +117,8 @@ fn parse(source: &str) -> Parsed<ast::Mod> {
 /// Checks that the source is not nested too deeply, and returns an upper bound for its depth.
 ///
 /// It is faster to parse first and to use the tokens of the parser. So a short source is parsed here, and its tree is
-/// returned too. A long source is not parsed yet, because that could need gigabytes of stack.
+/// returned too. A long source is not parsed yet, because it may be nested so deeply that its tree needs gigabytes of
+/// stack.
 fn check_depth(source: &str) -> Result<(u32, Option<Parsed<ast::Mod>>), SyntaxError> {
     let tree = (source.len() <= SHORT_SOURCE_BYTES).then(|| parse(source));
     let depth = match &tree {

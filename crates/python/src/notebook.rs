@@ -48,7 +48,8 @@ pub fn fenced_code(text: &str) -> Option<Vec<String>> {
         return None;
     }
 
-    // A block without a language may be the output of a program.
+    // `python_blocks` also returns blocks that name no language, and these may be the output of a program. So a block
+    // counts only if it has a `def` or parses.
     let is_code = |source: &String| source.contains("def ") || cell_source(source).is_ok();
     let blocks: Vec<String> = python_blocks(text).into_iter().map(|block| block.source).filter(is_code).collect();
 

@@ -9,7 +9,8 @@ const MAX_TOKENS: usize = 1000;
 /// Whether syntax that the parser reports as unsupported is too old, as opposed to too new.
 pub(super) fn is_outdated(syntax: &UnsupportedSyntaxError, source: &str) -> bool {
     match syntax.kind {
-        // Since Python 3.14, `except A, B` names two classes. In Python 2, the second name is a variable.
+        // Since Python 3.14, `except A, B` names two classes. In Python 2, the second name is a variable. So the
+        // line counts as Python 2 if its last name looks like a variable, with no dot and no capital letter.
         UnsupportedSyntaxErrorKind::UnparenthesizedExceptionTypes => {
             let is_variable = |name: &str| !name.contains(['.', ',']) && !name.contains(char::is_uppercase);
             source[syntax.range].rsplit(',').next().is_some_and(is_variable)
@@ -36,6 +37,7 @@ pub(super) fn python_2_construct(line: &str) -> Option<&'static str> {
         (has_backticks(code, &tokens), "backticks"),
         (words(code).any(is_long_integer), "a long integer"),
         (words(code).any(is_old_octal), "an octal number without `0o`"),
+        // `code` ends before the first quote, so a `ur` at its end is the prefix of a string.
         (ends_with_ur(code) && code.len() < line.len(), "a `ur` string"),
         (has_tuple_parameter(code, &tokens), "a tuple as a parameter"),
     ];

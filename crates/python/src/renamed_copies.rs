@@ -1,6 +1,6 @@
 //! Recognises renamed copies of a function by their tokens, as release 0.7.0 did.
 //!
-//! A run that this release started must keep its items when it is continued. Newer runs use
+//! A run that was started with 0.7.0 must keep its items when it is continued. Newer runs use
 //! [`CanonicalFunction`](crate::CanonicalFunction).
 
 use foldhash::{HashMap, HashSet};

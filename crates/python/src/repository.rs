@@ -205,6 +205,8 @@ impl NameWalk {
 
     /// Continues the search in the file `imported_path`, from which the file `importer` imports a name.
     fn follow_import(&mut self, importer: String, import: Import, imported_path: String) -> Result<(), CannotCopy> {
+        // The search gives up if another file defines a name that is also a builtin. All code ends up in one program,
+        // where the copy would hide the builtin.
         if stdlib::is_builtin(&import.name) {
             return Err(CannotCopy);
         }
@@ -285,6 +287,7 @@ impl Import {
 /// Returns the paths that a module below `folder` can have: as a package, and as a single file.
 fn possible_files(folder: &str, module: &str) -> [String; 2] {
     let stem = format!("{folder}{}", module.replace('.', "/"));
+    // `module` is empty for `from . import name`. Then `stem` is the folder, which needs no further slash.
     let separator = if stem.is_empty() || stem.ends_with('/') { "" } else { "/" };
     [format!("{stem}{separator}__init__.py"), format!("{stem}.py")]
 }

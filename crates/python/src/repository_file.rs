@@ -22,7 +22,8 @@ use super::{
 /// be too long.
 pub(super) const MAX_LINES: usize = 400;
 
-/// No plain value can stand in for the values of these packages. So a function needs the annotations that name them.
+/// No plain value can stand in for the values of these packages, such as an array or a path. An annotation that names
+/// one of them says what kind of argument the function needs, so it is never left out.
 const PACKAGES_WITH_VALUES: [&str; 10] =
     ["jax", "numpy", "pandas", "pathlib", "polars", "scipy", "sympy", "tensorflow", "torch", "xarray"];
 
@@ -199,8 +200,8 @@ impl RepositoryFile {
         }
     }
 
-    /// Returns what a search copies for a name. Without `annotations`, statements are taken only as they are, so a
-    /// repeated import is unusable.
+    /// Returns what a search copies for a name. If `annotations` is `None`, the search copies statements only as they
+    /// are. It then does not merge several imports of one name into one, so such a name is unusable.
     pub(super) fn meaning(&self, name: &str, annotations: Option<Annotations>) -> Option<&BoundName> {
         let Some(annotations) = annotations else { return self.names.get(name) };
 

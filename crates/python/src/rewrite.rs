@@ -56,7 +56,7 @@ impl Module<'_> {
         if edits.is_empty() {
             return self.source.to_owned();
         }
-        without_empty_lines(&with_edits(self.source, edits))
+        without_removal_marks(&with_edits(self.source, edits))
     }
 
     /// Whether the program has `__doc__`, as a name or as a string.
@@ -124,7 +124,8 @@ impl Module<'_> {
         let mut follows_dot = false;
         for token in self.tokens.iter() {
             let text = &self.source[token.range()];
-            // This is so for a parameter, an assigned variable or a keyword argument with the name of the function.
+            // A token with the function's name that is neither a use nor an attribute means something else: a
+            // parameter, an assigned variable or the keyword of an argument.
             let has_other_meaning = text == name && !follows_dot && !uses.found.contains(&token.range());
             if token.kind() == TokenKind::Name && (text == new_name || has_other_meaning) {
                 return None;
@@ -156,7 +157,7 @@ fn with_edits(source: &str, mut edits: Vec<Edit>) -> String {
 
 /// Cleans up around each [`REMOVED`] mark. It removes lines that became empty, spaces at line ends, and superfluous
 /// blank lines.
-fn without_empty_lines(text: &str) -> String {
+fn without_removal_marks(text: &str) -> String {
     let mut kept: Vec<&str> = Vec::new();
     // Whether only blank lines have come since a line was removed. These blank lines cannot be part of a string.
     let mut follows_removed_line = false;

@@ -21,7 +21,7 @@ pub(super) type Name<'a> = Cow<'a, str>;
 /// The index of the module's scope in [`ScopeVisitor::scopes`].
 const MODULE_SCOPE: usize = 0;
 
-/// The number of names for which a new scope has room.
+/// The initial capacity of a scope's tables of names. It limits nothing.
 const SCOPE_CAPACITY: usize = 14;
 
 /// Facts about a top-level statement, including nested code.
@@ -141,6 +141,7 @@ impl<'a> ScopeVisitor<'a> {
         self.scopes.iter().rposition(|scope| scope.kind != kind).unwrap_or(MODULE_SCOPE)
     }
 
+    /// Notes that the current scope reads a name. The read is eager unless it is inside a function.
     fn read(&mut self, name: &'a str) {
         let name = self.mangle(name);
         let is_eager = self.scopes.iter().all(|scope| scope.kind != ScopeKind::Function);
@@ -186,7 +187,8 @@ impl<'a> ScopeVisitor<'a> {
 
     /// Hands each name that a finished scope reads but does not bind to the scope in which Python looks for it next.
     fn pass_reads_outwards(&mut self, inner: Scope<'a>) {
-        // Functions do not see the names of a class around them, except for `__class__`.
+        // Inner scopes do not see the names of a class around them, so the search skips classes. The exception is
+        // `__class__`, which the class provides itself.
         let is_in_class = self.current().kind == ScopeKind::Class;
         let outer = self.innermost_scope_except(ScopeKind::Class);
 

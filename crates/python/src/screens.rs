@@ -109,6 +109,7 @@ impl Bindings<'_, '_> {
             return Some(format!("`{name}` reads {what}"));
         }
 
+        // This quick check spares most statements the closer look below.
         let mut imports = facts.free_names.keys().filter_map(|name| self.imported(name));
         if !imports.any(|imported| has_external_members(&imported)) {
             return None;
@@ -130,6 +131,7 @@ impl Bindings<'_, '_> {
             return Some(format!("`{name}` reads the clock"));
         }
 
+        // A statement that sets the seed itself draws the same numbers each time.
         if used.contains(&"random.seed") {
             return None;
         }
@@ -148,7 +150,7 @@ fn unwritable_parameter(def: &StmtFunctionDef, definition: &Definition) -> Optio
         return Some(format!("needs a value for `{name}`"));
     }
 
-    // Example inputs are keyword arguments.
+    // Example inputs are passed by keyword, which a positional-only parameter does not allow.
     let positional_only = def.parameters.posonlyargs.first()?;
     Some(format!("`{}` is positional-only", positional_only.name()))
 }

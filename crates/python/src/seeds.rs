@@ -66,7 +66,8 @@ fn hash_of_body(module: &Module, name: &str) -> String {
     let words = body.map(|token| &module.source[token.range()]);
     let words: Vec<&str> = words.map(|word| if word == name { "" } else { word }).collect();
 
-    // A method that became a function has lost the `self.` before its helpers.
+    // A method that became a function has lost the `self.` before its helpers. So `self.` and `cls.` are left out, and
+    // both forms get the same hash.
     let text = words.join(" ").replace(" self . ", " ").replace(" cls . ", " ");
     blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
 }
@@ -109,6 +110,7 @@ impl Visitor<'_> for LogicCounter {
         visitor::walk_stmt(self, statement);
     }
 
+    /// Does nothing, so that the `|` in an annotation such as `int | None` does not count as a computation.
     fn visit_annotation(&mut self, _: &Expr) {}
 
     fn visit_expr(&mut self, expression: &Expr) {

@@ -73,7 +73,8 @@ pub fn normalize(text: &str) -> Cow<'_, str> {
 /// The characters come from `code_pages.txt`, because `encoding_rs` follows web browsers, whose tables differ from
 /// Python's.
 fn code_page(name: &str) -> Option<Vec<Option<char>>> {
-    // Emacs appends the kind of line ends to the name, as in `latin-1-unix`.
+    // Emacs appends the kind of line ends to the name, as in `latin-1-unix`. With a `_` at the end of the name, one
+    // prefix matches both forms, but not another encoding such as `iso_8859_15`.
     let terminated_name = format!("{name}_");
     let is_latin_1 =
         ["latin_1_", "iso_8859_1_", "iso_latin_1_"].iter().any(|prefix| terminated_name.starts_with(prefix));
@@ -89,8 +90,8 @@ fn code_page(name: &str) -> Option<Vec<Option<char>>> {
     Some(ascii_half.chain(upper_half).collect())
 }
 
-/// Looks up an encoding of Chinese, Japanese or Korean. It decodes a few punctuation marks to other characters than
-/// Python does.
+/// Looks up an encoding of Chinese, Japanese or Korean. These decoders of `encoding_rs` differ from Python's in a few
+/// punctuation marks.
 fn multi_byte_encoding(name: &str) -> Option<&'static Encoding> {
     Some(match name.replace('_', "").as_str() {
         "gbk" | "cp936" | "ms936" | "936" | "gb2312" | "gb231280" | "euccn" | "chinese" | "gb18030" => {

@@ -18,6 +18,7 @@ impl Module<'_> {
         if self.last_star_import(may_be_numerical).is_some() {
             hidden.extend(NUMERICAL_BUILTINS);
         }
+        // `math.pow` is the only function of `math` with the name of a builtin.
         if self.last_star_import(|import| module_of(import) == "math").is_some() {
             hidden.insert("pow");
         }

@@ -31,7 +31,8 @@ impl<'a> Statement<'a> {
 
     /// Returns the names that the statement binds in its module, sorted. `source` is the source of the module.
     pub fn bound_names(&self, source: &str) -> Vec<&str> {
-        // A plain definition shows its names at once, which usually saves the full analysis.
+        // A plain definition shows its names at once, which usually saves the full analysis. The analysis is used if
+        // the statement is no plain definition, if it has been made anyway, or if inner code may bind further names.
         let mut names = defined_names(self.node);
         let is_analysed = self.facts.get().is_some();
         if names.is_empty() || is_analysed || self.may_bind_inside(source) {

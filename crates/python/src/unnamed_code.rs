@@ -59,12 +59,14 @@ impl UnnamedCode {
 /// `row['price']` and `row.get('price')`.
 pub(super) fn fields_in(nodes: &Nodes, variables: &HashSet<&str>) -> HashSet<TextSize> {
     let mut fields = HashSet::default();
-    // If the code has a dict or a class of its own, another name selects another value. So the names must stay.
+    // If the code defines a dict or a class itself, the name of a field decides which of its values is read. Code with
+    // another name there is no renamed copy, so no field is reported.
     if defines_fields(nodes) {
         return fields;
     }
 
-    // A call comes before its function in `nodes`. An attribute with this range is a method, and not a field.
+    // The range of the `row.strip` in the latest call such as `row.strip()`. That attribute follows its call in
+    // `nodes`, and is skipped, because it is a method and not a field.
     let mut last_called = TextRange::default();
     for expression in nodes.expressions.iter().filter(|expression| variables.contains(first_name(expression))) {
         match expression {

@@ -59,6 +59,7 @@ impl Variadic {
 
         match Literal::parse_with_code(&extra) {
             Some(Literal::List(items) | Literal::Tuple(items)) => positional.extend(items.iter().map(Literal::source)),
+            // The items of any other expression, such as `range(3)`, are not known here, so Python unpacks it.
             _ => positional.push(format!("*({extra})")),
         }
 

@@ -24,7 +24,7 @@ const OUTAGE_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// The results are written in order, so finished records wait for a slow one before them. This limits the records that
 /// are started and not yet written, as a multiple of the concurrency.
-const STARTED_AHEAD: usize = 8;
+const MAX_UNWRITTEN_PER_SLOT: usize = 8;
 
 const INPUT_BUFFER_BYTES: usize = 1 << 20;
 const OUTPUT_BUFFER_BYTES: usize = 1 << 16;
@@ -99,7 +99,7 @@ pub async fn run<S: Stage<Output: Record>>(
     let outcomes = read_lines(input, &slots)
         .take_until(reading.stop.cancelled())
         .map(|line| process_line(line, &stage, &reading, &log_throttle))
-        .buffered(concurrency.saturating_mul(STARTED_AHEAD));
+        .buffered(concurrency.saturating_mul(MAX_UNWRITTEN_PER_SLOT));
 
     write_outcomes(outcomes, output, rejected, &reading.stop).await
 }
@@ -224,6 +224,7 @@ async fn process_with_retries<S: Stage>(
 
         let is_last_attempt = failed_attempts + 1 == MAX_ATTEMPTS;
         match error {
+            // The server would refuse the same request again, so there is no further attempt.
             StageError::Refused(_) => return Ok(unanswered_rejection(record.function(), &error).into()),
             StageError::Unanswered(_) if is_last_attempt => {
                 return Ok(unanswered_rejection(record.function(), &error).into());
@@ -240,7 +241,7 @@ async fn process_with_retries<S: Stage>(
         }
     }
 
-    // The flag `is_mendable` is only for messages, and is not part of any outcome.
+    // The flag `is_mendable` only travels between the stages. It is cleared, so that the rejection does not show it.
     let function = records::Function { is_mendable: false, ..record.function().clone() };
     Ok(poison_rejection(S::NAME, &function.id, &function).into())
 }

@@ -101,7 +101,8 @@ impl MemoryQueue {
     /// Creates the queues. Those for functions, inputs and outcomes hold at most `capacity` messages each,
     /// unacknowledged ones included.
     ///
-    /// The other queues have no limit. Repairs go back to an earlier stage, so two full queues could block each other.
+    /// The other queues have no limit. Repairs go back to an earlier stage, so with a limit on them, two stages could
+    /// each wait for space in the queue of the other.
     pub fn with_capacities(capacity: impl Fn(QueueName) -> usize) -> Self {
         let messages_in_work = watch::Sender::new(0);
 

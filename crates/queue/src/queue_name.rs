@@ -75,8 +75,8 @@ impl QueueName {
             Self::Deferred => "deferred",
             Self::FunctionsRetry => "functions.retry",
             Self::InputsRetry => "inputs.retry",
-            // `isolated` comes first, because worker-exec has the permission to read queues whose names end in
-            // `.inputs`.
+            // Unlike `retry`, `isolated` comes first in the name. worker-exec must read its isolated queue, and its
+            // permission covers the names that end in `.inputs`.
             Self::FunctionsIsolated => "isolated.functions",
             Self::InputsIsolated => "isolated.inputs",
             Self::Dead => "dead",

@@ -53,6 +53,7 @@ impl WorkerProcess {
     where
         F: Future<Output = Result<(), Failure>>,
     {
+        // The program may have been started only as a health check of a running worker.
         if let Some(exit_code) = telemetry::probe() {
             return exit_code;
         }

@@ -9,7 +9,8 @@ use crate::{
 
 /// A function and the outcome of each of its example inputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-// This makes the derived code plain functions, which the implementations at the end of this file wrap.
+// With this attribute, serde derives plain functions instead of implementing its traits. The implementations at the end
+// of this file call them, so that reading a record can also convert an old format.
 #[serde(remote = "Self")]
 pub struct ExecutedFunction {
     /// The function that was executed.

@@ -15,7 +15,8 @@ pub fn text_bytes(text: &str) -> usize {
         _ => 1,
     };
 
-    // The sum for 32 bytes fits into a `u8`, which lets the compiler add many lengths in one instruction.
+    // The sum for 32 bytes is at most 32 * 6 and fits into a `u8`. That lets the compiler add many lengths in one
+    // instruction.
     let chunk_length = |chunk: &[u8]| usize::from(chunk.iter().map(escaped_length).sum::<u8>());
     text.as_bytes().chunks(32).map(chunk_length).sum()
 }

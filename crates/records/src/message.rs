@@ -84,8 +84,8 @@ pub struct RetryHistory {
     pub server_failures: u32,
     /// How often a worker has passed the record on without trying it.
     pub passes: u32,
-    /// How many workers have died while this record was the only one that they worked on. The field has the crashes up
-    /// to the last time that the record was published. The broker counts the later ones.
+    /// How many workers have died with this record since it was isolated as a possible cause of crashes. The field has
+    /// the crashes up to the last time that the record was published. The broker counts the later ones.
     pub crashes: u32,
 }
 
@@ -121,6 +121,7 @@ impl Message {
     pub fn function(&self) -> Option<Function> {
         // The body is either a function itself, or a record that contains one.
         let function = self.decode().or_else(|_| Function::collected_in(&self.body)).ok()?;
+        // The flag only travels between the workers, and must not be stored in a rejection.
         Some(Function { is_mendable: false, ..function })
     }
 }

@@ -83,8 +83,8 @@ pub enum RecordType {
     InventoryRequest,
     /// The sink's [`Inventory`](crate::message::Inventory).
     Inventory,
-    /// What a standing worker-llm tells a coordinator. Its usage counts as spending, so worker-exec has a type of
-    /// its own.
+    /// What a standing worker-llm tells a coordinator. Its usage counts as spending, so worker-exec, which runs
+    /// untrusted code, must not send this type and has one of its own.
     LlmReport,
     /// What a standing worker-exec tells a coordinator.
     ExecReport,
@@ -99,6 +99,8 @@ impl RecordType {
 
     /// Whether it is a control message, which is about the run and not about an item.
     pub fn is_control(self) -> bool {
+        // Control messages from worker-exec are refused. `LlmReport` is among them, so that worker-exec cannot report
+        // spending. Its own `ExecReport` is not.
         matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed | Self::InventoryRequest | Self::LlmReport)
     }
 }

@@ -116,6 +116,7 @@ impl Rejection {
 
     /// Rejects the function that `record` is about.
     pub fn of(record: &impl Record, reason: Reason, detail: impl Into<String>) -> Self {
+        // The flag only travels between the workers, and must not be stored in a rejection.
         let function = crate::Function { is_mendable: false, ..record.function().clone() };
         Self::new(&function.id, reason, detail, &function)
     }

@@ -47,6 +47,7 @@ impl Value {
             left = &left[left_token.len()..];
             right = &right[right_token.len()..];
         }
+        // At least one side has no further token. What is left must be the same text, which is usually empty.
         left == right
     }
 

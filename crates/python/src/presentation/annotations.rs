@@ -106,7 +106,8 @@ impl AnnotationCheck<'_> {
         let has_class = statements.iter().any(|statement| statement.is_class_def_stmt());
 
         for statement in statements {
-            // The annotation of a field defines the field. And without its annotation, `x: int` would read `x`.
+            // Two kinds of annotations must stay. In a class, the annotation is what defines a field. And `x: int`
+            // without a value would become `x`, which reads the variable.
             let must_stay = statement.as_ann_assign_stmt().is_some_and(|assign| has_class || assign.value.is_none());
 
             for (annotation, range) in annotations(statement, self.source) {
@@ -140,9 +141,11 @@ impl AnnotationCheck<'_> {
 
 /// Whether a part of an annotation may fail although its names exist, such as `'A' | None` or `array[int]`.
 fn may_fail(part: &Expr, imports: &[ImportItem]) -> bool {
+    // `|` fails on a string, and on the functions `any` and `callable`, which people mistake for types.
     let is_no_type = |side: &Expr| side.is_string_literal_expr() || matches!(variable(side), Some("any" | "callable"));
     match part {
         Expr::BinOp(union) => is_no_type(&union.left) || is_no_type(&union.right),
+        // A private attribute is not assumed to exist at run time.
         Expr::Attribute(attribute) => attribute.attr.starts_with('_'),
         Expr::Subscript(generic) => !is_known_generic(first_name(&generic.value), imports),
         other => other.is_call_expr(),

@@ -98,6 +98,7 @@ pub fn vocabulary(source: &str) -> String {
         for token in module.tokens.iter().filter(|token| !skipped.contains(&token.range())) {
             let text = &source[token.range()];
             match token.kind() {
+                // No space follows, so that the sign stays attached to its number.
                 TokenKind::Minus => words.push('-'),
                 // Numbers such as `0x20` and `1e3` get their usual spelling.
                 TokenKind::Int | TokenKind::Float if !text.bytes().all(|byte| byte.is_ascii_digit()) => {

@@ -18,7 +18,8 @@ pub(crate) fn edited(source: &str, mut edits: Vec<Replacement>) -> String {
     let mut text = String::new();
     let mut copied_up_to = 0;
     for (range, replacement) in edits {
-        // The range between the two edits is invalid if they overlap.
+        // If this edit overlaps the previous one, it starts before `copied_up_to`. Then `get` returns `None`, and the
+        // edit is skipped.
         if let Some(unchanged) = source.get(copied_up_to..range.start().to_usize()) {
             text.extend([unchanged, &replacement]);
             copied_up_to = range.end().to_usize();

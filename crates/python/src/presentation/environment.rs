@@ -33,6 +33,7 @@ fn depends_on_interpreter(module: &Module, expression: &Expr) -> bool {
             Some(name @ ("id" | "dir")) => means_builtin(module, name, call.range()),
             _ => false,
         },
+        // Leading underscores are ignored, so that the alias of `import sys as _sys` counts too.
         _ => first_name(expression).trim_start_matches('_') == "sys" && SYS_DETAILS.contains(&last_name(expression)),
     }
 }

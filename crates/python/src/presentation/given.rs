@@ -46,6 +46,7 @@ fn given_in(module: &Module, name: &str, examples: &[&str], with_helpers: bool) 
 
     let mut given = Given::default();
     let mut literals = GivenLiterals::new(module, &needed);
+    // The first limit is the lower one, so more regular expressions are shown with the helpers.
     let max_pattern_chars = if with_helpers { MAX_PATTERN_CHARS } else { MAX_INNER_PATTERN_CHARS };
     for (index, statement) in module.statements.iter().enumerate() {
         if chosen.contains(&index) || is_import(statement.node) {
@@ -143,7 +144,8 @@ fn showable_statements<'m, 'a>(
 
     for (index, statement) in module.statements.iter().enumerate() {
         let bound_names = statement.bound_names(module.source);
-        // For each name, this tells whether it is read when the statement runs, and not only when a function is called.
+        // This maps each global name that the statement reads to `true` if it is read as soon as the statement runs,
+        // and to `false` if it is read only when a function is called later.
         let free_names = &statement.facts().free_names;
         let reads_dependent = dependent_names.iter().any(|name| free_names.contains_key(*name));
         let reads_dependent_now = dependent_names.iter().any(|name| free_names.get(*name) == Some(&true));
@@ -163,9 +165,12 @@ fn is_uninferable(statement: &Stmt, patterns: &[&Expr], with_helpers: bool) -> b
     if statement.is_function_def_stmt() {
         return with_helpers;
     }
+    // Any other statement that is no assignment, such as a class or a loop, is shown unless it is an import or only
+    // writes a message.
     let Some((_, value)) = assignment(statement) else { return !is_import(statement) && !is_remark(statement) };
 
-    // The statement may only define a regular expression, as `P = re.compile('…')` does.
+    // A statement that just defines a regular expression, as `P = re.compile('…')` does, can be inferred if the
+    // expression is short.
     if matches!(value, Expr::Call(_) | Expr::Attribute(_) | Expr::StringLiteral(_))
         && let Some(pattern) = patterns.iter().find(|pattern| value.range().contains_range(pattern.range()))
         && pattern.is_literal_expr()
@@ -173,6 +178,7 @@ fn is_uninferable(statement: &Stmt, patterns: &[&Expr], with_helpers: bool) -> b
         return with_helpers || text_length(pattern) > MAX_PATTERN_CHARS;
     }
 
+    // A lambda with a name is a helper like any other function.
     if value.is_lambda_expr() {
         return with_helpers;
     }
@@ -237,6 +243,7 @@ fn standalone(source: &str, literal: &Expr) -> String {
     let indentation = &line[..line.len() - line.trim_start().len()];
 
     let dedented = text.replace(&format!("\n{indentation}"), "\n");
+    // Strings that are joined across several lines parse only inside parentheses.
     let in_parentheses = format!("(\n    {}\n)", dedented.replace('\n', "\n    "));
     let has_same_value = |choice: &String| Literal::parse(choice) == Literal::of(literal);
     [dedented, in_parentheses, text.to_owned()].into_iter().find(has_same_value).unwrap_or_else(|| format!("({text})"))

@@ -106,7 +106,7 @@ struct HoistingFunction<'m, 'a> {
 }
 
 impl<'a> HoistingFunction<'_, 'a> {
-    /// Returns the literals in the function that equal the table. Returns none if the function may change a row of it.
+    /// Returns the literals in the function that equal the table. The list is empty if the function may change a row.
     fn copies_of_table(&self) -> Vec<&'a Expr> {
         if self.table.has_mutable_rows() && self.may_change_something() {
             return Vec::new();
@@ -154,6 +154,8 @@ impl<'a> HoistingFunction<'_, 'a> {
         }
 
         let mut edits = Vec::new();
+        // If the assignment can be removed, the reads use the table directly. Otherwise it becomes `local = TABLE`,
+        // unless both names are the same: `TABLE = TABLE` fails inside a function.
         if let Some(lines) = self.removable_lines(assignment.range) {
             edits.push(removal(lines));
             edits.extend(reads.into_iter().map(|read| self.name_in_place_of(read)));

@@ -116,6 +116,7 @@ pub(super) fn import_statements(imports: impl IntoIterator<Item = ImportItem>) -
             }
             Some(module) => text += &format!("from {module} import {item}\n"),
         }
+        // No name may follow the `*` of a star import.
         open_module = if item == "*" { None } else { from };
     }
     text

@@ -102,8 +102,8 @@ fn global_occurrences<'a>(
             node => occurrences(module, name, node.range()),
         };
 
-        // A name before `=` may be the keyword of an argument. Only the target of the definition is known not to be
-        // one.
+        // A name before `=` may be the keyword of an argument, which must not be renamed. The first occurrence in the
+        // definition is skipped, because it is the name that is being defined.
         let mut uses = in_statement.iter().skip(if is_definition { 1 } else { 0 });
         if uses.any(|range| is_followed_by_equals(module, *range)) {
             return None;

@@ -102,6 +102,7 @@ fn mask(module: &Module, name: &str) -> Option<(String, Renames)> {
 
     let body_start = def.body.first()?.start();
     for token in name_tokens(module, def.range()) {
+        // Only the body is renamed here. The header follows below.
         if token.range.start() >= body_start && !kept_keywords.contains(&token.range) {
             edits.extend(renames.new_name(token.name).map(|new_name| (token.range, new_name)));
         }

@@ -47,7 +47,8 @@ fn without_import_calls(module: &Module, globals: &mut GlobalNames) -> String {
         };
         let Some(module_name) = imported_module(call) else { continue };
 
-        // The call in `__import__('m').x` comes directly after the whole expression, which has been handled.
+        // `__import__('m').x` is listed twice, with the same start: first as a whole, and then as the call inside it.
+        // Only the whole is replaced.
         if previous_start == Some(expression.start()) {
             continue;
         }
@@ -98,6 +99,7 @@ fn ways_to_import(module: &str, attribute: Option<&str>, present: &[ImportItem])
     if let Some(attribute) = attribute {
         ways.push(ImportItem { from: Some(module.to_owned()), name: attribute.to_owned(), alias: None });
     }
+    // For these modules, `from module import attribute` goes first.
     if IMPORTED_FROM.contains(&module) {
         ways.reverse();
     }
@@ -111,6 +113,7 @@ fn ways_to_import(module: &str, attribute: Option<&str>, present: &[ImportItem])
         ways.insert(0, import.clone());
     }
 
+    // The last resort, for when the usual names are taken.
     ways.push(ImportItem { alias: Some(format!("{module}_module")), ..whole_module });
     ways
 }

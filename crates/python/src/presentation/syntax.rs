@@ -96,6 +96,7 @@ impl<'a> Visitor<'a> for Nodes<'a> {
         visitor::walk_f_string(self, text);
     }
 
+    /// Does nothing, so that the expressions in annotations are not listed.
     fn visit_annotation(&mut self, _: &'a Expr) {}
 }
 

@@ -201,6 +201,7 @@ pub fn has_one_result(program: &str, name: &str) -> bool {
 
         let statements = Nodes::of_module(module).statements;
         let may_raise = statements.iter().any(|statement| statement.is_raise_stmt() || statement.is_assert_stmt());
+        // An exception is a second outcome next to the one literal. It does not count if that literal is `None`.
         results == [Literal::None] || (results.len() == 1 && !may_raise)
     });
     has_one.unwrap_or(false)

@@ -81,8 +81,8 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         let message_hash = self.hasher.hash_one(&message);
         let mut result_published_at = self.lock_message(message_hash).await;
         let has_recent_result = result_published_at.is_some_and(|time| time.elapsed() < REDELIVERY_WINDOW);
-        // If a known message is delivered for the first time, somebody has published it again because its result got
-        // lost.
+        // Only a redelivery may skip the work. A known message with a delivery count of 0 is a new copy, which somebody
+        // has published because the result got lost, so it is processed again.
         let only_needs_acknowledgement = has_recent_result && delivery_count > 0;
 
         if !only_needs_acknowledgement {
@@ -90,6 +90,7 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
             if !self.try_publish(&outgoing).await {
                 return;
             }
+            // A requeued record has no result yet, so it must be processed when it comes again.
             *result_published_at = if self.is_requeued(&message, &outgoing) { None } else { Some(Instant::now()) };
         }
 

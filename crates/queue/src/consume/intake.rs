@@ -30,7 +30,7 @@ pub(super) struct Intake<Q: Queue> {
     /// The sum of the prefetches in each of these groups.
     prefetch_per_queue: u16,
     /// False while suspects may be waiting. If a suspect crashed the worker, each ordinary message that the worker
-    /// holds would count as delivered once more.
+    /// holds would count as delivered once more, and after a few such crashes would become a suspect itself.
     takes_ordinary_records: bool,
 }
 
@@ -66,6 +66,7 @@ impl<Q: Queue> Intake<Q> {
     }
 
     async fn resize_ordinary_consumers(&mut self, capacity: u16, concurrency: u16) {
+        // A prefetch cannot be lowered. So to shrink, all consumers are retired, and smaller ones are added below.
         let holds_far_too_many = capacity < self.prefetch_per_queue / 3;
         if holds_far_too_many {
             self.retire_ordinary_consumers().await;
@@ -82,6 +83,7 @@ impl<Q: Queue> Intake<Q> {
 
     /// Adds one consumer for each queue, at the start of that queue's group.
     fn add_ordinary_consumers(&mut self, prefetch: u16) {
+        // The groups are extended in order. So all groups before the current one have the new size already.
         let new_group_size = self.ordinary_consumers.len() / self.route.from.len() + 1;
         for (group, name) in self.route.from.iter().enumerate() {
             self.ordinary_consumers.insert(group * new_group_size, self.queue.consume(*name, prefetch));
@@ -131,6 +133,7 @@ impl<Q: Queue> Intake<Q> {
             deliveries.push(Box::pin(consumer.next()));
         }
 
+        // `position` counts the consumers in the order above, in which the one for suspects is first.
         let (delivery, position, _) = select_all(deliveries).await;
         Some(ReceivedMessage { delivery: delivery?, is_suspect: has_suspect_consumer && position == 0 })
     }

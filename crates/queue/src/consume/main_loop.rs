@@ -134,7 +134,7 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
             Ok(Some(received)) => self.start_record(received).await,
             // A queue is closed and empty.
             Ok(None) => return ControlFlow::Break(()),
-            // No message has come, so no suspect is waiting.
+            // No message has come, so no suspect is waiting, and ordinary records need not be held back any longer.
             Err(_timeout) => self.intake.take_all_records(),
         }
         ControlFlow::Continue(())
@@ -154,7 +154,8 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         if suspects::crashes_of(&received.delivery) > 0 {
             self.process_alone(received.delivery).await;
         } else {
-            // Most suspects are innocent, because a worker that is killed makes suspects of all its records.
+            // No worker has died with this suspect since it was isolated. It is probably innocent, because a worker
+            // that is killed takes all its records with it. So it does not hold up the other records.
             self.intake.take_all_records();
             self.start_beside_others(received).await;
         }
@@ -164,7 +165,8 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
     async fn start_beside_others(&mut self, received: ReceivedMessage) {
         match self.ending.finish.run_until_cancelled(self.share.begin_record()).await {
             Some(permit) => self.spawn_handler(received, permit),
-            // Some versions of RabbitMQ would count a delivery that is just dropped like a crash.
+            // A suspect is published anew, with its count of crashes. If its delivery were just dropped, some versions
+            // of RabbitMQ would count one more delivery, which for a suspect means one more crash.
             None if received.is_suspect => self.handler.requeue_suspect(received.delivery).await,
             None => _ = received.delivery.receipt.requeue().await,
         }
@@ -177,6 +179,7 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         };
 
         // If the suspect crashed this process, all messages that the process holds would count as delivered once more.
+        // So the waiting ones are requeued first.
         self.intake.take_only_suspects().await;
         if self.share.has_other_loops() {
             // The other loops notice the reservation during this time, and requeue their waiting messages too.

@@ -79,6 +79,8 @@ impl<S: Stage> RecordProcessor<S> {
         let mut outgoing = self.process(message, crash_history).await;
 
         while self.route.retries_in_worker() && !self.finish.is_cancelled() {
+            // A record also goes to `retry` without a failed attempt, for example during an outage. Then its count of
+            // attempts has not grown, and it is not repeated here.
             let has_failed = outgoing.to == self.route.retry && outgoing.message.attempt > earlier_failures;
             if !has_failed {
                 break;
@@ -97,6 +99,8 @@ impl<S: Stage> RecordProcessor<S> {
     /// Makes one attempt at a record, unless the record must be isolated, rejected, or left to another worker.
     async fn process(&self, message: &Message, crash_history: CrashHistory) -> Outgoing {
         let CrashHistory { is_suspect, crashes } = crash_history;
+        // An ordinary record may only have shared its workers with the guilty one, so it is isolated first. A suspect
+        // has had that chance.
         if crashes >= u64::from(MAX_ATTEMPTS) {
             return if is_suspect { self.reject_as_poison(message) } else { self.isolate(message) };
         }

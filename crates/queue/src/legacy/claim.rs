@@ -35,8 +35,8 @@ pub async fn holder(queue: &RabbitQueue) -> Result<Option<RunOpen>, QueueError> 
     Ok(claim.and_then(|claim| serde_json::from_slice(&claim).ok()))
 }
 
-/// Whether the name belongs to any run. This only counts the messages in the queue. [`holder`] reads the claim, and
-/// the broker hides it from other readers meanwhile.
+/// Whether the name belongs to any run. This only counts the messages in the queue, so it disturbs nobody. In
+/// contrast, [`holder`] reads the claim, and the broker hides it from other readers meanwhile.
 pub async fn is_claimed(queue: &RabbitQueue) -> Result<bool, QueueError> {
     Ok(queue.depth(QueueName::Run).await?.ready > 0)
 }

@@ -112,7 +112,8 @@ impl HeardStatements {
     /// Keeps the statement of a sink, unless a later one is known. A read may find only an older statement while
     /// another process is reading the latest one.
     fn remember_sink(&mut self, sink: &Statement) {
-        // A restarted sink has a later start. A running sink opens its run, gains workers, and finishes.
+        // Statements do not say when they were made, so their order is inferred. A restarted sink has a later start.
+        // And a running sink only moves forward: it opens its run, gains workers, and finishes.
         let recency = |sink: &Statement| (sink.since_unix_ms, sink.is_finished, sink.run.is_some(), sink.workers.len());
 
         let key = (sink.parts, sink.part);

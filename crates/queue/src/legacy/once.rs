@@ -76,8 +76,8 @@ impl OncePerRun {
         let entry = json!([key, compute.await?]).to_string();
         self.store(entry.as_bytes()).await.map_err(unavailable)?;
 
-        // If the connection broke meanwhile, another worker may have stored its result first. All workers use the first
-        // one.
+        // If the connection broke meanwhile, the lock was lost, and another worker may have stored its result first.
+        // All workers must use the same result, so the first one is read back.
         let first_stored = self.read(key).await.map_err(unavailable)?;
         first_stored.ok_or_else(|| StageError::Unavailable("the broker has lost the result of the review test".into()))
     }

@@ -39,9 +39,9 @@ const STARTUP_PERIOD: Duration = Duration::from_secs(60);
 /// The pauses between the reads at the start of a process that may have to refuse its work.
 const START_PAUSES_MS: [u64; 12] = [40, 80, 160, 320, 500, 500, 1000, 1000, 1000, 1000, 1000, 1000];
 
-/// Such a process believes that it has seen all statements after at least this many pauses, if its last
-/// [`MIN_UNDISTURBED_READS`] reads were undisturbed.
+/// A starting process assumes that it has seen all statements only after this many of those pauses.
 const MIN_START_PAUSES: usize = 4;
+/// It also needs this many reads in a row during which no other process was reading.
 const MIN_UNDISTURBED_READS: usize = 2;
 
 /// The settings that the sink has stated last. `None` while no unfinished sink was heard. Clones share the value.
@@ -160,7 +160,7 @@ impl SettingsWatch {
         self.publish().await;
         self.compare_until_certain().await;
 
-        // The other `submit` is soon accepted or refused. If it was killed, its statement expires.
+        // This loop ends soon: the other `submit` is accepted or refused, or it was killed and its statement expires.
         while self.must_wait_for_other_submit() {
             tokio::time::sleep(INTERVAL / 10).await;
             self.compare().await;
@@ -180,6 +180,7 @@ impl SettingsWatch {
 
         for (pauses_so_far, pause_ms) in START_PAUSES_MS.into_iter().enumerate() {
             let statement = self.current_statement();
+            // The process would refuse its work if it differed, but has found no difference so far.
             let is_undecided = statement.refuses && statement.differences.is_empty();
             let has_answer_of_sink = statement.is_worker() && self.heard.lock().has_settings_for(&statement);
             let has_seen_all = pauses_so_far >= MIN_START_PAUSES && undisturbed_reads >= MIN_UNDISTURBED_READS;
@@ -252,6 +253,7 @@ impl SettingsWatch {
                 return ReadQuality::Undisturbed;
             }
         };
+        // If even the statement that this process has just published is missing, another reader is hiding it.
         let has_read_own_statement = read.statements.iter().any(|other| is_same_process(other, &statement));
 
         let KnownStatements { mut others, sinks } = self.heard.lock().add(read.statements, &statement);
@@ -268,7 +270,7 @@ impl SettingsWatch {
         if has_read_own_statement && !read.has_gaps { ReadQuality::Undisturbed } else { ReadQuality::Disturbed }
     }
 
-    /// If the broker is connected and yet cannot be read, the process probably lacks a permission.
+    /// Warns only while the broker is connected. If it cannot be read then, the process probably lacks a permission.
     fn warn_once_of_failed_read(&self, reason: &QueueError) {
         if !self.queue.is_connected() {
             return;

@@ -203,6 +203,7 @@ impl Statement {
     /// Whether a later process does the job of this one. A statement outlives its process by some seconds, so the
     /// statements of both may be there.
     fn is_replaced_by_one_of(&self, others: &[Self]) -> bool {
+        // A statement without a process id stands for a claim or a finished part, and is never replaced.
         let is_of_process = self.pid > 0;
         let is_successor = |other: &Self| {
             let has_same_job = other.program == self.program && other.parts == self.parts && other.part == self.part;
@@ -234,7 +235,8 @@ impl Statement {
         differences(&with_item_rules(identity), &with_item_rules(expected_identity), &majority.name())
     }
 
-    /// Compares the settings of this process with those of most sinks, unless the sink of this part stands for them.
+    /// Compares the settings of this process with those that most sinks have. There is no difference if the sink that
+    /// wins the vote belongs to this process's own part.
     fn differences_from_other_sinks(&self, voters: &[&Self]) -> Vec<Difference> {
         let sinks: Vec<&Self> =
             voters.iter().copied().filter(|voter| voter.is_sink() && voter.parts == self.parts).collect();

@@ -76,7 +76,7 @@ impl<'a> SingleRunWorker<'a> {
         reached_limit: impl Fn() -> Option<String>,
     ) -> Result<(), Failure> {
         let parts = unless_stopped(&self.process.stop, self.parts()).await?;
-        // All parts share the same metrics of the broker.
+        // All parts share the same metrics of the broker, so registering those of the first part covers all.
         self.process.register(parts[0].metrics().collectors())?;
         let metrics = StageMetrics::register(&self.process.telemetry.registry)?;
 
@@ -89,8 +89,8 @@ impl<'a> SingleRunWorker<'a> {
         let loops = PartLoops { run, parts, stamp, stage: &stage, route, concurrency, metrics };
         let work = async {
             loops.run_while_settings_agree(settings_watch.subscribe(), &stop).await;
-            // If the process ended at a spending limit, Docker or Kubernetes would start it again, and it would spend
-            // as much once more.
+            // The loops also end at a spending limit, and the process then stays idle. If it ended, Docker or
+            // Kubernetes would start it again, and it would spend as much once more.
             self.process.stop.cancelled().await;
         };
         let problem = || reached_limit().or_else(|| stage.outage());

@@ -89,6 +89,7 @@ impl Announcements {
     pub async fn announce(&self, announcement: &Announcement) {
         let Err(error) = self.publish(announcement).await else { return };
 
+        // Only a coordinator announces a plan. A command such as `eval` has none, and logs no warning.
         if announcement.plan.is_some() && self.log_throttle.allows("announce") {
             tracing::warn!(%error, "cannot announce the run to the workers; trying again");
         }
@@ -111,9 +112,11 @@ impl Announcements {
             self.warn_of_failed_read(&error);
             tokio::time::sleep(RETRY_PAUSE).await;
 
-            // Asking for a missing stream ruins a channel number for good. So the next try gets a new connection.
+            // After a request for a missing stream, the connection can never use that channel's number again. So the
+            // next try gets a new connection.
             self.close().await;
-            // During an outage of the broker, silence says nothing about a coordinator.
+            // During an outage of the broker, silence says nothing about a coordinator. So each run gets the whole of
+            // `MAX_SILENCE` anew before it is forgotten.
             heard.restart_silence();
         }
     }

@@ -157,7 +157,8 @@ impl ReplyReader {
         let connection = self.queue.shared.consume_connection.get().await?;
         let result = self.read_from_new_queue(&connection).await;
 
-        // The next connection declares the queues of the run again.
+        // Reading may have ended because the queues of the run were deleted. So the connection is given up, and the
+        // next one declares them again.
         abandon(&connection).await;
         result
     }
@@ -172,7 +173,8 @@ impl ReplyReader {
 
         let mut silent_since = Instant::now();
         let mut checks = tokio::time::interval(CHECK_INTERVAL);
-        // The first check waits a moment, because standing workers must first hear the invitation.
+        // Standing workers come only after they have heard the announcement that invites them to these queues. So the
+        // first check waits, and does not warn at once that there is no worker.
         checks.reset_after(announcements::INTERVAL);
         let log_throttle = LogThrottle::default();
 
@@ -194,6 +196,7 @@ impl ReplyReader {
 
     /// Binds the reply queue to the exchange on which the replies are published.
     async fn bind(&self, channel: &Channel, reply_queue: &ShortString) -> Result<(), QueueError> {
+        // The sink reads the queue of outcomes, so it answers the requests that go there.
         let replier = if self.request_queue == QueueName::Outcomes { "sink" } else { "worker-exec" };
         let exchange = self.queue.topology().exchange_of(replier);
 
@@ -238,7 +241,8 @@ impl ReplyReader {
         }
 
         // A request that may have crashed a worker waits in the isolated queue until a worker has run for a while. It
-        // must not count as lost, because its copy would crash the new worker before that.
+        // must not count as lost meanwhile. It would be published again as an ordinary request, and that copy would
+        // crash each new worker before it has run long enough to take the isolated one.
         if self.request_queue == QueueName::Inputs && self.queue.depth(QueueName::InputsIsolated).await?.ready > 0 {
             *silent_since = Instant::now();
         }

@@ -72,6 +72,7 @@ impl RabbitQueue {
         locked_role: Option<LockedRole>,
         metrics: BrokerMetrics,
     ) -> Result<Self, Failure> {
+        // The broker's user for worker-exec may lack the right to check whether the queues exist.
         topology.may_be_unseen = role == "worker-exec";
         let prepare_connection = |purpose: &str, holds_lock: bool| {
             let lock = if holds_lock { Some(topology.lock(role)) } else { None };

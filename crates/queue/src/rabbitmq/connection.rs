@@ -31,7 +31,7 @@ const BROKER_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long [`reach_any_node`] waits for each node.
 const REACH_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How many connections are made in order to meet each node behind a load balancer.
+/// A load balancer chooses a node at random. This many connections are taken to be enough to meet each of its nodes.
 const TRIES_BEHIND_BALANCER: usize = 8;
 
 /// The index of the node that this process has last reached. A new connection tries that node first, so a lost node

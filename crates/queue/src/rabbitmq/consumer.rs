@@ -138,6 +138,8 @@ impl<'a> Subscription<'a> {
             };
 
             let Ok(next) = waited else {
+                // Nothing has come for `IDLE_TIMEOUT`. The subscription ends so that the caller starts a new one, but
+                // only if no message is in work, because its acknowledgement needs this channel.
                 if has_no_receipts(&self.channel) {
                     let _ = with_timeout(self.channel.close(200, "idle".into())).await;
                     return;

@@ -89,7 +89,7 @@ impl Guest {
         let queue = &self.queue;
         let has_other_guest = queue.processes().await?.iter().any(|process| process.program == PROGRAM);
 
-        // A run shows by the claim of its `submit`, by its coordinator, or by the status that it has published.
+        // There are three signs of a run: the claim of its `submit`, its coordinator, and its published status.
         let has_run = claim::is_claimed(queue).await?
             || queue.has_owner().await?
             || queue.depth(QueueName::Progress).await?.ready > 0;

@@ -41,7 +41,8 @@ impl RabbitQueue {
     /// Whether a process holds the lock of `role`, which is `submit` or `sink`. A `run --fleet` of release 0.8.0 holds
     /// the lock of the sink.
     pub async fn is_locked(&self, role: &str) -> Result<bool, QueueError> {
-        // Asking for a missing queue ruins a channel number for good. So the check has a connection of its own.
+        // The queue of the lock may be missing. After a request for a missing queue, a connection can never use that
+        // channel's number again. So the check has a connection of its own.
         let broker = BrokerConnection::new(&self.shared.amqp_url, "locks".into(), None, None)
             .map_err(|error| QueueError::Refused(error.to_string()))?;
         let channel = with_timeout(broker.get_from_any_node().await?.create_channel()).await?;
@@ -58,6 +59,7 @@ async fn lock_exists(channel: &Channel, lock: String) -> Result<bool, QueueError
 
     match reply_code(&error) {
         Some(NOT_FOUND) => Ok(false),
+        // The queue exists, and is exclusive to another connection.
         Some(RESOURCE_LOCKED) => Ok(true),
         _ => Err(QueueError::Unavailable(error.to_string())),
     }

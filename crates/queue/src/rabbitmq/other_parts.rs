@@ -36,6 +36,7 @@ impl OtherParts {
 
     async fn open_channel(&self) -> Result<Channel, QueueError> {
         let opened_before = self.opened_channels.fetch_add(1, Ordering::Relaxed);
+        // After closing, `get` below opens a new connection. On the very first call, there is nothing to close.
         if opened_before.is_multiple_of(CHANNELS_PER_CONNECTION) {
             self.connection.close().await?;
         }

@@ -143,7 +143,7 @@ impl OwnerCandidate {
 
         let has_ended_cleanly = result.is_ok() && with_timeout(channel.close(200, "idle".into())).await.is_ok();
         if !has_ended_cleanly {
-            // If the queue was deleted, the next connection declares it again.
+            // The queue may have been deleted. So the connection is given up, and the next one declares it again.
             abandon(&connection).await;
         }
         result

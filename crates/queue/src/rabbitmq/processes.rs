@@ -59,8 +59,8 @@ pub struct WorkerResources {
 
 /// Returns the name of this machine or container.
 pub fn host() -> String {
-    // The name of the pod is preferred. All pods of worker-exec are given the same host name, because the programs in
-    // their sandboxes can read it.
+    // The name of the pod is preferred, because the host name does not tell the pods of worker-exec apart. They all get
+    // the same one, since the programs in their sandboxes can read it.
     let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
     host.unwrap_or_default().trim().to_owned()
 }

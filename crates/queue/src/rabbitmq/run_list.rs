@@ -134,8 +134,8 @@ async fn read_from_node(connection: &Connection) -> Result<BTreeSet<ListedRun>, 
         return Ok(BTreeSet::new());
     }
 
-    // A stream does not tell a reader where it ends. So a first reader gets one of the last entries, which has its
-    // offset.
+    // A stream does not tell a reader where it ends. So a first consumer fetches one of the last entries, only to learn
+    // its offset. A second consumer then reads from the start, and knows by that offset when it is near the end.
     let (_end_channel, mut last_entries) = stream::consume(connection, STREAM, "last").await?;
     let first_received = timeout(EMPTY_TIMEOUT, last_entries.next()).await.ok().flatten();
     let Some(Ok(entry_near_end)) = first_received else { return Ok(BTreeSet::new()) };

@@ -22,6 +22,7 @@ pub(super) async fn declare(connection: &Connection, name: &str, max_bytes: i32)
     let mut arguments = FieldTable::default();
     arguments.insert("x-queue-type".into(), AMQPValue::LongString("stream".into()));
     arguments.insert("x-max-length-bytes".into(), AMQPValue::LongInt(max_bytes));
+    // The broker drops only whole segments, so a segment must be much smaller than the stream.
     arguments.insert("x-stream-max-segment-size-bytes".into(), AMQPValue::LongInt(max_bytes / 8));
 
     let durable = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
@@ -61,6 +62,7 @@ pub(super) async fn consume(
 
     match answer_in_time(consuming).await? {
         Ok(consumer) => Ok((channel, consumer)),
+        // This is how a node answers if it has no replica of the stream.
         Err(error) if reply_code(&error) == Some(PRECONDITION_FAILED) => {
             Err(QueueError::NoReplica { stream: name.into(), virtual_host: connection.status().vhost().to_string() })
         }

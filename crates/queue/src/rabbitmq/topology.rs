@@ -21,7 +21,7 @@ use super::{
 use crate::QueueName;
 
 /// How long a record waits for another attempt. It is the same for all messages, because a message cannot leave the
-/// queue before those in front of it.
+/// queue before those in front of it. A short delay behind a long one would have no effect.
 const RETRY_AFTER_MS: i32 = 5_000;
 
 /// How many times the broker delivers a message before it becomes a dead letter. The limit is high, because workers
@@ -126,8 +126,8 @@ impl Topology {
         // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
         let checked = self.check_all(connection).await;
         if is_access_refused(&checked) && self.may_be_unseen {
-            // From RabbitMQ 4.2.6 on, it may not check them either. Consuming and publishing then fail until they
-            // exist.
+            // From RabbitMQ 4.2.6 on, worker-exec may not even check that the queues exist. It goes on without the
+            // check, and its consuming and publishing fail until they do.
             return Ok(());
         }
         checked
@@ -188,6 +188,7 @@ impl Topology {
 
         match channel.queue_declare(queue.clone(), durable, arguments).await {
             Ok(_) => {}
+            // The queue exists with other arguments, as it does if an older release has declared it.
             Err(error) if reply_code(&error) == Some(PRECONDITION_FAILED) => {
                 *channel = compat::declare_older_queue(connection, queue, durable, self.basic_arguments(kind)).await?;
             }
@@ -262,6 +263,7 @@ impl Topology {
     /// The retry queues use this for their delay: their messages expire soon, and so return to the original queue.
     fn set_dead_lettering(&self, arguments: &mut FieldTable, name: QueueName) {
         let destination = match name {
+            // Dead letters have no further queue to go to.
             QueueName::Dead => return,
             QueueName::FunctionsRetry => QueueName::Functions,
             QueueName::InputsRetry => QueueName::Inputs,

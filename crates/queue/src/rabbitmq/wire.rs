@@ -85,7 +85,8 @@ fn headers_of(message: &Message, schema: u32) -> FieldTable {
     set_number(&mut headers, "shard", address.shard);
     set_number(&mut headers, "index", address.index);
     set_number(&mut headers, "attempt", message.attempt.into());
-    // Workers of an earlier release require this header, and may still be running during an upgrade.
+    // This release does not read this header. Workers of an earlier release require it, and may still be running during
+    // an upgrade.
     set_number(&mut headers, "alone", 0);
     set_number(&mut headers, "schema", schema.into());
     set_text(&mut headers, "run_id", &address.run_id.0);

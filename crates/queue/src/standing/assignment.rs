@@ -56,7 +56,8 @@ impl Assignment {
         if self.run.plan.is_some() {
             self.ending.finish.cancel();
         } else {
-            // Work without a plan is not paid for, and its queues may be deleted at once.
+            // Work without a plan has no paid requests that are worth waiting for, and its queues may be deleted at
+            // once. So it must hurry.
             self.ending.hurry.cancel();
         }
     }

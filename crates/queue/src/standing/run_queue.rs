@@ -86,7 +86,8 @@ impl RunQueue {
         let begun_before_this_call = self.begun_reports.load(Ordering::SeqCst);
         let mut confirmed = self.confirmed_report.lock().await;
         if confirmed.number > begun_before_this_call {
-            // While this call waited for the lock, another call made a report. That report includes our usage.
+            // While this call waited for the lock, another call made a report. Its number shows that it was begun after
+            // this call, so it includes our usage.
             return Ok(());
         }
 

@@ -59,6 +59,7 @@ impl<R: Resources> AssignmentStatus<R> {
         if let Some(Follower { stage, concurrency, .. }) = self.follower.get() {
             report.capacity = stage.capacity().min(*concurrency);
             report.failing_servers = stage.failing_servers();
+            // An outage counts as a refusal only while the stage takes no records at all.
             if let Some(outage) = stage.outage()
                 && stage.is_down()
             {

@@ -97,10 +97,11 @@ impl<R: Resources> StandingWorker<R> {
         let Assignment { run, ending, .. } = assignment;
         let order = assignment.work_order(&self.id);
 
-        // The examiner takes the review test while it makes its stage. Those requests are paid for like all others, so
-        // they are finished and counted unless the worker must hurry.
-        let give_up = if order.is_examiner { &ending.hurry } else { &ending.finish };
-        let follower = give_up.run_until_cancelled(self.wait_until_able_to_follow(&order, status)).await.flatten();
+        // One worker, the *examiner*, lets its model take the review test while it makes its stage. Those requests are
+        // paid for like all others, so they are finished and counted unless the worker must hurry.
+        let give_up_signal = if order.is_examiner { &ending.hurry } else { &ending.finish };
+        let follower =
+            give_up_signal.run_until_cancelled(self.wait_until_able_to_follow(&order, status)).await.flatten();
         let Some(follower) = follower else { return };
 
         let Follower { stage, route, concurrency, offer } = status.follower.get_or_init(|| follower);
@@ -134,6 +135,7 @@ impl<R: Resources> StandingWorker<R> {
                 }
                 _ => match self.resources.follow(order, &status.metrics.program_specific, &status.account).await {
                     Ok(follower) => return Some(follower),
+                    // The permit is revoked when the assignment ends, so there is no point in trying again.
                     Err(_) if order.permit.is_revoked() => return None,
                     Err(failure) => failure,
                 },
@@ -170,6 +172,7 @@ impl<R: Resources> StandingWorker<R> {
         status.state.send_replace(WorkerState::Gone);
         let _ = timeout(REPORT_INTERVAL, run_queue.publish_report()).await;
 
+        // Only a process that is stopping reports its end. Otherwise it may go on with a new assignment for this run.
         if self.stop.is_cancelled() {
             let _ = timeout(REPORT_INTERVAL, broker.report_end(R::PROGRAM)).await;
         }

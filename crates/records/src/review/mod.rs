@@ -30,7 +30,7 @@ pub struct Submitted {
 /// An executed function on its way back to the model.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReviewRequest {
-    /// The record so far. The model sees only the question.
+    /// The record so far. The model does not see it, but only `question`.
     #[serde(flatten)]
     pub executed: ExecutedFunction,
     /// What to ask.

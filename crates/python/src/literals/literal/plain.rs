@@ -4,6 +4,7 @@
 use super::Literal;
 use crate::literals::repr::next_token;
 
+/// A literal that is nested more deeply is left to the parser.
 const MAX_DEPTH: usize = 20;
 
 /// Returns the value of a text that is exactly one common literal.
@@ -103,6 +104,7 @@ fn number(token: &str) -> Option<Literal> {
         return token.parse().ok().filter(|value: &f64| value.is_finite()).map(Literal::Float);
     }
 
+    // Python rejects an integer such as `007`, which Rust would read as 7.
     let has_leading_zero = unsigned.starts_with('0') && unsigned != "0";
     if !is_digits(unsigned) || has_leading_zero {
         return None;

@@ -45,6 +45,8 @@ pub fn with_plain_dicts(repr: &str) -> Cow<'_, str> {
         rest = &rest[token.len()..];
         let is_defaultdict = token == "defaultdict" && rest.starts_with('(');
 
+        // Skips the factory, as in `(<class 'list'>, `. The opening parenthesis is skipped with it, so nothing is
+        // written for the closing one.
         if is_defaultdict && let Some(brace) = rest.find('{') {
             rest = &rest[brace..];
             closings.push("");
@@ -134,7 +136,7 @@ impl ReprWriter {
     fn close(&mut self, closing: u8) -> Option<()> {
         let bracket = self.open_brackets.pop().filter(|bracket| bracket.closing == closing)?;
 
-        // The order of a dict is part of its source.
+        // A dict remembers the order of its entries, so source with sorted entries would build a different dict.
         let keeps_order = self.form == ReprForm::Source && bracket.is_dict;
         if closing == b'}' && !keeps_order {
             sort_entries(&mut self.text, &self.separators[bracket.first_separator..]);

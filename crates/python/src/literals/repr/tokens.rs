@@ -65,6 +65,7 @@ pub fn is_literal(text: &str) -> bool {
             }
             closing @ (b')' | b']' | b'}') if innermost_bracket == Some(closing) => depth -= 1,
             b':' if innermost_bracket == Some(b'}') => {}
+            // The prefix of a bytes literal is a token of its own.
             b'b' if token == "b" && rest.starts_with(['\'', '"']) => {}
             _ if LITERAL_NAMES.contains(&token) => {}
             _ => return false,
