@@ -53,8 +53,8 @@ pub struct Sample {
     /// How often a model solves it. Only `solve` writes these fields.
     #[serde(flatten)]
     pub difficulty: Option<Difficulty>,
-    /// The columns of `--keep-raw` and `--for-eval`, or those that a user has added. Only `--format reference` writes
-    /// them.
+    /// Further columns by name: those of `--keep-raw`, `--for-eval` and `make-episodes`, or those that a user has
+    /// added. Serde skips them, so an output format that wants them, such as `--format reference`, writes them itself.
     #[serde(skip)]
     pub published: Map<String, Value>,
     /// The columns that the row lacked or left empty when it was read. Their fields hold defaults, which a condition on
@@ -162,7 +162,7 @@ pub struct Measures {
     pub parameters: Vec<String>,
     /// Number of statements that can run, nested ones included.
     pub lines: u32,
-    /// Number of branches: bodies and exception handlers, and skipping a body.
+    /// Number of branches. Each body and each exception handler is one, and so is the way that skips a body.
     pub branches: u32,
     /// Share of `lines` that the examples reach together. Null if lines were not measured.
     pub coverage: Option<f64>,

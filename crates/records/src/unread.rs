@@ -21,7 +21,8 @@ impl UnreadFiles {
     pub fn add(&mut self, rejection: &Rejection) {
         let is_unread = match rejection.reason {
             Reason::Unreadable => true,
-            // A function that is too long was read, so its rejection has the code.
+            // This reason is also given to a function that is too long. Its file was read, so that rejection has code.
+            // Only a rejection without code is about an unread file.
             Reason::TooLarge => rejection.code().is_none_or(str::is_empty),
             _ => false,
         };

@@ -190,7 +190,8 @@ fn keep_needed(objects: &mut Vec<&Object>, found: &Found, needed: Needed, left_o
 
     objects.retain(|object| {
         let name = name_in(found, object);
-        // The samples of shards that are not written yet are made from these files.
+        // An unfinished run in parts has samples that are in no table yet. Readers make them from `parts/` and the
+        // manifests of the shards, so every command needs these files.
         if is_run_unfinished && (is_in_parts(name) || name.starts_with(shard_manifest::FOLDER)) {
             return true;
         }

@@ -108,16 +108,17 @@ impl ObjectFile {
 
     /// Chooses the next block, which must contain the position.
     fn range_to_fetch(&self) -> Range<u64> {
-        let latest_end = self.latest_end();
+        let end_limit = self.end_limit();
 
         match self.plan.get() {
-            Some(plan) => self.position..self.planned_end(plan, latest_end),
-            None => self.unplanned_start()..latest_end,
+            Some(plan) => self.position..self.planned_end(plan, end_limit),
+            None => self.unplanned_start()..end_limit,
         }
     }
 
-    /// The next block ends at its full size at the latest, or where a cached block or the object's end is reached.
-    fn latest_end(&self) -> u64 {
+    /// Returns the position beyond which the next block must not go. That is where the block has its full size, where a
+    /// cached block begins or where the object ends, whichever comes first.
+    fn end_limit(&self) -> u64 {
         let continued = self.blocks.iter().find(|block| block.end() == self.position);
         let full_size = (2 * continued.map_or(0, CachedBlock::length)).clamp(MIN_BLOCK_BYTES, MAX_BLOCK_BYTES);
 
@@ -135,19 +136,19 @@ impl ObjectFile {
     }
 
     /// Follows the planned ranges from the position on, as long as the gaps between them are small.
-    fn planned_end(&self, plan: &[Range<u64>], latest_end: u64) -> u64 {
+    fn planned_end(&self, plan: &[Range<u64>], end_limit: u64) -> u64 {
         let first_unread = plan.partition_point(|range| range.end <= self.position);
 
         let mut end = self.position;
         for range in &plan[first_unread..] {
-            if range.start > end + MAX_GAP_BYTES || end >= latest_end {
+            if range.start > end + MAX_GAP_BYTES || end >= end_limit {
                 break;
             }
             end = range.end;
         }
 
         let is_in_plan = end > self.position;
-        if is_in_plan { end.min(latest_end) } else { latest_end }
+        if is_in_plan { end.min(end_limit) } else { end_limit }
     }
 }
 

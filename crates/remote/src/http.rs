@@ -31,8 +31,8 @@ pub(crate) struct ServerToken<'a> {
 pub(crate) struct RangeHeader<'a> {
     /// The value of the header, such as `bytes=0-99`.
     pub value: &'a str,
-    /// This server does not get the header, but a server to which it redirects does. Otherwise, it might sign its link
-    /// for only this range.
+    /// The header is left out in requests to this server, and sent only to a server to which it redirects. If the first
+    /// server saw the header, it might redirect to a signed link that is valid only for this range.
     pub hidden_from: Option<&'a Url>,
 }
 

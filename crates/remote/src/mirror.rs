@@ -97,7 +97,8 @@ async fn fetch_from_store(folder: &ObjectUrl, name: &str, max_bytes: usize) -> R
     }
 }
 
-/// The library reports a missing bucket like a missing file. But then the mirror itself is wrong.
+/// `object_store` reports a missing bucket as `NotFound` too. That means that the mirror's URL is wrong, so it must
+/// stay an error and not count as one missing file.
 fn is_missing_file(error: &object_store::Error) -> bool {
     matches!(error, object_store::Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket")
 }

@@ -22,7 +22,7 @@ pub struct Object {
     pub size: u64,
     /// A text that changes with the content, such as the ETag.
     pub version: String,
-    place: Arc<ObjectHost>,
+    host: Arc<ObjectHost>,
     /// See [`Self::failure`]. Clones share it.
     failure: Arc<OnceLock<String>>,
 }
@@ -37,12 +37,12 @@ pub(crate) enum ObjectHost {
 impl Object {
     /// `base` is the URL up to the key.
     pub(crate) fn new(base: &str, key: String, size: u64, version: String, host: ObjectHost) -> Self {
-        Self { url: format!("{base}{key}"), key, size, version, place: Arc::new(host), failure: Arc::default() }
+        Self { url: format!("{base}{key}"), key, size, version, host: Arc::new(host), failure: Arc::default() }
     }
 
     /// Whether the object is on the Hub, where each file that is opened counts against a rate limit.
     pub fn is_on_hub(&self) -> bool {
-        matches!(*self.place, ObjectHost::Hub(_))
+        matches!(*self.host, ObjectHost::Hub(_))
     }
 
     /// The message of the first request for this object that has failed. It is kept here because a decompressor may
@@ -60,7 +60,7 @@ impl Object {
     }
 
     async fn request(&self, range: Range<u64>) -> RemoteResult<Bytes> {
-        match &*self.place {
+        match &*self.host {
             ObjectHost::Store(store, meta) => {
                 store::fetch(store, meta, range).await.map_err(|error| message_of(&error))
             }

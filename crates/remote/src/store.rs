@@ -151,8 +151,8 @@ fn connect_google(bucket: &str) -> RemoteResult<GoogleCloudStorage> {
     builder.build().map_err(|error| message_of(&error))
 }
 
-/// A request that always fails at once is given up after about 15 s. A request that stalls ends after 30 s, and is sent
-/// four times.
+/// A request that always fails at once uses up its 10 retries in about 15 s. A request that stalls ends after the
+/// client's own timeout of 30 s. No retry begins after 110 s, so such a request is sent four times.
 fn retry_config() -> RetryConfig {
     let backoff = BackoffConfig { max_backoff: Duration::from_secs(4), base: 3.0, ..BackoffConfig::default() };
     RetryConfig { backoff, max_retries: 10, retry_timeout: Duration::from_secs(110) }

@@ -29,12 +29,14 @@ const MAX_COUNTEREXAMPLES: usize = 6;
 /// At most this many calls on which an attempt differs join the prompt.
 const MAX_NEEDED: usize = 3;
 
-/// A generator is removed if the reviewer drops this many of its calls, and they are most of those that it has seen.
+/// A generator is removed if the reviewer drops at least this many of its calls, and more than half of those that were
+/// listed for judgement.
 const MAX_DROPPED_GENERATED: usize = 3;
 
 /// Marks the examples that the reader will see, so that later prompts keep them. `shown_range` is the value of
 /// `--shown`.
 pub fn mark_shown(executed: &mut ExecutedFunction, plan: &PromptPlan, shown_range: String) {
+    // `plan.shown` has positions in `plan.rows`, which in turn has indices of `executed.executions`.
     let shown_indices: Vec<usize> = plan.shown.iter().map(|&position| plan.rows[position]).collect();
 
     for (index, call) in executed.executions.iter_mut().enumerate() {
@@ -237,7 +239,8 @@ fn revise_first_attempt(review: &mut Review, is_judged: bool) {
 /// prompt now shows its path and the reader gets another attempt. The rest are unfair as tests.
 fn mark_differing_calls(mut differing: Vec<&mut Execution>, is_last_attempt: bool) {
     differing.sort_by_key(|call| call.input.len());
-    // This many calls are shown whatever their paths are. Of two calls, one is left to test what the other shows.
+    // The first `always_shown` calls are shown even if they repeat a path. If only two calls differ, just one is always
+    // shown, so that the other can be a test of the same path.
     let always_shown = if differing.len() > 2 { MAX_NEEDED - 1 } else { 1 };
 
     let mut shown_count = 0;
@@ -264,7 +267,8 @@ fn mark_differing_calls(mut differing: Vec<&mut Execution>, is_last_attempt: boo
 pub fn fallbacks(executed: &ExecutedFunction) -> Vec<ExecutedFunction> {
     let mut fallbacks = vec![with_unfair_calls_as_tests(executed)];
 
-    // The attempt may be ignored only if nothing else speaks against the sample.
+    // The last fallback ignores what the attempt has shown. It is not offered if the function has a generator or the
+    // reader has asked questions, because the attempt is then not the only evidence against the sample.
     let has_further_evidence =
         executed.review.as_ref().is_some_and(|review| review.generator.is_some() || review.questions > 0);
     if !has_further_evidence {

@@ -40,6 +40,7 @@ impl CallBatch {
         let calls: Vec<&Call> = known_calls.chain(new_calls).collect();
 
         let mut examples = examples_code(calls.iter().map(|call| dict_of(call)));
+        // Arguments that are more than literals may use the modules that the model has imported for its inputs.
         if !calls.iter().all(|call| has_only_literals(call)) {
             let imports = imports_of_model(&executed.generation, &executed.function.program(), &executed.sandbox);
             examples = format!("{imports}\n{examples}");
@@ -89,8 +90,8 @@ impl CallBatch {
     }
 
     /// Returns the batch for a second try, because one input that cannot be built spoils a whole job. It leaves out the
-    /// new calls whose arguments are more than literals, except for those of a generator. Returns `None` if there are
-    /// none.
+    /// new calls whose arguments are more than literals, except for those of a generator. Returns `None` if there is no
+    /// call to leave out.
     pub(crate) fn second_try(&self) -> Option<Self> {
         let mut new = self.new.clone();
         new.retain(|call| call.origin == Origin::Generator || has_only_literals(&call.arguments));

@@ -30,8 +30,8 @@ const MAX_ADDED_BYTES: usize = 4_000;
 /// All fresh calls together may have this many bytes, so that the record fits into a message.
 const MAX_FRESH_BYTES: usize = 200_000;
 
-/// This many invalid calls with the same result may repeat a known path. A prompt may need a second invalid call to
-/// show a limit, and a test needs a third.
+/// The first invalid call on each path stays. Beyond those, this many more stay for each result: a prompt may need a
+/// second invalid call to show a limit, and a test needs a third.
 const MAX_FURTHER_INVALID: usize = 2;
 
 /// The lines that a call has run. Two calls with the same path have taken the same way through the program.

@@ -36,6 +36,7 @@ pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedI
         find_new_function(&answer, &calls, &seed.function).map_err(|problem| unusable_answer(problem, generation))?;
     let collected =
         collect(&written.program, &written.name, &seed.imports).map_err(|(reason, problem)| match reason {
+            // Only a secret keeps its own reason. For all others, the collector's reason moves into the sentence.
             Reason::Secret => (reason, problem),
             _ => (Reason::NotDerived, format!("{reason}: {problem}")),
         })?;

@@ -31,6 +31,7 @@ pub fn changed_calls(
     fix: &ExecutedFunction,
     bug_description: &str,
 ) -> Result<Vec<Call>, String> {
+    // The empty texts stand for the function's code and name, which are optional. Only its results are given.
     let equality = Equality::new("", "", original.iter().filter_map(returned_value), DEFAULT_TOLERANCE);
     let original_returns_none = original.iter().any(|call| returned_value(call) == Some("None"));
 
@@ -57,6 +58,7 @@ pub fn changed_calls(
 fn has_same_outcome(old: &Execution, new: &Execution, equality: &Equality) -> bool {
     match (&old.outcome, &new.outcome) {
         (Outcome::Return(before), Outcome::Return(after)) => {
+            // The two closures say that no class in either result counts as a named tuple.
             equality.holds([before, after], [&|_| false, &|_| false], &old.input)
         }
         // The messages of exceptions may differ.

@@ -24,7 +24,8 @@ const WANTED_KILLS: usize = 4;
 /// This many calls should take each path through the function. A call that raises is not wanted beyond that number.
 const WANTED_PER_PATH: usize = 3;
 
-/// The value of a wanted kill or of a wanted call on a path. A result that no example has yet has the value 1.
+/// What a candidate gains for each kill of a mutant that still lacks kills, and for each call that its path still
+/// lacks. For comparison, it gains 1 for a result that no example has yet.
 const VALUE_OF_WANTED: f64 = 4.0;
 
 /// The cost of an example is the length of its input plus this.
@@ -36,8 +37,8 @@ const WIDE_CALLS: usize = 24;
 /// At most this many ordinary calls join the record in order to make the wide ones fair.
 const MAX_PRECEDENTS: usize = 4;
 
-/// Returns further wide calls, for the places in the arguments at which the generator's wide calls have no longer names
-/// than the ordinary calls.
+/// Returns further wide calls, whose arguments have longer names in them. They are made for each place in the arguments
+/// at which the names in the generator's wide calls are no longer than those in the ordinary calls.
 pub fn with_longer_names(source: &str, new_calls: &[NewCall], executed: &ExecutedFunction) -> Vec<NewCall> {
     let mut ordinary_calls = Vec::new();
     let mut wide_calls = Vec::new();
@@ -60,8 +61,9 @@ pub fn with_longer_names(source: &str, new_calls: &[NewCall], executed: &Execute
 /// The first `screened_count` results have run with the mutants, and the most telling of them become examples. Of all
 /// other results, those that go farthest beyond the examples become wide tests, and the rest become fresh calls.
 pub fn add(executed: &mut ExecutedFunction, source: String, results: Vec<Execution>, screened_count: usize) {
-    // These calls join the record as dropped ones, so that `make_generator_avoid_dropped_calls` finds them.
-    let dropped_before = repeats_of_dropped_calls(executed, &results);
+    // The generator has made these calls, which were dropped earlier. `calls::append` below adds them as dropped calls
+    // of the generator, so that `make_generator_avoid_dropped_calls` finds them.
+    let repeats_of_dropped = repeats_of_dropped_calls(executed, &results);
 
     let mut screened = results;
     let mut unscreened = screened.split_off(screened_count.min(screened.len()));
@@ -72,7 +74,7 @@ pub fn add(executed: &mut ExecutedFunction, source: String, results: Vec<Executi
     calls::drop_where(executed, |_, call| call.origin == Some(Origin::Search));
 
     let examples = take_examples(executed, &mut screened);
-    calls::append(executed, examples.into_iter().chain(dropped_before));
+    calls::append(executed, examples.into_iter().chain(repeats_of_dropped));
     let precedents = take_precedents(executed, &mut screened, &unscreened);
     calls::append(executed, precedents);
 

@@ -20,7 +20,8 @@ pub const SEEDS: Range<u64> = 0..200;
 /// At most one in this many calls may fail, crash the function or have a new type.
 const CALLS_PER_FAULT: usize = 10;
 
-/// A generator must make this many different calls, unless the function has fewer reviewed ones.
+/// A generator must make this many different calls. If the function has fewer reviewed calls, as many as those are
+/// enough.
 const MIN_DIFFERENT: usize = 10;
 
 /// At most this many calls are *screened*: they run with the mutants, and may become examples. The others only test
@@ -33,7 +34,7 @@ const MAX_READABLE_BYTES: usize = 600;
 /// A longer call is not used at all.
 const MAX_CALL_BYTES: usize = 4_000;
 
-/// If a generator has no wide calls, each parameter with at most this many values is stretched.
+/// If a generator has no wide calls, `stretched` adds some for each parameter with at most this many values.
 const STRETCHED_VALUES: usize = 6;
 
 /// The runner's `draw.py` reports a value that has no source with these words.
@@ -69,8 +70,8 @@ pub fn calls_to_try(draws: Draws, executed: &ExecutedFunction, added: &[Call]) -
     let wide_calls = usable_calls(wide.calls, &mut seen);
     check_variety(readable.len(), reviewed_calls().collect::<BTreeSet<_>>().len())?;
 
-    // A third of the screened calls are taken as they come, so that long inputs have a chance. The others are the
-    // shortest.
+    // The first `MAX_SCREENED` calls will be screened. A third of them stay in the order in which they were drawn, so
+    // that long inputs have a chance. Sorting the rest fills the other places with the shortest calls.
     if let Some(later_calls) = readable.get_mut(MAX_SCREENED / 3..) {
         later_calls.sort_by_cached_key(length);
     }

@@ -80,7 +80,8 @@ fn mended_function(executed: &ExecutedFunction, proposed_fix: &str, collect: Col
     }
 
     // `function_of` has checked the imports, so the collector is told to allow all that the program has.
-    let unusual_imports = rewrite::forbidden_imports(&program, &AllowedImports::new(&[], true));
+    let is_broad = true;
+    let unusual_imports = rewrite::forbidden_imports(&program, &AllowedImports::new(&[], is_broad));
     collect(&program, &mended.name, &unusual_imports).map_err(|(reason, problem)| format!("{reason}: {problem}"))?;
 
     if let Some(lineage) = &mut mended.lineage {
@@ -127,7 +128,8 @@ pub fn mended_or_original(mut mended: ExecutedFunction, assembler: &Assembler) -
 }
 
 fn check_mended(mended: &ExecutedFunction, assembler: &Assembler) -> Result<(), String> {
-    // Without its original, `assemble` cannot fall back on that. A missing review is checked below.
+    // `assemble` falls back on the original if a mended function gives no sample, so the original is removed here.
+    // `lacks_verdict` is cleared because a missing review gets its own message below.
     let on_its_own = ExecutedFunction { original: None, lacks_verdict: false, ..mended.clone() };
     if let Err(rejection) = assemble(on_its_own, assembler) {
         return Err(format!("{}: {}", rejection.reason, rejection.detail));

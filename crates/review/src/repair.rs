@@ -61,6 +61,7 @@ pub fn request_for(
 /// Returns the request for the calls of a derived function whose answer had none. It does not use up one of the
 /// repairs.
 pub fn request_for_missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> {
+    // Answering the request costs one repair, so one is added in advance.
     let inputs = GeneratedInputs { repairs_left: inputs.repairs_left + 1, ..inputs };
     Box::new(RepairRequest { inputs, problem: "There is no list `examples`.".into(), keep: false })
 }

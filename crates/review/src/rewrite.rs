@@ -64,9 +64,11 @@ fn extract_function(module: &Module, original: &Function, allowed: &AllowedImpor
 /// Returns the modules that a model's code for this function may import: the usual ones, and those that the function
 /// imports.
 pub fn allowed_imports(function: &Function) -> AllowedImports {
-    let usual = AllowedImports::new(&[], true);
+    // The usual modules include those that `--collect broad` allows.
+    let is_broad = true;
+    let usual = AllowedImports::new(&[], is_broad);
     let unusual_imports = forbidden_imports(&function.program(), &usual);
-    AllowedImports::new(&unusual_imports, true)
+    AllowedImports::new(&unusual_imports, is_broad)
 }
 
 /// Returns the top-level packages that a program imports although they are not `allowed`.

@@ -91,6 +91,7 @@ pub fn repair(request: Box<RepairRequest>, rules: Rules) -> WriteStep {
 
     let function = Box::new(final_inputs.function.clone());
     let fallback = if are_worth_keeping { Some(Box::new(final_inputs)) } else { None };
+    // A declined function comes back here only if the run wants it anyway, so the model must not decline it again.
     WriteStep::Ask { function, may_decline: !was_declined, fallback }
 }
 

@@ -9,8 +9,8 @@ use std::{cell::Cell, time::Duration};
 /// as many times again, the record is rejected.
 pub const MAX_ATTEMPTS: u32 = 3;
 
-/// How long one attempt may take. RabbitMQ delivers a message again after 30 minutes without an acknowledgement. A
-/// stage that waits for a service has to give up earlier, so that the record is not blamed.
+/// How long one attempt may take. This is well below the 30 minutes after which RabbitMQ delivers an unacknowledged
+/// message again. Such a delivery would count against the record, even if the stage has only waited for a service.
 pub const ATTEMPT_DEADLINE: Duration = Duration::from_secs(20 * 60);
 
 /// An attempt that has waited this long for a service is not to blame if it passes its deadline.

@@ -81,7 +81,7 @@ impl IdentityFormat {
             return;
         }
 
-        // In format 1, this screen was a value of `skip_filters`.
+        // Format 1 stored this screen under `skip_filters`, so its `without_screens` never has it.
         if let Some(Value::Array(screens)) = now.get_mut("without_screens") {
             screens.retain(|screen| screen != "context_too_long");
         }

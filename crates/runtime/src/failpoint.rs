@@ -21,7 +21,7 @@ pub fn pass(name: &str) {
 }
 
 /// Aborts the process if the test chose the message with this `body`. With `CASE2CODE_FAILPOINT=deliver:TEXT=1`, every
-/// message that contains `TEXT` crashes its worker.
+/// message that contains `TEXT` crashes its worker. The variable needs a count, but it is ignored here.
 pub fn deliver(body: &[u8]) {
     if let Some(armed) = armed()
         && let Some(text) = armed.name.strip_prefix("deliver:")

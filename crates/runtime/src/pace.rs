@@ -16,7 +16,8 @@ const MAX_WINDOW: Duration = Duration::from_secs(30 * 60);
 const MIN_WINDOW: Duration = Duration::from_secs(5);
 /// A window with fewer results says nothing about the rate.
 const MIN_RESULTS: u64 = 8;
-/// Results come in waves at first. So the window must be as long as the wait for the first result, up to this time.
+/// Results come in waves at first, and a window within one wave would give a wrong rate. So the window must be at least
+/// as long as the wait for the first result was. A longer wait counts only as this long.
 const MAX_WAVE_TIME: Duration = Duration::from_secs(60);
 /// A shorter pause is never a standstill.
 const MIN_STANDSTILL: Duration = Duration::from_secs(30);
@@ -101,7 +102,8 @@ impl Pace {
         now - self.latest.time
     }
 
-    /// Whether the current pause is longer than the window, and so long that several results should have come.
+    /// Whether the current pause is too long to be normal. It must be longer than the window, whose length counts as at
+    /// least `MIN_STANDSTILL` and at most `MAX_PAUSE`. It must also be longer than `MIN_RESULTS` results usually take.
     fn stands_still(&self, now: Instant) -> bool {
         let window = self.window_length();
         let time_for_min_results = window.mul_f64(MIN_RESULTS as f64 / self.results_in_window().max(1) as f64);

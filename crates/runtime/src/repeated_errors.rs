@@ -11,7 +11,8 @@ use parking_lot::Mutex;
 use tracing::{Event, Level, Metadata, Subscriber, callsite::Identifier, field::Field};
 use tracing_subscriber::layer::{Context, Layer};
 
-/// After a longer pause, an error counts as new. A throttled error is logged every 30 s, so it stays below this.
+/// After a longer pause, an error counts as new. `LogThrottle` lets a repeated error through only every 30 s, so this
+/// must be well above that time.
 const MAX_PAUSE: Duration = Duration::from_secs(75);
 /// An error counts as repeated once it has gone on for this long.
 const MIN_DURATION: Duration = Duration::from_secs(2);

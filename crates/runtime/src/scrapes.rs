@@ -116,6 +116,7 @@ impl Scrapes {
 
 /// The time until which any client is awaited. `None` if all have got true values since `wait_begun`.
 fn last_deadline(scrapers: &BTreeMap<Peer, Scraper>, wait_begun: Instant, patience: Duration) -> Option<Instant> {
+    // No client has come yet, so the wait is for a first one.
     if scrapers.is_empty() {
         return Some(wait_begun + patience);
     }

@@ -84,6 +84,8 @@ impl Pool {
 
             let has_reached_first_seed = report.example_count.is_some();
             if !has_reached_first_seed && let Some(problem) = problem {
+                // If this is the first process, the generator does not run at all. Otherwise, the earlier draws are
+                // kept.
                 return Ok(if draws.is_empty() { Err(problem) } else { Ok(draws) });
             }
 

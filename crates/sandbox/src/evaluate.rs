@@ -179,6 +179,7 @@ fn job_kind(style: CallStyle) -> JobKind<'static> {
 /// The answer about a program that ran in one process. If a call ended the process, the calls after it are missing.
 fn single_run(report: ProcessReport, style: CallStyle) -> SingleRun {
     let problem = report.problem();
+    // A `failure` is a problem that the process has reported itself. Any other problem has ended it unannounced.
     let was_ended_early = problem.is_some() && report.failure.is_none();
     let hit_limit = was_ended_early && matches!(report.exit.outcome(), Outcome::Limit(_));
 

@@ -91,6 +91,7 @@ impl Pool {
         let job = Job { is_unbuffered: true, ..job.clone() };
         let mut reason = String::new();
 
+        // There are three tries: one beside other programs, and then two alone.
         for sharing in [Sharing::Machine, Sharing::Nothing, Sharing::Nothing] {
             reason = match self.run(&job, sharing).await {
                 Ok(report) => match reason_to_repeat(&job, sharing, &report) {
@@ -236,8 +237,8 @@ fn reason_to_repeat(job: &Job<'_>, sharing: Sharing, report: &ProcessReport) -> 
     if job.is_urgent && report.exit.cause == ExitCause::WallLimit {
         return None;
     }
-    // An extended script can kill itself, which looks like a fault of the machine. It must not be able to make all other
-    // programs wait in this way.
+    // An extended script can kill itself, which looks like a fault of the machine. It is not repeated, because all
+    // other programs would have to wait while it runs alone.
     if job.script().is_some_and(|script| script.is_extended) {
         return None;
     }

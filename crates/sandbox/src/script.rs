@@ -58,6 +58,7 @@ impl Executor {
     async fn run_in_rounds(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let exceeded_limit = self.pool.scripts().exceeded_limit(job);
 
+        // A quick run comes first, unless this script is already known to have exceeded a limit.
         if exceeded_limit.is_zero()
             && let Some(report) = self.pool.run_quickly(job).await?
             && report.is_restricted

@@ -19,7 +19,7 @@ pub const ROUND_LIMITS: [Duration; 2] = [Duration::from_secs(2), Duration::from_
 const ROUNDS: usize = ROUND_LIMITS.len() + 1;
 /// When the queue remembers the exceeded limits of this many scripts, it forgets them all.
 const MAX_KNOWN_SCRIPTS: usize = 1 << 16;
-/// The number of locks in each round among which a hash of a script's code chooses.
+/// Each round has this many locks in `code_locks`. A hash of a script's code chooses one of them.
 const CODE_LOCKS: usize = 256;
 
 /// The scripts that need more than a quick run.
@@ -50,6 +50,7 @@ impl RoundCounts {
     fn has_room(&self, round: usize) -> bool {
         let pool_has_room = self.running.iter().sum::<usize>() < self.slots * 3 / 4;
         let round_has_room = self.running[round] < self.slots.div_ceil(2);
+        // The first round needs only one of the two kinds of room, while the later ones need both.
         if round == 0 {
             return round_has_room || pool_has_room;
         }

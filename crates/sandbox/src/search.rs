@@ -87,9 +87,10 @@ pub async fn search(
         search.keep_only(indices);
     }
 
-    // From `Extent::Survivors` on, the search adds inputs, and it drops slow inputs that rules have guessed. In all other
-    // cases the inputs are final, so the calls can run now and share their process with the search. They cannot run in
-    // that process after the search, because a mutant may change the imported modules.
+    // The search changes the inputs in two cases: from `Extent::Survivors` on it adds some, and if rules have guessed
+    // them, the slow ones are dropped afterwards. In all other cases the inputs are final, so the calls can run now and
+    // share their process with the search. They cannot run in that process after the search, because a mutant may
+    // change the imported modules.
     let are_inputs_final = extent < Extent::Survivors && !are_inputs_from_rules;
     let calls = if are_inputs_final { runner.begin_with_calls().await? } else { None };
 
@@ -154,7 +155,8 @@ fn collect_findings(mut search: Search<'_>, mutants: &[Mutant], mut measured_mut
     let room_for_finds = MAX_INPUTS_AFTER_SEARCH.saturating_sub(search.measured.len());
     search.finds.truncate(room_for_finds);
 
-    // Mutants do not run on an input for which the function itself fails.
+    // Mutants do not run on an input for which the function itself fails. If that is so for all inputs, no mutant has
+    // been measured.
     let have_all_written_failed = search.measured.values().all(|observation| observation.status == CallStatus::Failed);
     if search.finds.is_empty() && have_all_written_failed {
         measured_mutants.clear();

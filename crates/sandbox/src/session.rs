@@ -23,7 +23,7 @@ use crate::{
 
 /// A health check must finish in this time.
 const CHECK_DEADLINE: Duration = Duration::from_secs(60);
-/// `sandbox-init` ends every process after 8 minutes. If it has not answered after this time, it is broken.
+/// `sandbox-init` ends every process after 8 minutes. If it has not answered a minute after that, it is broken.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(9 * 60);
 /// A longer message from `sandbox-init` is an error.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;

@@ -18,8 +18,9 @@ pub(crate) struct Copies {
 }
 
 struct FirstOccurrence {
-    /// The position of the input.
+    /// The position of its dataset among the inputs of the command.
     input: usize,
+    /// The result of `id_and_code_hash` for the first sample.
     id_and_code: u64,
 }
 
@@ -36,6 +37,7 @@ impl Copies {
 
     /// Notes that a sample is kept, so that later copies of its function are recognised.
     pub fn keep(&mut self, key: u64, input: usize, sample: &Sample) {
+        // Variants are not noted, so they never count as copies.
         if sample.traits.switched_code.is_none() {
             self.first
                 .entry(with_task(key, sample))

@@ -23,6 +23,7 @@ pub(crate) fn function_of(sample: &Sample) -> u64 {
 pub(crate) fn duplicate_keys(sample: &Sample) -> Vec<u64> {
     let key_of = |program: &str| Some(short(CanonicalFunction::of_program(program)?.duplicate_key()));
     let is_variant = sample.traits.switched_code.is_some();
+    // Each variant has its own `code`. So variants take the hash of `function_of`, which they all share.
     let canonical_key = if is_variant { None } else { key_of(&sample.code) };
 
     let mut keys = vec![canonical_key.unwrap_or_else(|| function_of(sample))];

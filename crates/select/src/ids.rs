@@ -9,7 +9,8 @@ use crate::hashes::{function_of, hash};
 /// The ids of the samples that have been kept, and of their functions.
 #[derive(Default)]
 pub(crate) struct TakenIds {
-    /// For the hash of each id, a hash of what it names. Each sample's [`hash_without_numbers`] is a key too.
+    /// For the hash of each id, a hash of what it names. Each kept sample's [`hash_without_numbers`] is a key too, with
+    /// the value 0, because only its presence matters.
     contents: HashMap<u64, u64>,
 }
 
@@ -29,6 +30,7 @@ impl TakenIds {
         }
 
         let mut id = sample.id.clone();
+        // Each pass checks `id`. If it is taken, `number` goes into the id for the next pass.
         for number in 2.. {
             let [function_claim, sample_claim] = claims(&id, sample);
             let known_sample = self.contents.get(&sample_claim.id);

@@ -51,6 +51,7 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
     let identity = if is_older { identity } else { sources::publishable(&identity, inputs)? };
     let layout = layout.for_run(&identity);
 
+    // An older selection has no setting `sample`, and a missing setting is not compared. So this is checked apart.
     let adds_sampling = is_older && settings.sample.is_some();
     if adds_sampling || folder.ensure_continues(&identity).is_err() {
         return Err(Failure::Usage(format!(

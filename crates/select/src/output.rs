@@ -21,7 +21,7 @@ use runtime::output_folder::numbered_files;
 
 use crate::{SelectionCounts, hashes::hash};
 
-/// The number of rows in a file. With it, a folder of 10,000 files holds 100 million samples.
+/// The number of rows in a file. At this size, even 100 million samples need only 10,000 files.
 const PART_ROWS: u64 = 10_000;
 
 /// Writes the rows of one split to the numbered files of its folder.
@@ -114,6 +114,7 @@ impl SelectionWriter {
         if self.layout.format != Format::Reference && !sample.prompt.ends_with('\n') {
             sample.prompt.push('\n');
         }
+        // The writer of the training split is at index 0, and that of the validation split at 1.
         self.samples[usize::from(is_for_validation)].add(sample)
     }
 
@@ -148,7 +149,7 @@ fn copy<R: Row + 'static>(
     id_of: fn(&mut R) -> &mut String,
 ) -> anyhow::Result<u64> {
     let mut count = 0;
-    for (folder, parts) in R::FOLDERS.iter().zip(splits) {
+    for (folder, writer) in R::FOLDERS.iter().zip(splits) {
         for (_, part) in numbered_files(&from.join(folder), &["parquet", "jsonl"])? {
             for row in read::rows::<R>(&part) {
                 let mut row = row?;
@@ -157,7 +158,7 @@ fn copy<R: Row + 'static>(
                 if let Some(new_id) = new_id {
                     *id = new_id.to_string();
                 }
-                parts.add(row)?;
+                writer.add(row)?;
                 count += 1;
             }
         }

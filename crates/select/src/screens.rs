@@ -65,6 +65,7 @@ impl Screens {
         for text in &settings.conditions {
             screens.push(Screen::Where(Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?));
         }
+        // `readable` differs from `path` for an unfinished run, of which a snapshot is read.
         for (path, readable) in settings.exclude.iter().zip(settings.excluded_paths()) {
             let mut set = SampleSet::read(&SampleFiles::find(&readable)?.files)?;
             if set.lacks_behaviours {
@@ -111,7 +112,8 @@ impl Screens {
         for screen in &self.screens {
             match screen {
                 Screen::Sample(share) => {
-                    // The choice must not follow that of `run --sample`, or that of the wording.
+                    // `run --sample` and the wording of prompts also draw from a function's id. The prefix gives this
+                    // choice another seed, so that it is independent of theirs.
                     let mut random = Random::of(&format!("select {}", Sample::function_id_of(&sample.id)));
                     verdicts.push(failed_if(!random.with_probability(*share)));
                 }

@@ -128,15 +128,18 @@ impl<'a> Selector<'a> {
             return Ok(());
         }
         let Some(id) = self.ids.free_id(sample) else {
-            self.repeated.add(false);
+            let is_for_empty_value = false;
+            self.repeated.add(is_for_empty_value);
             let has_answers = sample.difficulty.as_ref().is_some_and(|difficulty| difficulty.attempts > 0);
             self.counts.repeated_with_answers += u64::from(has_answers);
             return Ok(());
         };
         if self.has_reached_function_limit(function_keys) {
-            self.over_function_limit.add(false);
+            let is_for_empty_value = false;
+            self.over_function_limit.add(is_for_empty_value);
             return Ok(());
         }
+        // This limit counts the samples that it removes itself.
         if !self.twin_limit.try_admit(sample) {
             return Ok(());
         }

@@ -14,7 +14,8 @@ use dataset::{
 use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Map, json};
 
-/// What `solve` needs to word a changed prompt like the others. The first input that is an output folder gives them.
+/// The settings that a selection takes from its first input that is an output folder. `solve` needs them to word a
+/// changed prompt like the others.
 const INHERITED: [&str; 7] =
     ["seed", "profile", "answer", "max_output_chars", "wording_file", "wording_text", "item_rules"];
 
@@ -110,12 +111,13 @@ impl SelectSettings {
             "imports": imports,
             "derive": inputs.iter().map(|input| input.identity.derive).max(),
         }))?;
+        // Unlike the settings above, `max_per_function` is stored only if it is set.
         let cap = Map::from_iter(self.max_per_function.map(|cap| ("max_per_function".to_owned(), json!(cap))));
         Ok(identity.with(inherited)?.with(cap)?)
     }
 }
 
-/// The file that stands for a log or an output folder.
+/// Returns the file that identifies a path of `--pass-rates`: a log itself, or the `run.json` of an output folder.
 fn with_manifest(path: &Path) -> PathBuf {
     if path.is_dir() { path.join("run.json") } else { path.to_path_buf() }
 }

@@ -140,6 +140,7 @@ pub(crate) fn list(identity: &Identity) -> String {
         let command = source.get("command").and_then(Value::as_str).unwrap_or("run");
         let settings = source.iter().filter(|(name, _)| *name != "command");
         let settings = Vec::from_iter(settings.map(|(name, value)| format!("`{name} = {value}`"))).join(", ");
+        // A run stores a `profile`, and the other commands a `command`. A source with neither is a plain table.
         if source.contains_key("profile") || source.contains_key("command") {
             _ = writeln!(text, "- `case2code {command}`: {settings}");
         } else {

@@ -36,6 +36,7 @@ pub(crate) struct SampleKeys {
 const COLUMNS: [&str; 5] = ["code", "prompt", "behaviour", "family", "original_code"];
 
 impl SampleKeys {
+    /// Takes the texts of the `COLUMNS`, in their order.
     fn new([code, prompt, behaviour, family, original_code]: [&str; 5]) -> Self {
         let functions = python::with_module(code, |module| module.canonical_functions()).unwrap_or_default();
         let functions = Vec::from_iter(functions.iter().map(|function| short(function.fingerprint())));
@@ -45,9 +46,11 @@ impl SampleKeys {
             code: functions.last().copied().or(key("code", code)),
             prompt: key("prompt", prompt.trim()),
             behaviour: key("behaviour", behaviour),
+            // A collected function has no column `family`, so the key of its family is computed from its code.
             family: key("family", family).or_else(|| key("family", &python::family_of(code, "")?)),
             functions,
             is_derived: !family.is_empty(),
+            // Of the original, only the code is known.
             original: (!original_code.is_empty()).then(|| Box::new(Self::new([original_code, "", "", "", ""]))),
         }
     }
@@ -67,6 +70,7 @@ impl SampleKeys {
 /// The samples in some files.
 #[derive(Default)]
 pub(crate) struct SampleSet {
+    /// The keys `code`, `prompt` and `behaviour` of all samples, in one set.
     keys: HashSet<u64>,
     /// For the family of each sample, whether the set has a derived function of that family.
     families: HashMap<u64, bool>,

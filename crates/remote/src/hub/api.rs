@@ -108,6 +108,7 @@ impl HubUrl {
 
         let folder = folder_of_pattern(&self.path).unwrap_or(&self.path);
         let entries = match self.entries_to_match(&commit, folder).await? {
+            // An empty `folder` is the root of the repository. It cannot be a file, so even an empty listing counts.
             Some(entries) if !entries.is_empty() || folder.is_empty() => entries,
             // The Hub lists only folders, so the path may be that of a file.
             _ => self.entries_of_single_file(&commit).await?,

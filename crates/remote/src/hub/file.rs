@@ -73,8 +73,9 @@ impl HubFile {
             }
             *self.link.url.lock() = Some(response.url().clone());
 
-            // The Hub gets no range, so if it has the file itself, it sends all of it. The next round uses its URL as
-            // the link, and so asks it for the range.
+            // `request_range` hides the range from the Hub. So if the Hub sends the file itself and does not redirect,
+            // it begins at byte 0. If a later part is wanted, the next round uses the URL that was just stored as the
+            // link, and a request to a link has the range.
             let is_whole_file = has_asked_hub && account.is_on_server(response.url());
             if is_whole_file && missing.start > 0 {
                 continue;

@@ -23,7 +23,8 @@ use crate::{
 const MAX_DRAFTS: usize = 4;
 
 impl Machine {
-    /// Asks the reader, unless the function gives no sample that asks for it.
+    /// Asks the reader. If the function gives no sample whose task is to find the function, there is no prompt to
+    /// attempt, and the review ends.
     pub(super) fn ask_for_attempt(&self, executed: Executed) -> Step {
         match draft(&executed, &self.assembler) {
             Some((prompt, plan)) => self.show_prompt(executed, prompt, plan),
@@ -169,6 +170,7 @@ impl Machine {
             return self.start_again_without_generator(executed);
         }
         let has_same_marks = executed.executions.iter().map(|call| call.mark).eq(marks_before);
+        // The attempt has changed nothing, so the prompt needs no new draft.
         if listed.is_empty() && has_same_marks {
             return end_review(executed);
         }

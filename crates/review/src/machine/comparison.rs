@@ -59,6 +59,7 @@ impl Machine {
             return self.finish_rewrite(executed, Err(problem));
         }
 
+        // From index 0 on, the job has all calls in use.
         let job = job_for_rewrite(&executed, &function, 0);
         run(executed, Phase::RunningRewrite(function), job)
     }

@@ -15,6 +15,7 @@ use crate::{
 impl Machine {
     /// Takes every function whose earlier steps have ended without a rejection.
     pub(super) fn conclude(&self, mut executed: Executed) -> Step {
+        // The flag is only for the way between the workers, and must not be in a stored outcome.
         executed.function.is_mendable = false;
 
         let is_mended = executed.original.is_some();
@@ -86,6 +87,7 @@ pub(super) fn take_original_on_fix_calls(
     }
 
     let review = original.review.get_or_insert_default();
+    // The job has failed. Without witnesses, there are no calls to leave out in a second try.
     if review.witnesses.is_empty() {
         return refuse_fix(original, "its calls cannot be built from their source".into());
     }

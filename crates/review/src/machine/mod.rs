@@ -71,6 +71,7 @@ impl Machine {
             Record::Derived(derivation) => self.take_derivation(*derivation),
             Record::Written(inputs) => match event {
                 Event::Executed(decision) => self.take_first_execution(&inputs, decision),
+                // This is `Event::Written`: the inputs have just arrived, and have not run yet.
                 _ => self.run_written_inputs(inputs),
             },
             Record::InReview(executed, phase) => self.take_event_in_review(executed, phase, event),
@@ -124,6 +125,7 @@ impl Machine {
 
     fn take_answer(&self, executed: Executed, asked: Option<Asked>, answer: ReviewAnswer) -> Step {
         let asked = asked.or_else(|| compat::infer_question(&executed, &answer, &self.assembler));
+        // An older release has sent an attempt at a function that now gives no prompt.
         let Some(asked) = asked else { return end_review(executed) };
 
         match (asked, answer) {

@@ -177,7 +177,8 @@ fn run_calls_with_generator(
     new.extend(drawn.calls);
 
     let mut with_longer_names = generated_calls::with_longer_names(&generator.source, &new, &executed);
-    // A constructor in an argument may refuse a longer name. That would spoil the job, and no repair is left.
+    // A constructor in an argument may raise an exception for a longer name, and one input that cannot be built fails
+    // the whole job. If the generator cannot be repaired after that, only calls of literals are risked.
     if !generator.may_be_repaired {
         with_longer_names.retain(|call| has_only_literals(&call.arguments));
     }

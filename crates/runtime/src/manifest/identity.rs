@@ -120,7 +120,8 @@ impl Identity {
         &self.settings
     }
 
-    /// Adds the settings of the run's sink. A value that the sink lacks, and gets by default, replaces none of the run.
+    /// Adds the settings of the run's sink. Those that the sink has stored replace the run's. Those that were only
+    /// added to it, because an older release lacked them, count only if the run has not stored them either.
     pub(crate) fn with_sink(&self, sink: &Self) -> anyhow::Result<Self> {
         let mut settings = sink.settings.clone();
         settings.retain(|name, _| sink.stored.contains_key(name) || !self.stored.contains_key(name));
@@ -188,7 +189,7 @@ impl Identity {
         if self.version != other.version {
             their_settings.retain(|name, _| TEMPLATE_HASHES.iter().all(|hash| hash.key != name));
         }
-        forget_same_environment(&mut their_settings, &our_settings);
+        forget_sandbox_build(&mut their_settings, &our_settings);
 
         for settings in [&mut our_settings, &mut their_settings] {
             compat::add_item_rules(settings);
@@ -214,19 +215,22 @@ impl Identity {
         let mut now = now.stored.clone();
         self.forget_built_in_templates(&mut now);
         remove_all(&mut now, &["schema", "version"]);
-        // The user's templates may move, because their hashes are compared. A commit may change, because its files are.
+        // The paths of the user's templates may change, because the hashes of the templates are compared. Likewise, the
+        // commit of a dataset on the Hub may change, because its files are compared.
         remove_all(&mut now, &["wording_file", "prompts_dir", "commits"]);
         // These settings only describe the inputs, which are compared by their hashes.
         remove_all(&mut now, &["sources", "wording_text"]);
-        forget_same_environment(&mut now, &self.stored);
+        forget_sandbox_build(&mut now, &self.stored);
         forget_files_with_same_hash(&mut now, &self.stored);
 
         self.stored_format.align(&mut now, &self.stored);
+        // For an older run, today's default `--names auto` stands for `keep`, and must not count as a difference.
         if self.settings.get("names") != now.get("names") {
             compat::keep_names(&mut now, self.first_format);
         }
 
         let mut before = self.settings.clone();
+        // Only an identity that has a shard size says anything about the growth of shards.
         if now.contains_key("shard_size") {
             add_missing_max_shard_size(&mut before);
             add_missing_max_shard_size(&mut now);
@@ -256,7 +260,7 @@ pub fn minor_version(version: &str) -> &str {
 
 /// Removes the settings of the sandbox from `now` that may change with a new build: the image, and the patch release of
 /// Python. Each sample names the environment in which it was made.
-fn forget_same_environment(now: &mut Map<String, Value>, before: &Map<String, Value>) {
+fn forget_sandbox_build(now: &mut Map<String, Value>, before: &Map<String, Value>) {
     if minor_python_version(now) == minor_python_version(before) {
         now.remove("python");
     }

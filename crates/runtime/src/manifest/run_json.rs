@@ -79,8 +79,8 @@ impl<C: Serialize> Manifest<C> {
         format!("{:#}\n", json!(self))
     }
 
-    /// A short hash of settings and counts. It stands in the header of the dataset card, because the cache of `datasets`
-    /// confuses folders with the same name and header.
+    /// A short hash of settings and counts, for the header of the dataset card. The Python library `datasets` takes two
+    /// folders with the same name and header for the same dataset in its cache, so the headers must differ.
     pub fn digest(&self) -> String {
         let text = format!("{}{}", json!(self.identity), json!(self.counts));
         blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()

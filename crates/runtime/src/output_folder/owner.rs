@@ -85,6 +85,7 @@ impl OutputFolder {
             return Ok(false);
         }
 
+        // The folder is checked again under the lock, because a run may have opened it since the first check.
         if let Ok(_lock) = lock_folder(&path.join(STATE), "")
             && is_unopened(path)?
         {
@@ -116,8 +117,9 @@ impl OutputFolder {
 
         let location = as_flag(&self.path);
         let result = if self.command == Command::Assemble {
-            // `assemble` does not take its settings from its output folder. So it cannot have the values that are added
-            // to the identity of an older release, and only the stored settings are compared.
+            // The identity of an older release is completed with values that describe how that release behaved.
+            // `assemble` does not take its settings from its output folder, so it would differ from those values.
+            // Therefore only the settings that were really stored are compared.
             saved.without_added_settings().ensure_continued_by(identity, location)
         } else {
             saved.ensure_continued_by(identity, location)
@@ -193,6 +195,7 @@ impl OutputFolder {
         match self.command {
             Command::Sink => self.save_identity(SINK_IDENTITY, identity)?,
             Command::Solve => self.save_identity(SOLVE_IDENTITY, identity)?,
+            // A `vary` that is continued keeps its part files, and has saved its identity already.
             Command::Vary if self.saved_identity().is_some() => {}
             Command::Vary => {
                 self.remove_part_files()?;

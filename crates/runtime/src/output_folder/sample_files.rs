@@ -82,7 +82,7 @@ impl SampleFiles {
         let message = |problem: &dyn std::fmt::Display| format!("{}: {problem}", path.display());
         let unreadable = |error: io::Error| Failure::Unavailable(message(&error));
 
-        let whole_path = resolve(path).map_err(|error| match error.kind() {
+        let resolved_path = resolve(path).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => Failure::Unavailable(message(&"no such file or folder")),
             _ => unreadable(error),
         })?;
@@ -91,7 +91,7 @@ impl SampleFiles {
         }
 
         let is_whole_folder = is_written_by_us(path) || is_evaluation(path);
-        let folder = if is_whole_folder { Some(path) } else { enclosing_output(&whole_path, path.is_dir()) };
+        let folder = if is_whole_folder { Some(path) } else { enclosing_output(&resolved_path, path.is_dir()) };
         if let Some(folder) = folder
             && matches!(Contents::of(folder)?, Contents::Evaluation)
         {
@@ -102,7 +102,7 @@ impl SampleFiles {
             tables_of_output(path)
         } else {
             let is_table_of_output = folder.is_some() && path.is_file();
-            tables_at(path, is_named_validation(&whole_path, is_table_of_output))
+            tables_at(path, is_named_validation(&resolved_path, is_table_of_output))
         };
         let tables = tables.map_err(unreadable)?;
         if tables.is_empty() && folder.is_none() {
@@ -113,7 +113,8 @@ impl SampleFiles {
     }
 }
 
-/// Returns the canonical path. A file without a name, which can be open as /dev/stdin, has none and keeps `path`.
+/// Returns the canonical path. `/dev/stdin` may stand for a file that has no name, and so no canonical path. Such a
+/// `path` is returned as it is, if it exists.
 fn resolve(path: &Path) -> io::Result<PathBuf> {
     if let Ok(canonical) = path.canonicalize() {
         return Ok(canonical);
@@ -125,16 +126,16 @@ fn resolve(path: &Path) -> io::Result<PathBuf> {
 
 /// The output folder that a split or a table belongs to. A split is one level below its output, and a table two. So a
 /// table that a user has saved into the top of an output folder does not belong to it.
-fn enclosing_output(whole_path: &Path, is_split: bool) -> Option<&Path> {
+fn enclosing_output(resolved_path: &Path, is_split: bool) -> Option<&Path> {
     let levels = if is_split { 1 } else { 2 };
-    whole_path.ancestors().nth(levels).filter(|folder| is_written_by_us(folder))
+    resolved_path.ancestors().nth(levels).filter(|folder| is_written_by_us(folder))
 }
 
 /// Whether the last name in the path begins with the word "validation". For a table of an output, the name of its
 /// folder counts too.
-fn is_named_validation(whole_path: &Path, is_table_of_output: bool) -> bool {
+fn is_named_validation(resolved_path: &Path, is_table_of_output: bool) -> bool {
     let names = if is_table_of_output { 2 } else { 1 };
-    whole_path.iter().rev().take(names).any(|name| first_word(Path::new(name)) == "validation")
+    resolved_path.iter().rev().take(names).any(|name| first_word(Path::new(name)) == "validation")
 }
 
 /// A table that has been found. Tables are sorted by these fields, in this order.

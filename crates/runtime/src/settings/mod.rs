@@ -71,6 +71,7 @@ pub fn read_with_saved(
     let Some((name, given)) = matches.subcommand() else { return Ok(matches) };
     let Some(subcommand) = program.find_subcommand(name) else { return Ok(matches) };
     let mut saved_settings = saved(name, given)?;
+    // The settings file wins over the saved settings.
     saved_settings.retain(|key, _| !file.contains_key(key));
     let inherited = inherited_arguments(subcommand, given, &saved_settings, &switched_off)?;
     if inherited.is_empty() {
@@ -187,6 +188,7 @@ fn without_empty_variables(command: Command) -> Command {
 }
 
 /// The arguments that set a flag to its value from the environment or from `file`, unless the user gave the flag.
+/// `file` has the keys of the settings file, or the saved settings of a run.
 fn further_arguments(flag: &Arg, matches: &ArgMatches, file: &Map<String, Value>) -> Result<Vec<OsString>, Failure> {
     values::arguments(flag, &further_value(flag, matches, file))
 }

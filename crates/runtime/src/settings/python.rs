@@ -43,8 +43,8 @@ fn python_name(flag: &Arg) -> Option<String> {
     Some(flag.get_long()?.replace('-', "_"))
 }
 
-/// Fails because none of the `flags` has the name `key`. If the value is `False`, `None` or an empty list, this only
-/// warns, because earlier releases have accepted these values under any name.
+/// Handles an option `key` that none of the `flags` has, usually by failing. If the value is `False`, `None` or an
+/// empty list, this only warns, because earlier releases have accepted these values under any name.
 fn report_unknown_option(command: &Command, flags: &[&Arg], key: &str, value: &Value) -> Result<(), Failure> {
     let known: Vec<String> = flags.iter().filter_map(|flag| python_name(flag)).collect();
     let hint = suggestion(key, known.iter().map(String::as_str));

@@ -90,7 +90,8 @@ fn meaning_of_false(flag: &Arg, key: &str) -> Option<&'static str> {
 
 /// The values of a setting as they would be written on the command line.
 pub(super) fn texts(key: &str, value: &Value) -> Vec<String> {
-    // A run compares these texts when it is continued, so the order of keys must not matter.
+    // A value such as `extra_body` becomes JSON text, which is compared when a run is continued. The keys are sorted,
+    // so that their order does not count as a difference.
     let mut value = value.clone();
     value.sort_all_objects();
 

@@ -184,8 +184,8 @@ impl Telemetry {
         *self.is_ready.lock() = Box::new(condition);
     }
 
-    /// If the metrics are fetched regularly, waits until that has happened once more. Otherwise, the final counts would be lost.
-    /// With `is_patient`, it also waits for a Prometheus that has not found the process yet.
+    /// If the metrics are fetched regularly, waits until that has happened once more. Otherwise, the final counts would
+    /// be lost. With `is_patient`, it also waits for a Prometheus that has not found the process yet.
     pub async fn wait_for_last_scrape(&self, is_patient: bool) {
         if let Some(scrapes) = self.scrapes.get() {
             scrapes.wait_for_next(is_patient).await;

@@ -45,8 +45,9 @@ const IMPORT_MEMORY_BYTES: u64 = 256 << 20;
 /// and children, and some that are ending.
 const MAX_PROCESSES: i64 = 32 + MAX_SCRIPT_TASKS as i64;
 
-/// Docker's default profile does not let `sandbox-init` switch off address randomisation, which would influence outcomes.
-/// This profile allows that, and is stricter than the default in other respects. Programs run under a stricter filter in any case.
+/// Random memory addresses could change outcomes, so `sandbox-init` switches address randomisation off. Docker's
+/// default seccomp profile forbids that. This profile allows it, and is stricter than the default in other respects.
+/// Programs run under a still stricter filter in any case.
 const SECCOMP_PROFILE: &str = include_str!("seccomp-without-address-randomisation.json");
 
 /// The docker backend.
@@ -115,7 +116,7 @@ impl DockerBackend {
             memory_swap: Some(memory),
             nano_cpus: Some(1_000_000_000),
             ulimits: Some(vec![limit("nofile", 256), limit("core", 0)]),
-            // Removes /dev/shm. The mount over /dev/mqueue below makes the message queues read-only.
+            // This IPC mode leaves out /dev/shm. The mount over /dev/mqueue below makes the message queues read-only.
             ipc_mode: Some("none".into()),
             tmpfs: Some(HashMap::from([
                 ("/scratch".into(), scratch),
@@ -131,6 +132,7 @@ impl DockerBackend {
     fn container_config(&self) -> ContainerCreateBody {
         ContainerCreateBody {
             image: Some(self.image.tag.clone()),
+            // The arguments of `sandbox-init`: its mode, the interpreter and the scratch folder.
             cmd: Some(vec!["container".into(), "python3".into(), "/scratch".into()]),
             labels: Some(HashMap::from([(OWNER_LABEL.into(), std::process::id().to_string())])),
             hostname: Some("sandbox".into()),

@@ -80,7 +80,8 @@ impl Interpreter {
 
     /// Keeps only the standard library and the usual folders of installed packages.
     fn keep_only_usual_folders(&mut self) {
-        // The first prefix is a virtual environment, which may be the folder of a whole project.
+        // The first prefix is that of the virtual environment, if there is one. It may be the folder of a whole
+        // project, which programs must not read.
         if !self.prefixes.is_empty() {
             self.prefixes.remove(0);
         }

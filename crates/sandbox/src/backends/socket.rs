@@ -1,8 +1,8 @@
 //! The socket backend: uses sandboxes that somebody else has started, such as compose or Kubernetes.
 //!
 //! In each of their containers, `sandbox-init` listens on a Unix socket in a folder that it shares with the worker. It
-//! serves one connection at a time and starts over after each. If it cannot start over, it ends, and the container engine starts it
-//! again.
+//! serves one connection at a time and starts over after each. If it cannot start over, it ends, and the container
+//! engine starts it again.
 
 use std::{
     ffi::OsStr,

@@ -67,7 +67,8 @@ impl Executor {
         let job =
             Job { meter: Some(&meter), ..Job::new(&sample.function_name, &sample.code, &examples, self.cpu_limit) };
 
-        let slow_indices = slow_calls(&self.pool, &sample.id, &job, 0).await?;
+        let first_checked = 0;
+        let slow_indices = slow_calls(&self.pool, &sample.id, &job, first_checked).await?;
         meter.log(&sample.id, "budget");
 
         Ok(indices_without(calls.len(), &slow_indices).into_iter().map(|index| calls[index].clone()).collect())
@@ -98,7 +99,8 @@ impl Executor {
         let writer = if are_inputs_from_rules { Origin::Rules } else { Origin::Model };
         let origin_of = origins(&input.function, &input.examples, writer);
 
-        // Rules only guess inputs. A guess that has taken too long in the search is not worth the full time limit.
+        // Rules only guess inputs. A guess that has taken too long in the search is missing from `measured`, and is not
+        // worth a call with the full time limit.
         if are_inputs_from_rules
             && let Some(measured) = &findings.kills_by_written_input
             && let Some(written) = entries(&input.examples)
@@ -114,11 +116,14 @@ impl Executor {
     /// Returns the indices of the job's examples that need too much work to be called. Only some extents check this.
     async fn inputs_over_budget(&self, id: &str, job: &Job<'_>, extent: Extent) -> Result<Vec<usize>, StageError> {
         match extent {
+            // The first `measured` inputs are not checked, but only those after them.
             Extent::Screened { measured, .. } => slow_calls(&self.pool, id, job, measured).await,
             Extent::Calls | Extent::Affordable if self.checks.mutants > 0 => {
-                let slow_indices = slow_calls(&self.pool, id, job, 0).await?;
+                let first_checked = 0;
+                let slow_indices = slow_calls(&self.pool, id, job, first_checked).await?;
 
-                // If all inputs are slow, the function itself is slow, and asking for other inputs would not help.
+                // If all inputs are slow, the function itself is slow. Leaving them all out would only lead to a
+                // request for other inputs, which would not help. So `Extent::Calls` calls them after all.
                 let are_all_slow = !slow_indices.is_empty()
                     && entries(job.examples).is_some_and(|examples| examples.len() == slow_indices.len());
                 if are_all_slow && extent == Extent::Calls {

@@ -70,7 +70,7 @@ struct CallRecorder<'a> {
     function: &'a Function,
     /// The parameter `*args`, if its list in an example was passed by position.
     variadic: Option<Variadic>,
-    /// Only the calls of the stability check have executed lines and effects.
+    /// The calls of the stability check. Only they have executed lines and effects, so both are taken from here.
     repeated_calls: &'a [Call],
     findings: &'a SearchFindings,
     origin_of: &'a dyn Fn(usize) -> Origin,
@@ -88,7 +88,8 @@ impl CallRecorder<'_> {
         let repeated_call = self.repeated_calls.iter().find(|repeated| repeated.index == index);
         let mut lines = repeated_call.and_then(|repeated| ExecutedLines::of(self.function, repeated));
 
-        // The broker refuses a record that is too long, and the worker would try to publish it forever.
+        // The broker refuses a record that is too long, and the worker would try to publish it forever. So once the
+        // calls fill a message, each further one is recorded only as having hit the output limit.
         let line_count = lines.as_ref().map_or(0, ExecutedLines::count);
         self.json_bytes += call.json_bytes() + JSON_BYTES_PER_LINE_NUMBER * line_count;
         if self.json_bytes > json_size::MAX_BYTES {

@@ -66,6 +66,7 @@ impl<'a> Job<'a> {
 
     fn payload(&self) -> Vec<u8> {
         let literal_examples = self.literal_examples();
+        // The process reports the input of each call, except in a timed job whose examples are plain literals.
         let sends_inputs = !self.is_timed || literal_examples.is_none();
 
         // `OtherSeed` differs from `Only` just in the hash seed, which the header chooses.

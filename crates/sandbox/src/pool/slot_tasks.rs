@@ -98,7 +98,8 @@ impl SharedPool {
         };
         self.put_back(sandbox, anomaly.as_deref());
 
-        // The programs of the batch that ran after the damage may have wrong results.
+        // The programs of the batch that ran after the damage may have wrong results, so the whole batch fails. A
+        // single program ran before the damage that it has caused, and keeps its report.
         if batch.len() > 1
             && let Some(reason) = anomaly
         {

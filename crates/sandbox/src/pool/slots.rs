@@ -46,7 +46,8 @@ impl Slots {
         Some(Slot { _permit: permit, _lock: lock })
     }
 
-    /// Changes the number of slots. If the number falls, this waits until the surplus slots are free. Only one task may call this.
+    /// Changes the number of slots. If the number falls, this waits until the surplus slots are free. Only one task may
+    /// call this.
     pub async fn resize(&self, count: usize) {
         let before = self.count.swap(count, Ordering::Relaxed);
         if count >= before {

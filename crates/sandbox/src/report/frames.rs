@@ -51,7 +51,7 @@ impl ProcessReport {
             frame_kind::RESULT if !is_between_calls => self.finish_call(reader)?,
             frame_kind::PRINTED if self.example_count.is_some() => self.printed.extend(payload),
 
-            // These frames describe a round of the search.
+            // These frames describe a round of the search. The runner sends no `DEFINED` in the report of a round.
             frame_kind::CANDIDATE if !self.is_defined => {
                 self.mutants.candidate = Some(reader.number()? as usize);
                 self.mutants.mutant = None;
@@ -75,7 +75,8 @@ impl ProcessReport {
     fn set_example_count(&mut self, mut reader: PayloadReader) -> Option<()> {
         let count = reader.number()? as usize;
 
-        // The runner never sends a number outside of this range, and the worker allocates memory for this many calls.
+        // The runner never sends a number outside of this range. A forged one must be refused, because the worker
+        // allocates memory for `count` calls.
         if !(1..=MAX_EXAMPLES).contains(&count) {
             return None;
         }
