@@ -69,7 +69,7 @@ fn read_outcome<Outcome: MessageBody>(message: &Message, state: &RunState) -> Re
         return Err(format!("item {index} does not belong to shard {shard}"));
     }
 
-    // The outcome is encoded again, because the received text may contain line breaks.
+    // A journal has one outcome per line. The received text may contain line breaks, so the outcome is encoded again.
     let outcome: Outcome = decode(message)?;
     let record = outcome.to_json().map_err(|error| error.to_string())?;
     Ok(Change::Outcome { shard, index, record, workers: message.address.workers.clone() })

@@ -145,7 +145,8 @@ impl SinkLoop<'_> {
             match &change {
                 // The run is opened at once, because the rest of the batch cannot be read before that.
                 Change::State(event) if let StateEvent::Open(run) = &**event => shards.open_run(run)?,
-                // Sealing writes shards itself, so no other thread may be writing one.
+                // Saving this change writes shards too. The background thread must end first, or both could write the
+                // same shard.
                 Change::Seal { .. } => self.wait_for_assembly().await?,
                 Change::Outcome { index, .. } => batch.items.push(*index),
                 _ => {}
@@ -207,7 +208,8 @@ impl SinkLoop<'_> {
 
         let change = match joined? {
             Ok(summary) => Change::Assembled(Box::new(summary)),
-            // This makes `save_changes` write the shard again. If the error repeats there, it waits or fails.
+            // The error is dropped, because `WriteComplete` makes `save_changes` write the shard again. If the error
+            // repeats there, that method retries a disk error and returns any other.
             Err(_) => Change::WriteComplete,
         };
         self.unsaved.push(change);

@@ -25,7 +25,7 @@ use serde_json::Value;
 use super::summary;
 use crate::progress::run_status::RunStatus;
 
-/// Begins to write to a folder. Its dataset card says for now that the run is not finished.
+/// Begins to write to a folder. Until the run ends, the folder has a dataset card that says it is not finished.
 pub fn begin(folder: &OutputFolder, identity: &Identity) -> Result<(), Failure> {
     folder.begin(identity)?;
 

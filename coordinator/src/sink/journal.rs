@@ -20,7 +20,7 @@ const READ_BUFFER_BYTES: usize = 1 << 20;
 /// A line of a journal, as it is read back.
 #[derive(Deserialize)]
 struct JournalLine<'a> {
-    /// The format version. It may be missing.
+    /// The format version. It is 0 if the line names none.
     #[serde(default)]
     schema: u64,
     /// The number of the item in the run.
@@ -55,8 +55,8 @@ impl ArrivedOutcome<'_> {
 
 /// A journal that takes outcomes. It keeps only the first outcome of each item.
 ///
-/// If a run sends its requests to the model in batches, all its shards have a journal at the same time. So this type
-/// holds no open file, and needs only one bit for each item.
+/// If a run sends its requests to the model in batches, all its shards have a journal at the same time. So that they
+/// use up neither file descriptors nor memory, this type holds no open file, and needs only one bit for each item.
 pub struct ShardJournal {
     path: PathBuf,
     /// The length of the file, without the remains of a write that failed halfway.
@@ -65,7 +65,7 @@ pub struct ShardJournal {
     /// The items with an outcome, by their distance from `first_item`.
     finished: BitSet,
     count: u64,
-    /// The number after the last item with an outcome.
+    /// One more than the highest number of an item with an outcome, or 0 if the journal is empty.
     pub end: u64,
     /// The number of outcomes for each position in the run's list of worker settings.
     pub by_worker: BTreeMap<usize, u64>,

@@ -60,7 +60,8 @@ pub fn publish(out: &Path, file_number: u64, content: &[u8]) -> anyhow::Result<(
     let path = shard_manifest::path(out, file_number);
     fs::create_dir_all(out.join(shard_manifest::FOLDER))?;
 
-    // `replace` makes a temporary file beside its target. That file would be uploaded, unless its name is hidden.
+    // `replace` makes a temporary file beside its target, and names it after the target. Uploads skip hidden files, so
+    // the manifest is written under a hidden name first. Otherwise the temporary file could be uploaded.
     let hidden = path.with_file_name(format!(".part-{file_number:05}"));
     saved_state::replace(&hidden, content)?;
     Ok(fs::rename(hidden, path)?)
@@ -70,6 +71,7 @@ pub fn publish(out: &Path, file_number: u64, content: &[u8]) -> anyhow::Result<(
 pub fn kept(out: &Path, shard: u64) -> anyhow::Result<KeptFunctions> {
     match Manifest::open(&state_path(out, shard))? {
         Some(manifest) => Ok(manifest.head.notes.kept),
+        // An older release wrote separate files instead of a manifest.
         None => Ok(KeptFunctions {
             reviewed: shard_files::reviewed_functions(out, shard)?,
             derived: shard_files::derived_functions(out, shard)?,
@@ -82,6 +84,7 @@ pub fn keys(out: &Path, shard: u64) -> anyhow::Result<Vec<ItemKey>> {
     let path = state_path(out, shard);
     match Manifest::open(&path)? {
         Some(manifest) => Ok(manifest.items()?.into_iter().map(|item| item.key).collect()),
+        // An older release wrote a file of keys instead of a manifest.
         None => shard_files::keys(out, shard)?.with_context(|| format!("{} is missing", path.display())),
     }
 }

@@ -64,6 +64,7 @@ impl MendedScreen {
         }
 
         let Some(key) = duplicate_key(&function.program, &known.run) else { return Ok(None) };
+        // An earlier function with this key is in an earlier shard, or else in this one. `None` means there is none.
         let earlier_is_mended = match known.first_by_key.get(&key) {
             Some(first) if first.shard < shard => Some(first.is_mended),
             _ => kept.get(&key).copied(),
@@ -106,8 +107,10 @@ impl KnownPrograms {
             Ok(comparer) => {
                 // The comparer remembers only accepted functions. It must know nothing but the benchmarks here.
                 let is_accepted = false;
-                comparer.objection(0, program, is_accepted)
+                let unused_item_number = 0;
+                comparer.objection(unused_item_number, program, is_accepted)
             }
+            // Without the benchmarks, an overlap cannot be ruled out, so the function is rejected.
             Err(problem) => Ok(Some((Reason::Unreadable, problem.clone()))),
         }
     }

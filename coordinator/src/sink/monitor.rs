@@ -101,7 +101,7 @@ impl RunMonitor {
         Ok(())
     }
 
-    /// Whether [`Self::register_state`] was called.
+    /// Whether the metrics of [`Self::register_state`] are served yet.
     pub fn shows_state(&self) -> bool {
         self.is_state_registered.load(Ordering::Relaxed)
     }
@@ -120,7 +120,8 @@ impl RunMonitor {
         self.register_state(telemetry)
     }
 
-    /// Whether progress is counted in functions, which is so after [`Self::register`]. The command `sink` counts outcomes.
+    /// Whether progress is counted in functions. The command `run` does that once it has called [`Self::register`].
+    /// The command `sink` counts outcomes instead.
     fn counts_functions(&self) -> bool {
         self.status.borrow().functions.is_some()
     }
@@ -195,6 +196,7 @@ impl RunMonitor {
 
     /// Copies the current counts of the shards into the status and the metrics.
     pub fn update(&self, shards: &Shards) {
+        // `after` keeps those fields of the previous status that the shards know nothing about.
         self.status.send_modify(|status| *status = shards.run_status().after(status));
 
         let (resumed, added) = shards.functions();
@@ -231,9 +233,9 @@ impl RunMonitor {
         self.metrics.show_usage(usage, self.status.borrow().usage);
 
         let changed_models = total.answered_by.changes();
-        let new_names = total.answered_by.further_names();
-        let logged_names = self.logged_model_names.fetch_max(new_names, Ordering::Relaxed);
-        if logged_names < new_names
+        let new_name_count = total.answered_by.further_names();
+        let logged_name_count = self.logged_model_names.fetch_max(new_name_count, Ordering::Relaxed);
+        if logged_name_count < new_name_count
             && let Some(changes) = &changed_models
         {
             tracing::warn!("{changes}");

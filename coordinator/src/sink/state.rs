@@ -173,6 +173,7 @@ impl RunState {
 
     /// Returns the number of shards of the whole run, or `None` until all items are published.
     pub fn shards(&self) -> Option<u64> {
+        // Sealing leaves a gap in the numbers, so the sealed shards and the later ones are counted separately.
         let end_shard = self.run_closed.as_ref()?.shards;
         Some(self.sealed_shards + end_shard - self.first_shard)
     }

@@ -54,6 +54,7 @@ fn cost(run: &RunManifest) -> String {
 /// Returns a line for each of the commonest reasons for rejections, and one for all other reasons together.
 fn commonest_reasons(counts: &RunCounts) -> Vec<String> {
     let mut reasons = counts.reasons();
+    // Failures get a line of their own, from `failures`.
     reasons.retain(|(reason, _)| !reason.is_failure());
     let (commonest, rarer) = reasons.split_at(reasons.len().min(NAMED_REASONS));
 
@@ -109,6 +110,7 @@ fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
 /// Returns a line about the accepted functions that have no review, if there are any.
 fn missing_reviews(counts: &RunCounts) -> Option<String> {
     let RunCounts { accepted, review, .. } = *counts;
+    // `review` is a set of counts, not an `Option`. If nothing was reviewed, its text says so.
     if accepted > 0 && review.is_none() {
         return Some(review.to_string());
     }

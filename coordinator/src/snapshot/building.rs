@@ -97,6 +97,7 @@ impl SnapshotBuilder<'_> {
     fn add_part(&self, claim: Claim) -> Result<(), Failure> {
         let Claim { work_folder, start, identity } = claim;
 
+        // A folder at this path may belong to another run or machine. It is the claimed one only if its start matches.
         let is_work_folder_here = start_of(&work_folder) == Some(start);
         if !is_work_folder_here {
             print_note!(
@@ -117,7 +118,8 @@ impl SnapshotBuilder<'_> {
         // If `out` is a download, it lacks the shards that were uploaded since the download began. But it has their backup.
         let missed_shards = self.uploaded_shards_not_in_snapshot(&work_folder)?;
         if let Some(identity) = identity {
-            self.add_from_backup(&identity, |shard| !work_folder_includes_backup || missed_shards.contains(&shard))?;
+            let needs_backup = |shard: u64| !work_folder_includes_backup || missed_shards.contains(&shard);
+            self.add_from_backup(&identity, needs_backup)?;
         }
         Ok(())
     }

@@ -131,6 +131,7 @@ pub fn failed_in_excluded(settings: &CollectSettings) -> u64 {
 fn missing_rejections(out: &Path) -> Option<u64> {
     let RunManifest { identity, counts, .. } = read_manifest(out).ok()?;
 
+    // A selection and a varied dataset have no folder of rejections in the first place.
     let had_folder = counts.rejected > 0 && !identity.is_selection() && !identity.is_varied();
     if had_folder && !out.join(REJECTED).exists() { Some(counts.rejected) } else { None }
 }

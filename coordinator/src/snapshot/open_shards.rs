@@ -29,6 +29,7 @@ use crate::{
 /// Writes the open shards of the run in `folder` into `snapshot`, with at most `max_spooled` of the collector's rejections.
 pub fn assemble(folder: &Path, identity: &Identity, snapshot: &Path, max_spooled: usize) -> Result<(), Failure> {
     let mut open = OpenShards::list(folder)?;
+    // If no rejections are wanted, a shard that has nothing else needs no files in the snapshot.
     if max_spooled == 0 {
         open.with_rejections.clear();
     }
@@ -53,6 +54,7 @@ pub fn assemble(folder: &Path, identity: &Identity, snapshot: &Path, max_spooled
         assembly.run(assembly::merged(journal, rejections)?)?;
     }
 
+    // `max_spooled` is either 0 or this constant. A caller that wants no rejections needs no note.
     if spooled == MAX_SPOOLED {
         print_note!("of the collector's rejections in open shards, only the first {MAX_SPOOLED} are read");
     }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::progress::run_status::AdmissionState;
 
-/// A rate limit holds the run back if the servers refuse at least one of this many requests.
+/// A rate limit holds the run back if the servers refuse at least 1 in `REFUSAL_RATIO` requests.
 const REFUSAL_RATIO: u64 = 20;
 /// The sink, which writes the outcomes to disk, always holds a few batches of them. That is no backlog yet.
 const MAX_SINK_BACKLOG: u64 = 2 * crate::sink::BATCH_SIZE as u64;
@@ -134,7 +134,8 @@ fn rate_limit(servers: &[&ServerLoad]) -> Option<String> {
     }
 
     let throttled = servers.iter().filter(|server| server.is_throttled).count();
-    if 2 * throttled >= servers.len() {
+    let is_half_or_more_throttled = 2 * throttled >= servers.len();
+    if is_half_or_more_throttled {
         let explanation =
             "the rate limit of the workers. A higher --requests-per-minute or --tokens-per-minute would help";
         return Some(explanation.to_owned());

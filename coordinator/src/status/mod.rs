@@ -232,7 +232,7 @@ fn total_usage<'a>(parts: impl ExactSizeIterator<Item = &'a FleetStatus>) -> Opt
 }
 
 /// Describes the processes of the old fleet whose settings differ from those of their run. Each such process publishes
-/// its settings as a *statement*. This command is reported too if it has another `--parts`.
+/// its settings as a *statement*. `status` itself is reported too, if its `--parts` differs from the run's.
 async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
     // A run of an older release has no statements.
     let statements = statements(queue).await.unwrap_or_default();

@@ -82,7 +82,8 @@ impl PurgeArgs {
             return Err(Failure::Usage(message));
         }
 
-        // All parts share the result of the test whether the model can review, so it goes only with the whole run.
+        // The broker keeps the result of a test that shows whether the model can review. All parts share that result,
+        // so it is deleted only together with the whole run.
         if broker.part.is_none() {
             forget_review_test(&queues[0], &run).await?;
         }
@@ -134,6 +135,7 @@ async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError
 async fn restore_half_deleted(broker: &BrokerSettings) -> bool {
     let mut has_restored = false;
     for part in broker.each_part() {
+        // Connecting declares the missing queues, so the connection is closed at once.
         if rabbitmq::is_half_deleted(&part).await.unwrap_or(false)
             && let Ok(queue) = RabbitQueue::connect(&part, "purge").await
         {

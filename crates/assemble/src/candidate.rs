@@ -58,6 +58,7 @@ impl<'a> SampleCandidate<'a> {
             return false;
         }
 
+        // A call that the prompt must show, or that the review has found unfair, cannot be a test.
         let possible_tests =
             self.examples.iter().filter(|other| !matches!(other.mark, Some(Mark::Needed | Mark::Unfair)));
         possible_tests.filter(|other| other.kind() == example.kind()).count() <= 1

@@ -135,7 +135,8 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
     /// Words a sample that asks about one call. Also returns the index of that call, as the only shown example.
     fn question(&self, task: Task, rendering: u32, random: &mut Random) -> Option<(Vec<usize>, Rendered)> {
         let SampleCandidate { executed, program, examples, .. } = self.candidate;
-        // Only the first calls are asked about, because the rules of a variant act on those.
+        // The caller has put those calls first on which the rules of the variant have an effect. Only they are asked
+        // about.
         let first_examples = &examples[..self.shown.count];
         let asked = select::asked_example(first_examples, &executed.function.id, task, rendering, self.assembler.seed)?;
 

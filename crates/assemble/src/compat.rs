@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::settings::{AssembleSettings, Names};
 
-/// The value of `item_rules` in the identity of a run is at least this if a release after 0.8.0 has begun the run.
+/// The lowest value of `item_rules` in the identity of a run that a release after 0.8.0 has begun.
 const ITEM_RULES_AFTER_0_8: u64 = 4;
 
 /// This is the first format with a column that marks masked names. Release 0.9.0 wrote an earlier one.
@@ -42,8 +42,9 @@ pub(crate) fn retired_rule(name: &str) -> Option<Reason> {
 
 /// Gives a record of format 4 the marks that a review leaves today.
 ///
-/// Such a record only says on which calls the blind reader's attempt differs from the function. The prompt must show
-/// the shortest of these calls, and the others become tests.
+/// The *blind reader* is a model that tries to write the function from its prompt alone. A record of format 4 only says
+/// on which calls that attempt differs from the function. The prompt must show the shortest of these calls, and the
+/// others become tests.
 pub(crate) fn convert_marks_of_format_4(executed: &mut ExecutedFunction) {
     let mut differing: Vec<&mut Execution> = executed
         .executions

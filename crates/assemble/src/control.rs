@@ -46,6 +46,7 @@ impl Controls {
     /// # Errors
     /// The file is no valid wording.
     pub fn new(file: Option<&Path>) -> Result<Self, UsageError> {
+        // It is unknown which profile the file was written for, so it is tried on top of both built-in wordings.
         let preferred =
             Wording::load(file, BaseWording::Strict).or_else(|_| Wording::load(file, BaseWording::Reference))?;
         let strict = Wording::load(None, BaseWording::Strict)?;

@@ -64,6 +64,7 @@ fn old_and_new_examples<'a>(
         return None;
     }
 
+    // The new counterexamples come from the sample's generator of inputs if it has one, and else from the search.
     let origin = if sample.traits.generator.is_some() { Origin::Generator } else { Origin::Search };
     let (useful, _) = useful_examples(executed, "", assembler.settings.max_output_chars);
     let new_examples = useful.into_iter().filter(|example| example.index >= old_executions.len());
@@ -87,8 +88,9 @@ struct CounterexampleChoice<'a> {
 }
 
 impl CounterexampleChoice<'_> {
-    /// Tries to show each counterexample in turn. A selection must not make the tests too weak, unless they were so
-    /// before. The first one wins in which the wrong function still fails a test, or else the first one of all.
+    /// Makes one selection for each counterexample, in which that counterexample is shown too. Selections with too weak
+    /// tests are left out, unless the tests were too weak before. Of the rest, this returns the first in which the
+    /// wrong function still fails a test. If there is no such selection, it returns the first.
     fn best_selection(&self) -> Option<ExampleSelection> {
         let old_selection = ExampleSelection::testing_the_rest(self.sample.shown.clone(), self.sample.examples.len());
         let had_weak_tests = self.has_weak_tests(&old_selection);

@@ -96,7 +96,8 @@ pub(crate) fn has_run(
 }
 
 /// Lines cannot tell whether a block has run that shares the line of its header, as in `if a: return 1`. Such a block
-/// counts as run if the example kills one of its mutants, or if it has no mutants.
+/// counts as run if the example kills one of its mutants, since a change in code that does not run has no effect. A
+/// block without mutants always counts as run.
 fn has_run_inline_block(block_bytes: &Range<u32>, example: &ExecutedExample, program: &PreparedProgram) -> bool {
     let mut mutants_in_block =
         program.numbered_mutants().filter(|(_, mutant)| block_bytes.contains(&mutant.offset)).peekable();

@@ -13,10 +13,11 @@ use super::{
 /// An answer that only remembers the prompt must fail at least this many tests.
 const MIN_FAILED_TESTS: usize = 2;
 
-/// Helpers stay a part of the task only if at most this many of their statements have mutants.
+/// Helpers are the other functions that the function calls. An answer has to write them itself only if at most this
+/// many of their statements have mutants. Otherwise the prompt gives them.
 const MAX_HELPER_STATEMENTS: usize = 6;
 
-/// Helpers stay a part of the task only if the shown examples kill this share of their mutants.
+/// An answer has to write the helpers itself only if the shown examples kill this share of their mutants.
 const MIN_HELPER_SCORE: f64 = 0.95;
 
 /// Rewards may allow floats to differ by this much.
@@ -70,6 +71,7 @@ impl DesignDraft<'_> {
         let helper_mutants: Vec<CheckedMutant> =
             self.mutants().filter(|checked| (checked.mutant.offset as usize) < context_bytes).collect();
 
+        // Numbers the statement that contains a byte, by counting the statements that start no later.
         let statement_at =
             |offset: u32| program.anatomy.context.partition_point(|statement| statement.code.bytes.start <= offset);
         let statements: BTreeSet<usize> =

@@ -36,6 +36,7 @@ pub fn first_examples(sample: &Sample, count: usize) -> Vec<usize> {
     while chosen.len() < wanted && !candidates.is_empty() {
         let has_new_output =
             |&index: &usize| chosen.iter().all(|&other| examples[other].output != examples[index].output);
+        // If all remaining outputs are repeats, the first candidate is taken anyway.
         let position = candidates.iter().position(has_new_output).unwrap_or(0);
         chosen.push(candidates.remove(position));
     }

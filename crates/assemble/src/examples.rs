@@ -125,10 +125,11 @@ impl<'a> ExampleFilter<'a> {
         self.remember_input(example)
     }
 
-    /// Whether the example kills no mutant although there are some. The search has not measured such a call, so it is
-    /// unknown which parts of the code the call depends on.
+    /// Whether the example kills no mutant although there are some. That is taken as a sign that the mutants were not
+    /// run on this call, so it is unknown which parts of the code it depends on. A call without an `origin` is exempt.
     fn is_unmeasured(&self, example: &ExecutedExample) -> bool {
-        // The kills of a wide call never count, so its recorded lines are enough.
+        // A wide call is only ever a test, and its `killed` is always empty. It counts as measured if its lines were
+        // recorded.
         let is_measured_wide_call = example.is_wide() && example.lines.is_some();
         self.has_mutants && example.killed.is_empty() && example.origin.is_some() && !is_measured_wide_call
     }

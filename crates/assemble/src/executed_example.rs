@@ -86,6 +86,7 @@ impl<'a> ExecutedExample<'a> {
 
     /// Whether the call passes arguments by position, because the function has `*args`.
     pub fn is_positional(&self) -> bool {
+        // A record stores such arguments under the name `*`.
         self.arguments.first().is_some_and(|(name, _)| name == "*")
     }
 
@@ -157,7 +158,7 @@ pub(crate) fn values_with_code<'a>(examples: &[ExecutedExample<'a>]) -> Vec<&'a 
 
 /// Whether the arguments of a stored example are plain values, without lambdas or objects of the program.
 pub(crate) fn passes_only_data(example: &Example) -> bool {
-    // The parser can name the imports of arguments only if they are data.
+    // `Arguments::parse` fills in `imports` only if all arguments are plain values, so that field gives the answer.
     Arguments::parse(&example.input).is_some_and(|arguments| arguments.imports.is_some())
 }
 

@@ -81,6 +81,7 @@ impl RevealedFacts {
         // `pass` completes the signature to a function that can be parsed.
         let signature_words = vocabulary(&format!("{} pass", program.signature.text));
         let given_words = vocabulary(&given.source);
+        // These texts become facts. Single characters do not, nor do texts that the given code shows already.
         let texts: Vec<String> = constants
             .iter()
             .filter_map(as_written)
@@ -194,7 +195,8 @@ fn add_facts_about_values<'a>(facts: &mut Vec<Fact<'a>>, example: &ExecutedExamp
     }
 }
 
-/// An example that has no text or collection at a place gets the length 0 there.
+/// A *place* is an argument, or a part of one, that holds texts or collections. Returns a list for each place, with the
+/// length that each example has there. An example that has no text or collection at a place gets the length 0.
 fn lengths_by_place(examples: &[ExecutedExample]) -> Vec<Vec<usize>> {
     let mut places = BTreeMap::new();
     for (index, example) in examples.iter().enumerate() {
@@ -215,5 +217,6 @@ pub(crate) fn as_written(constant: &Literal) -> Option<String> {
     let source = constant.source();
     let (_prefix, after_opening_quote) = source.split_once('\'')?;
     let text = after_opening_quote.strip_suffix('\'')?;
+    // `source` escapes quotes, and writes a control character as `\U0000001b`. A `repr` has `\x1b` instead.
     Some(text.replace("\\'", "'").replace("\\\"", "\"").replace("\\U000000", "\\x"))
 }

@@ -60,7 +60,8 @@ pub(crate) fn finish(
     let kept_indices = design.selection.all();
     let kept_examples: Vec<ExecutedExample> =
         kept_indices.iter().map(|&index| candidate.examples[index].clone()).collect();
-    sample.examples.extend(kept_examples.iter().skip(sample.examples.len()).map(ExecutedExample::to_record));
+    let new_examples = kept_examples.iter().skip(sample.examples.len());
+    sample.examples.extend(new_examples.map(ExecutedExample::to_record));
     sample.shown = design.selection.shown.iter().filter_map(|index| kept_indices.binary_search(index).ok()).collect();
 
     let with_kept_examples = SampleCandidate::new(candidate.executed, candidate.program, &kept_examples);

@@ -47,10 +47,10 @@ fn cases_of_any_value(source: &str, type_name: &str) -> [SpecialCase; 11] {
 
     let words: Vec<&str> = source.split(is_mark).filter(|word| !word.is_empty()).take(MAX_COMPARED_WORDS).collect();
     let repeats_earlier_word = |index: usize| words[..index].contains(&words[index]);
-    // The digits before and after the point of `1.1` are no elements.
+    // A float such as `1.1` splits into two equal words, but has no repeated element.
     let has_repeated_element = !is_float && (1..words.len()).any(repeats_earlier_word);
 
-    // The length keeps `[]` from being its own empty element.
+    // The source `[]` contains the text `[]`, but has no empty element. So the source must be longer than that.
     let may_have_elements = !is_text && source.len() > "[]".len();
     let has_empty_element = may_have_elements && ["''", "[]", "None"].iter().any(|empty| source.contains(empty));
 

@@ -23,8 +23,8 @@ use super::{
 /// This many selections of examples are tried for the same given code.
 const ATTEMPTS: usize = 6;
 
-/// If all inputs are guessed, the required mutation score is multiplied by this. A mutant that survives guessed inputs
-/// more often stands for a case that real callers have.
+/// If no person or model has written any of the inputs, the required mutation score is multiplied by this. Such guessed
+/// inputs tend to miss cases that real callers have, so a surviving mutant is more likely to matter.
 const FACTOR_FOR_GUESSES: f64 = 1.2;
 
 /// Whether the prompt gives the helper functions, or an answer has to contain them.
@@ -55,6 +55,7 @@ pub(crate) fn design(
         for _ in 0..ATTEMPTS {
             let selection = select::strict(candidate, &facts, settings.shown, random);
             let draft = DesignDraft { candidate, given, facts: &facts, selection: &selection };
+            // If the examples do not reveal the helpers, go on to the next choice, in which the prompt gives them.
             if can_give_more && !draft.reveals_helpers() {
                 break;
             }
@@ -97,6 +98,7 @@ fn check(draft: &DesignDraft, min_score: f64, skipped: &[Reason]) -> Result<(), 
     };
 
     run(Reason::Undetermined, &|| draft.undetermined(min_score))?;
+    // The next check is the same one with a higher score, so skipping the first skips it too.
     if !skipped.contains(&Reason::Undetermined) {
         run(Reason::GuessedInputs, &|| undetermined_by_guesses(draft, min_score))?;
     }

@@ -88,6 +88,7 @@ impl<'a> ArgumentLengths<'a> {
         let mut groups = Vec::new();
         for lengths in &self.facts.lengths_by_place {
             let longest_shown = shown.iter().map(|&index| lengths[index]).max().unwrap_or(0);
+            // If the prompt shows nothing at this place, or only empty values, no long tests are sought for it.
             if longest_shown == 0 {
                 continue;
             }

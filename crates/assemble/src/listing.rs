@@ -19,7 +19,8 @@ const MAX_CRASHES: usize = 4;
 /// Finds are preferred if they kill a mutant that has fewer kills than this: one to show and one to test.
 const WANTED_KILLS: usize = 2;
 
-/// A call is too long to read if it exceeds `--max-output-chars` by more than this.
+/// The room for the arguments of a call. A call is too long to read if its arguments and its result together are longer
+/// than this plus `--max-output-chars`.
 const MAX_INPUT_CHARS: usize = 1_000;
 
 /// A listing has at most this many calls that are too long.
@@ -56,7 +57,8 @@ pub fn listing(executed: &ExecutedFunction, is_wanted: impl Fn(usize) -> bool, a
         }
     }
 
-    groups.into_listing(for_reviewer(&in_use.function.program(), true))
+    let keeps_docstrings = true;
+    groups.into_listing(for_reviewer(&in_use.function.program(), keeps_docstrings))
 }
 
 struct ListedCall<'a> {

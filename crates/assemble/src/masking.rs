@@ -58,7 +58,7 @@ pub fn masked(sample: &Sample) -> Option<Sample> {
     })
 }
 
-/// Whether the given code names the function, or an argument that is code, such as a lambda.
+/// Whether the function's name occurs in the given code, or in an argument that is code, such as a lambda.
 fn is_name_used_outside_of_answer(sample: &Sample) -> bool {
     let name = &sample.function_name;
     let has_name_in_code = |example: &Example| !passes_only_data(example) && contains_word(&example.input, name);

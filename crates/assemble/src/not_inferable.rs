@@ -46,10 +46,10 @@ const LIBRARY_OPTIONS: [&str; 16] = [
 /// A text with at least this many letters is a word, which a reader cannot guess.
 const MIN_LETTERS_OF_WORD: usize = 4;
 
-/// With more shown examples than this, a result that only one of them has is rare.
+/// `rare_result` does not apply to a prompt that shows this many examples or fewer.
 const FEW_EXAMPLES: usize = 4;
 
-/// The shown examples may leave out one in this many facts about the code.
+/// The shown examples may leave out 1 in `FACTS_PER_UNSHOWN` facts about the code.
 const FACTS_PER_UNSHOWN: usize = 20;
 
 /// If several rules apply, the first one gives the detail.

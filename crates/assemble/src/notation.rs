@@ -134,6 +134,7 @@ pub(crate) fn write_outcome<'a>(example: &ExecutedExample<'a>, quoting: Quoting)
 
 /// Whether a format can show all of these examples, so that a reader cannot misread them.
 pub(crate) fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
+    // A format that lists its own ways to write arguments is used for any examples, without the checks below.
     let has_own_argument_forms = !format.arguments.is_empty();
     has_own_argument_forms || shown.iter().all(|example| suits_example(format, example))
 }

@@ -158,6 +158,7 @@ fn undefined_names(module: &Module, function_name: &str) -> Vec<String> {
 
     let all_imports = AllowedImports::all();
     let unresolved = module.bindings(&all_imports).needs(&definition, MAX_STATEMENTS).missing;
+    // A name is not undefined if the program binds it anywhere, even where `needs` could not resolve it.
     unresolved.into_iter().filter(|name| !module.binds(name)).collect()
 }
 

@@ -65,6 +65,7 @@ pub(crate) fn sample_id(function_id: &str, task: Task, rendering: u32, settings:
 fn apply_rules(candidate: &SampleCandidate, assembler: &Assembler) -> Result<Vec<Reason>, FailedCheck> {
     let mut skipped = assembler.skipped_rules.clone();
     let ignores_mutation_score = assembler.skips(Reason::Undetermined) || assembler.settings.min_mutation_score == 0.0;
+    // These two checks rest on mutants too, so they are switched off together with the mutation score.
     if ignores_mutation_score {
         skipped.extend([Reason::NotInferable, Reason::Unmeasured]);
     }

@@ -84,7 +84,7 @@ impl<'a> PromptStyle<'a> {
         let separators = [order.separators.choose(random), order.separators.choose(random), order.ends.choose(random)];
         let answer = wording.answers.choose(random);
 
-        // This choice is the last, so that `order.quoted` changes nothing but the notation.
+        // This choice is drawn last. So `order.quoted` shifts none of the other draws, and changes only the notation.
         let format = choose_quoted_format(wording, shown, random).unwrap_or(unquoted_format);
 
         Self {

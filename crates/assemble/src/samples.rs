@@ -130,11 +130,12 @@ fn usable_rewrite(executed: &ExecutedFunction, assembler: &Assembler) -> Option<
 /// Returns the traits that all samples of the function share.
 fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
     let review = executed.review.as_ref();
-    // Only a function that a model has derived from another one has a lineage.
+    // Only a function that a model has derived from another one has a lineage. Its level counts the derivations.
     let lineage = executed.function.lineage.as_ref();
 
-    // A prompt is ambiguous if the blind reader's last attempt fitted it, and still differed from the function. Up to
-    // the first level of derivation, the examples that were added for the reader are enough to settle that.
+    // The blind reader is a model that tries to write the function from its prompt alone. A prompt is ambiguous if the
+    // reader's last attempt fitted it, and still differed from the function. The review then adds examples to the
+    // prompt. These are enough for a function of level 0 or 1, but one of a higher level is fit only for episodes.
     let is_ambiguous = review.is_some_and(|review| review.is_open);
     let is_above_first_level = lineage.is_some_and(|lineage| lineage.level > 1);
 

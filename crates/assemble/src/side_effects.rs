@@ -44,6 +44,7 @@ fn mainly_prints(candidate: &SampleCandidate) -> Option<String> {
     };
 
     let MutantCounts { killed, surviving } = count_mutants(candidate, has_run);
+    // Each call of `print`, and each operation in its arguments, counts like one more surviving mutant.
     let is_mainly_printing = killed > 0 && surviving + printing_work(&program) > killed;
     is_mainly_printing.then(|| "more of the code goes into what it prints than into its result".into())
 }

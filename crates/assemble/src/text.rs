@@ -10,7 +10,7 @@ pub(crate) fn code_block(code: &str) -> String {
     format!("{fence}python\n{}\n{fence}", code.trim_end())
 }
 
-/// Joins the lines of an error message, because prompts show it in a comment.
+/// Joins the lines of an error message, because prompts show it in a comment. A leading `__main__.` is dropped.
 pub(crate) fn error_in_one_line(error: &str) -> String {
     let error = error.strip_prefix("__main__.").unwrap_or(error);
     error.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")

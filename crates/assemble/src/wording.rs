@@ -10,7 +10,8 @@ const STRICT: &str = include_str!("../../../prompts/samples.toml");
 const REFERENCE: &str = include_str!("../../../prompts/samples-reference.toml");
 const TEST_SET: &str = include_str!("../../../prompts/samples-test-set.toml");
 
-/// The weight 1. Weights are stored as whole multiples of `1 / WEIGHT_ONE`, so that random choices need no rounding.
+/// The stored form of the weight 1.0. Each weight is multiplied by this and kept as an integer, so that random choices
+/// need no rounding.
 const WEIGHT_ONE: usize = 1 << 16;
 
 /// A built-in wording.
@@ -231,6 +232,7 @@ fn read_weight<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::E
     if !(0.0..=f64::from(u32::MAX)).contains(&weight) {
         return Err(D::Error::custom(format!("the weight {weight} is not between 0 and {}", u32::MAX)));
     }
+    // Rounding up keeps a tiny weight from becoming 0.
     Ok((weight * WEIGHT_ONE as f64).ceil() as usize)
 }
 
@@ -264,7 +266,8 @@ impl Wording {
             UsageError(format!("{file_name}: {mistake}"))
         };
 
-        // A complete file gets no values from `base`, so that the optional keys which it leaves out keep their meaning.
+        // A file with all required keys gets no values from `base`. An optional key that it leaves out then has its own
+        // default, and not the value that `base` gives it.
         let is_complete = Self::from_layers(&[text]).is_ok();
         let defaults = if is_complete { "" } else { base.text() };
         let wording = Self::from_layers(&[defaults, text]).map_err(|error| invalid_file(error.to_string()))?;
@@ -289,6 +292,7 @@ impl Wording {
     }
 
     fn check_texts(&self, base: BaseWording) -> Result<(), String> {
+        // Only the strict wording requires that each function header shows the signature.
         let in_function_headers: &[&str] = if base == BaseWording::Strict { &["{signature}"] } else { &[] };
 
         self.instructions.check("instructions", &[])?;

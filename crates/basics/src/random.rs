@@ -49,7 +49,7 @@ impl Random {
 
     /// Returns true with this probability.
     pub fn with_probability(&mut self, probability: f64) -> bool {
-        // An f64 represents every fraction of 53 bits exactly.
+        // Dropping 11 of the 64 bits leaves 53, which an f64 holds exactly. The fraction is from 0 to just below 1.
         let fraction = (self.next() >> 11) as f64 / (1u64 << 53) as f64;
         fraction < probability
     }

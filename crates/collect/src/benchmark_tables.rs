@@ -46,6 +46,7 @@ fn tables_at_url(url: &str, commits: &Commits, matched_folders: MatchedFolders) 
         let may_hold_tasks = SampleFiles::may_hold_samples(path_in_folder) && !path_in_folder.ends_with(".md");
         let counts_as_table = matches!(kind, InputKind::Rows | InputKind::Data) || found.named == Named::Pattern;
 
+        // A file that the URL names directly is always read, whatever its name is.
         if found.named == Named::File || (counts_as_table && may_hold_tasks) {
             let path = object.url.clone().into();
             let name = object.key.clone();

@@ -22,7 +22,7 @@ const COLUMNS: [&str; 6] = ["prompt", "canonical_solution", "code", "original_co
 #[derive(Debug, Default)]
 pub struct Benchmarks {
     names: Vec<String>,
-    /// The tasks of all benchmarks. Each map below gives the position here of the first task that has a hash.
+    /// The tasks of all benchmarks. Each map below leads from a hash to the index of the first task that has it.
     tasks: Vec<BenchmarkTask>,
     /// The hashes of the n-grams in prompts and solutions.
     ngrams: HashMap<u64, usize>,
@@ -230,7 +230,8 @@ fn hashes_and_functions_of(module: &Module) -> (Vec<SimilarityHashes>, Vec<Canon
     let definitions = module.definitions();
     let hashes = Vec::from_iter(definitions.iter().map(|definition| module.similarity_hashes(definition, None)));
 
-    // Each function counts both without and with its context, because the seeds of `--derive` have no context.
+    // Each function counts both without and with its context, which is the other code that it needs. The functions
+    // from which `--derive` starts come without a context, so they match only the first form.
     let mut functions = Vec::from_iter(definitions.iter().map(|definition| module.canonical(definition, None)));
     functions.extend(module.canonical_functions());
     (hashes, functions)

@@ -68,6 +68,7 @@ impl BlobFetcher {
     pub fn request(&self, id: &str, row: &Columns) -> Result<PendingBlob, Failure> {
         let id = id.trim().to_ascii_lowercase();
         let is_valid = id.len() == ID_DIGITS && id.bytes().all(|byte| byte.is_ascii_hexdigit());
+        // The download may be compressed, so this limit is only a loose one. `content` checks the size of the code.
         let max_bytes = usize::try_from(self.max_bytes.saturating_mul(2)).unwrap_or(usize::MAX);
 
         let file = if is_valid { Some(self.mirror.request(id.clone(), max_bytes).map_err(unavailable)?) } else { None };
@@ -90,6 +91,7 @@ impl BlobFetcher {
 
         let mut bytes = Vec::new();
         if download.starts_with(&GZIP_MAGIC) {
+            // One byte beyond the limit is enough to see below that the blob is too large.
             let mut decoder = flate2::read::MultiGzDecoder::new(&*download).take(self.max_bytes.saturating_add(1));
             if decoder.read_to_end(&mut bytes).is_err() {
                 return Ok(unreadable(&id, "is damaged"));

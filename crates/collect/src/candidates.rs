@@ -44,6 +44,7 @@ pub(super) fn candidates_of(
         Ok(raw) => raw,
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
+    // Runs of 0.9.0 and older mask secrets as soon as a rejection is made. Later runs do that only at the end.
     let masks_at_once = !settings.has_current_rules();
     let source = Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once });
 
@@ -80,6 +81,7 @@ fn candidates_of_module(
 
     let allowed_imports = settings.allowed_imports();
     let parsed = python::with_module_for(&text, &allowed_imports, |module| {
+        // A run of 0.7.0 or older keeps rejecting newer syntax, so that its items do not change.
         if settings.is_older()
             && let Some(error) = &module.newer_syntax
         {
@@ -135,7 +137,8 @@ fn check_module<'m>(
         if settings.collect != CollectProfile::Reference {
             checker.bindings = Some(module.bindings(allowed_imports));
         }
-        // With a header, the module differs from the file that the repository has.
+        // The repository keeps the parsed module, so that other files can take code from it. With a header of imports,
+        // the module differs from the file, and must not stand for it.
         if header_lines == 0
             && let Some(file) = repository
         {
@@ -161,7 +164,8 @@ fn check_functions(
     outline.follows_constructors = !settings.is_older();
     let extractor = Extractor::new(checker, &outline);
 
-    // In a file that belongs to no repository, somebody may have put similar functions together on purpose.
+    // In a file that belongs to no repository, somebody may have put similar functions together on purpose. So they
+    // are rejected only in a file of a repository.
     let rejects_near_twins = repository_and_path(&raw.meta).is_some() && settings.is_enabled(Reason::Duplicate);
 
     let mut remaining_definitions = definitions.iter().peekable();
@@ -173,7 +177,7 @@ fn check_functions(
             checked = reject_near_twin(checked, &candidates);
         }
 
-        // The only function of a row or file gets its id. Otherwise the line tells the functions apart.
+        // The only function of a row or file gets the id of that row or file. Otherwise its line is added to the id.
         let line = found.line - header_lines;
         let is_only_definition = definitions.len() == 1 && definition.is_some();
         let is_only_function = !found.is_method() && (is_only_definition || outline.functions.len() == 1);
@@ -213,6 +217,7 @@ fn check_function<'a>(
 /// same file.
 fn reject_near_twin(checked: CheckResult, earlier: &[Candidate]) -> CheckResult {
     let (function, hashes) = checked?;
+    // `unnamed` is the code without its names. A short function has none, and is not compared.
     let Some(code) = &hashes.unnamed else { return Ok((function, hashes)) };
 
     for other in earlier.iter().rev().take(MAX_TWIN_DISTANCE).flatten() {
@@ -239,6 +244,7 @@ fn candidate_of_record(
     let check = |module: &Module| {
         let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
         let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
+        // The last function must be in the record's `code`, and not be a helper in the context before it.
         match definitions_in(module, settings).pop() {
             Some(definition) if definition.line as usize > context_lines => checker.check_copy(&definition),
             _ => Ok(Err((Reason::NoFunction, "no top-level def".to_owned()))),

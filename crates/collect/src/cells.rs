@@ -49,6 +49,7 @@ impl Notebook {
         let license_line = self.metadata["license"].as_str().map(|name| format!("License: {name}"));
 
         let texts = text_cells.map(Cell::text).chain(license_line);
+        // `pass` ends each comment, so that two cells do not merge into one block of comments.
         texts.map(|text| format!("# {}\npass\n", text.replace('\n', "\n# "))).collect()
     }
 

@@ -157,6 +157,8 @@ impl FunctionChecker<'_, '_> {
             return Err((Reason::TooLarge, message));
         }
 
+        // `free` has the names that the function reads from outside itself. `missing` has those that no context
+        // defines.
         let undefined_names = if allows_context { &dependencies.missing } else { &dependencies.free };
         if !undefined_names.is_empty() {
             let flag = if allows_context { bindings.flag_for(definition, dependencies) } else { None };

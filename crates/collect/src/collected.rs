@@ -17,7 +17,8 @@ use super::{
     size_limit::{MAX_DEPTH, depth},
 };
 
-/// The columns of a record besides `id` and `code`. No record has `function_name`: it is read to tell samples from records.
+/// The columns to read besides `id` and `code`. All belong to records except `function_name`. Only samples have that
+/// column, so it shows that a row is no record.
 pub(super) const COLUMNS: [&str; 9] =
     ["name", "parameters", "context", "meta", "calls", "extraction", "validation", PACKED, "function_name"];
 
@@ -40,7 +41,7 @@ pub(super) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
         return true;
     }
 
-    // Runs of 0.9.0 do not recognise records that have lost more columns.
+    // The checks below recognise records that have lost some of the columns above. Runs of 0.9.0 lack these checks.
     if !settings.has_current_rules() {
         return false;
     }

@@ -181,6 +181,7 @@ impl Collector {
         };
         let outcome = outcome.map_err(|rejection| secrets.mask(rejection, &self.settings));
 
+        // Only runs that began after 0.9.0 leave a repeated rejection out at this point.
         let was_rejected_before = outcome.as_ref().is_err_and(|rejection| self.excluded.has_rejection(rejection));
         if was_rejected_before && self.settings.has_current_rules() {
             self.left_out += 1;
@@ -200,6 +201,7 @@ impl Collector {
     /// Adds a function that an earlier run has finished to the index, so that its copies are rejected as they would be
     /// without `--exclude`. Returns `None` if the function is a copy itself.
     fn note_finished(&mut self, mut function: Box<ParsedFunction>) -> anyhow::Result<Option<Found>> {
+        // Runs of 0.9.0 and older skip such a function without adding it to the index.
         if !self.settings.has_current_rules() {
             return Ok(None);
         }
@@ -240,6 +242,7 @@ impl Collector {
             }
         }
 
+        // A function has these hashes only if the run needs them for near-duplicates or for splits.
         let Some(Similarity { signature, shape }) = &parsed.hashes.similarity else { return Ok(None) };
         let bands = self.near_duplicates.bands(signature)?;
         let neighbours = self.near_duplicates.neighbours(signature, &bands, number)?;
@@ -278,6 +281,7 @@ impl Collector {
         }
         let Some(share) = self.settings.validation else { return Ok(None) };
 
+        // The shape is the code without its names, numbers and texts. The first function of a shape stands for it.
         let functions_of_shape = self.index.list(Kind::Shape, short(shape))?;
         let first_of_shape = functions_of_shape.before(number).next();
         let split_of_shape = match first_of_shape {

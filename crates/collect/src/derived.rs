@@ -111,9 +111,11 @@ impl Comparer {
         is_accepted: bool,
     ) -> anyhow::Result<Option<(Reason, String)>> {
         let read = |module: &python::Module| (module.similarity_hashes_of_all(), module.canonical_functions());
+        // A program that does not parse cannot be compared, so there is no objection.
         let Ok((hashes, functions)) = python::with_module(program, read) else {
             return Ok(None);
         };
+        // The main function is the last one. For a program without functions, the hash of its structure is used.
         let fingerprint = functions.last().map_or(hashes.structure, python::CanonicalFunction::fingerprint);
 
         if let Some(overlap) = self.benchmarks.overlap(&hashes, || functions) {

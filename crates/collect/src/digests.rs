@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Input, Inputs};
 
-/// An input up to this size is hashed whole, which each part of a run does at its start. In a larger input, large files
-/// are *sampled*: only some blocks of them are read.
+/// If all input files together have at most this size, each is hashed whole. Otherwise the large files are *sampled*:
+/// only some blocks of them are read. The limit is needed because each part of a run hashes the input at its start.
 const MAX_WHOLE_INPUT_BYTES: u64 = 4 << 30;
 
 /// How many blocks of a sampled file are read.

@@ -73,6 +73,7 @@ impl Listing {
 
     /// Gives the files of a corpus that has moved the names that they had under the `earlier` arguments.
     pub fn rename_as(&mut self, earlier: &[PathBuf], arguments: &[PathBuf]) {
+        // Names that are relative to their argument do not change with a move.
         if !self.has_whole_paths || earlier.len() != arguments.len() {
             return;
         }
@@ -246,6 +247,7 @@ fn add_origins(
     settings: &CollectSettings,
 ) -> Result<(), Failure> {
     let sources: Vec<&mut Input> = inputs.iter_mut().filter(|input| input.kind.is_source()).collect();
+    // Runs up to 0.6.0, which have the rules `V1`, do not search for origins.
     if sources.is_empty() || settings.item_rules == ItemRules::V1 {
         return Ok(());
     }

@@ -83,6 +83,7 @@ fn density_of_table(input: &Input, settings: &CollectSettings) -> io::Result<f64
     let mut items = 0;
     let mut share_read = 1.0;
     for (row, rows_read) in table.map_while(Result::ok).zip(1..) {
+        // A row that cannot be read gives one item, its rejection.
         items += row.columns.map_or(1, |columns| items_in_row(&columns, settings));
 
         let bytes_read = byte_counter.load(Ordering::Relaxed);

@@ -107,6 +107,8 @@ impl<'m, 'a> Extractor<'m, 'a> {
             return Ok(with_needed_annotations);
         }
 
+        // The plain copy had all annotations, and was rejected. Unless the extract also uses members of a class, it is
+        // not tried with them again.
         let has_failed_with_annotations = cause == ExtractionCause::CopyRejected && !extract.uses_members();
         if has_failed_with_annotations || !extract.has_optional_annotations(self.file()) {
             return Ok(with_needed_annotations);
@@ -138,6 +140,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
 
         // With `--imports`, an unknown method may belong to a value of one of those packages.
         let is_excused_by_imports = reason == Reason::CallsObject && !settings.imports.is_empty();
+        // These checks do not apply to a method that needs no object.
         !self.is_independent(found) && settings.is_enabled(reason) && !is_excused_by_imports
     }
 
@@ -221,7 +224,8 @@ impl<'m, 'a> Extractor<'m, 'a> {
     fn file(&self) -> &Arc<RepositoryFile> {
         let FunctionChecker { settings, module, header_lines, repository, .. } = *self.checker;
         self.file.get_or_init(|| {
-            // With a header of imports, the module differs from the file that the repository has.
+            // The names are shared with the repository, unless a header of imports makes the module differ from the
+            // file that the repository has.
             if header_lines == 0
                 && let Some(shared) = repository.and_then(|file| file.add_parsed(module))
             {

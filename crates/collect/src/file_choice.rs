@@ -121,7 +121,7 @@ impl<'a> FolderContents<'a> {
             return Ok(());
         }
 
-        // A store that fails must not look like a file without code.
+        // If a store fails while a file is probed, the file seems to have no code. `check` reports the failure.
         if !is_local {
             input.check()?;
         }

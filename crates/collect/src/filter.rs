@@ -41,7 +41,8 @@ pub fn run_filter(
     }
     tally.print_notes(collector.skipped_rows());
 
-    // Files are checked at the start, but stdin cannot be.
+    // A file without a readable row fails at the start. Stdin cannot be checked in advance, so it is checked here. With
+    // `--sample`, the counts cover only a part of the rows, and prove nothing.
     if tally.is_all_unreadable() && settings.sample.is_none() {
         let flag = if settings.blobs.is_some() { "--blobs" } else { "--content-column" };
         return Err(Failure::Unavailable(format!("no row of the input can be read; see {flag}")));

@@ -78,7 +78,8 @@ impl FolderWalk<'_> {
         folder: &Path,
         ignore_files: IgnoreFiles,
     ) -> Result<(), Failure> {
-        // Some Git repositories ignore `*`, and add their files by force. They are walked again without that rule.
+        // Some Git repositories ignore `*`, and add their files by force. Such a repository looks empty, so it is
+        // walked again without its ignore files. Runs up to 0.6.0 do not do that.
         let is_empty_subfolder = number != FolderTree::ROOT && tree.entries(number).len() == 0;
         let may_be_all_ignored = is_empty_subfolder && ignore_files == IgnoreFiles::Obeyed;
         if may_be_all_ignored && self.settings.item_rules > ItemRules::V1 && folder.join(".git").exists() {

@@ -1,6 +1,7 @@
 //! Gathers the secrets, such as passwords and keys, that the files below a folder name.
 //!
-//! Any file of a repository may repeat a secret that another file names. So the folder is as large as the limit allows.
+//! Any file of a repository may repeat a secret that another file names. So the secrets for a file come from the
+//! largest folder around it that is within `MAX_PROJECT_BYTES`.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -36,8 +37,8 @@ impl FolderSecrets {
         Self { modules, notebooks, cache: FolderCache::default() }
     }
 
-    /// Returns the folder whose secrets count for a file: the largest folder around it that is within the size limit, at
-    /// least without its notebooks. See [`folders_in_repository`] for `depth`.
+    /// Returns the folder whose secrets count for a file: the largest folder around it that is within the size limit.
+    /// It may exceed the limit by its notebooks. See [`folders_in_repository`] for `depth`.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
         let with_notebooks = largest_folder(path, depth, |folder| self.bytes_with_notebooks(folder));
         let without_notebooks = largest_folder(path, depth, |folder| self.modules.folder_bytes(folder));

@@ -126,6 +126,7 @@ impl CollectSettings {
     /// [`Failure::Unavailable`] if such a file cannot be read.
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
+        // The identity of a run of 0.6.0 or older names no rules, and must stay as it is.
         if self.item_rules > ItemRules::V1 {
             identity[ITEM_RULES] = json!(self.item_rules as u8);
         }

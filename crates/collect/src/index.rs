@@ -254,7 +254,8 @@ impl Index {
     /// Returns the last checkpoint from which a collector finds this item, and also the functions that `--exclude`
     /// leaves out right before it. Without such a checkpoint, this is the start of the input.
     pub(crate) fn checkpoint_before(&self, item: u64) -> Checkpoint {
-        // A checkpoint whose next item is `item` may lie after some of those functions, unless it has left out none.
+        // A checkpoint with a smaller next item is always early enough. One whose next item is `item` may lie after
+        // some of those functions. It is safe only if it has left out none, so that `entries()` equals `items`.
         let is_early_enough = |checkpoint: &&Checkpoint| checkpoint.items < item || checkpoint.entries() <= item;
 
         self.state.lock().checkpoints.iter().rfind(is_early_enough).copied().unwrap_or_default()

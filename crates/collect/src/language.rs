@@ -50,7 +50,8 @@ fn is_python(row: &Columns, settings: &CollectSettings) -> bool {
         return names_python(&label);
     }
 
-    // Another extension proves nothing, because the column may hold the name of a module, such as `shop.fees`.
+    // Another extension proves nothing, because `path` may hold the name of a module, such as `shop.fees`. So the code
+    // decides.
     if extension.is_some() {
         return text(&settings.content_column).is_some_and(may_be_python);
     }
@@ -64,7 +65,7 @@ fn extension_of(path: &str) -> Option<String> {
     Some(extension.to_ascii_lowercase())
 }
 
-/// Corpora of text use the same column for human languages.
+/// Whether a label in the column `language` names a programming language. Corpora of text put human languages there.
 fn names_programming_language(label: &str) -> bool {
     !names_human_language(label) && !UNHELPFUL_LABELS.contains(&label)
 }

@@ -21,8 +21,8 @@ const HASHES_PER_BAND: usize = 5;
 
 const NGRAM_WORDS: usize = 5;
 
-/// The index keeps at most this many functions for each band. They are similar to each other, so these are enough to find
-/// further ones.
+/// The index keeps at most this many functions for each band. Functions that share a band are similar to each other, so
+/// a new function that is close to one that was not kept is probably close to a kept one too.
 pub(super) const MAX_BAND_ENTRIES: usize = 500;
 
 /// Number of functions whose signatures stay in memory. The same ones are compared again and again.

@@ -159,7 +159,8 @@ impl Shards {
 
     /// Returns how many functions earlier processes have finished, and how many this process has finished.
     ///
-    /// The numbers hold only for `case2code run`, whose journals contain none of the collector's rejections.
+    /// Each outcome in a journal counts as a function. That is right only for `case2code run`, whose journals contain
+    /// none of the collector's rejections.
     pub fn functions(&self) -> (u64, u64) {
         (self.counters.resumed_functions, self.counters.added)
     }

@@ -177,7 +177,8 @@ impl Shards {
         if let Some(release) = older_release {
             events.push(StateEvent::Version(release.into()));
         }
-        events.extend(saved_events.into_iter().skip(1));
+        let events_after_opening = saved_events.into_iter().skip(1);
+        events.extend(events_after_opening);
 
         let mut lines = String::new();
         self.state = RunState::default();

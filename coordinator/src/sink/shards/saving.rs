@@ -49,7 +49,8 @@ impl Shards {
     fn save_announcement(&mut self, event: &StateEvent) -> anyhow::Result<()> {
         match event {
             StateEvent::ShardClosed(closed) => {
-                // A restart empties the spool. The saved count lets the next process report these rejections at once.
+                // The spool holds the collector's rejections, and a restart empties it. With the saved count, the next
+                // process can include them in its progress before it has collected them again.
                 let spooled = self.spool.count(closed.shard);
                 self.save_event(StateEvent::ShardClosed(ShardClosed { spooled, ..*closed }))?;
                 self.note_if_complete(closed.shard);
@@ -94,7 +95,7 @@ impl Shards {
         }
     }
 
-    /// Returns how many of the outcomes were new.
+    /// Returns how many of the outcomes were new. A shard that is sealed or written drops all of them.
     fn append_to_journal(&mut self, shard: u64, outcomes: Vec<ArrivedOutcome<'_>>) -> anyhow::Result<u64> {
         if !self.state.takes(shard) {
             return Ok(0);
@@ -138,7 +139,8 @@ impl Shards {
     /// are sealed already, this only writes the complete shards. So it is safe to repeat a call.
     pub fn seal(&mut self, first_shard: u64) -> anyhow::Result<()> {
         if first_shard > self.state.first_shard {
-            // One shard number stays unused, so that a late message that closes the run is recognised as old.
+            // One shard number stays unused. A late `RunClosed` from before the sealing then names fewer shards than
+            // the new `first_shard`, which is how `RunState::is_redundant` recognises it as old.
             let unused_shard = self.state.sharding().count(self.end_index());
             self.save_event(StateEvent::Sealed { first_shard: first_shard.max(unused_shard + 1) })?;
             failpoint::pass("shards.sealed");

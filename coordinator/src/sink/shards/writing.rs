@@ -86,6 +86,7 @@ impl Shards {
 
     /// Returns the first complete shard that does not have to wait for an earlier one.
     fn next_shard_to_write(&self) -> Option<u64> {
+        // `first_unwritten` skips the sealed shards, so they are below it and never wait.
         let is_its_turn = |shard: &u64| *shard <= self.state.first_unwritten;
         let in_order = self.complete_in_order.first().copied().filter(is_its_turn);
         let in_any_order = self.complete.first().copied();

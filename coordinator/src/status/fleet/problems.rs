@@ -13,7 +13,8 @@ impl FleetStatus {
         problems.extend(self.repeated_errors(connected));
         problems.extend(self.failing_servers());
 
-        // Only the status of `run --fleet` has a usage. That command names missing workers itself.
+        // Only `run --fleet` publishes what its model has used, which tells it from the `sink` of the old fleet. It
+        // names missing workers itself, so they are looked for here only in the old fleet.
         let is_run_with_fleet = self.sink.as_ref().is_some_and(|sink| sink.usage.is_some());
         if !is_run_with_fleet {
             problems.extend(self.missing_submit_or_sink(connected));
@@ -84,6 +85,7 @@ impl FleetStatus {
     }
 
     fn missing_submit_or_sink(&self, connected: ConnectedProcesses) -> Vec<String> {
+        // A guest, such as `eval`, only has its programs run by the workers. It needs no `submit` and no sink.
         if connected.has_only_guest {
             return Vec::new();
         }

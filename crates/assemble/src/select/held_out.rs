@@ -34,7 +34,8 @@ pub(super) fn choose(pool: &ExamplePool, shown: &[usize], others: Vec<usize>) ->
 fn is_fair(pool: &ExamplePool, index: usize, revealed: &FixedBitSet) -> bool {
     match pool.examples[index].mark {
         Some(Mark::Unfair) => false,
-        // The review wants this test, so only its facts about the code must be revealed, and not its forms.
+        // The review wants this test, so less is required. The prompt must reveal its facts about the code, but need
+        // not show the types and special cases of its values.
         Some(Mark::Test) => pool.essential_facts(index).all(|fact| revealed.contains(fact)),
         _ => pool.facts.by_example[index].is_subset(revealed),
     }
@@ -76,7 +77,7 @@ fn has_room_for(example: &ExecutedExample, tests: &[usize], pool: &ExamplePool) 
     empty_tests < MAX_EMPTY_TESTS
 }
 
-/// Returns the number of tests with the example's kind of result at which the example is no longer wanted.
+/// Returns a limit for the example: it is wanted only while fewer tests than this have its kind of result.
 fn max_of_kind(example: &ExecutedExample) -> usize {
     if !example.returns() {
         return MAX_TESTS_PER_ERROR;

@@ -65,7 +65,8 @@ pub(crate) fn strict(
         if !pool.wide.is_empty() {
             pool.lengths.show_more_for_long_tests(&mut shown, &mut others);
         }
-        // Marked examples enter the shuffle in ascending order. Sorting now gives the first prompt that same order.
+        // A later prompt finds these examples by their marks, and so has them in ascending order before the shuffle.
+        // Sorting now makes the shuffle start from that same order for the first prompt.
         shown.sort_unstable();
     }
     random.shuffle(&mut shown);
@@ -85,7 +86,10 @@ fn prompt_size(pool: &ExamplePool, range: ShownRange, random: &mut Random) -> Pr
 
     // Some examples are left for tests, unless the prompt would then have too few.
     let showable = pool.ordinary.len();
-    let available = showable.saturating_sub(MIN_HELD_OUT).max(showable.min(MIN_EXAMPLES));
+    let beyond_tests = showable.saturating_sub(MIN_HELD_OUT);
+    let fewest_for_prompt = showable.min(MIN_EXAMPLES);
+    let available = beyond_tests.max(fewest_for_prompt);
+    // The examples that a review has found necessary may exceed the maximum of `--shown`.
     let max = available.min(range.max + pool.count_marked(Mark::Needed));
 
     PromptSize { range, target, max }

@@ -52,6 +52,7 @@ impl<'a> ExamplePool<'a> {
 
     /// Counts for each fact how many examples in `group` reveal it.
     pub fn count_facts(&self, group: &[usize]) -> Vec<usize> {
+        // The length of a bit set is its number of bits, set or not. So each fact of an ordinary example is below it.
         let fact_count = self.facts.revealed_by(&self.ordinary).len();
 
         let mut counts = vec![0; fact_count];

@@ -228,6 +228,7 @@ impl<'a> GrowingPrompt<'a> {
         let returns_argument = example.arguments.iter().any(|(_, source)| *source == example.outcome_key);
 
         let left_for_rarest_fact = self.pool.essential_facts(index).map(|fact| self.times_left[fact]).min();
+        // The count includes this example. At 1, showing it leaves no test for the fact, and at 2 only one.
         let penalty_for_lost_test = match left_for_rarest_fact {
             Some(1) => 9,
             Some(2) => 3,

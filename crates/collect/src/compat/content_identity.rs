@@ -77,6 +77,7 @@ fn hash_input(input: &Input, hasher: &mut blake3::Hasher) -> Result<u64, Failure
 
     match hash_file(&input.path, hasher) {
         Ok(size) => Ok(size),
+        // An unreadable Python file only becomes a rejection, so it does not end the run here either.
         Err(_) if input.kind == InputKind::Python => {
             hasher.update(b"unreadable");
             Ok(0)

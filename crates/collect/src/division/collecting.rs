@@ -142,7 +142,8 @@ impl Division {
         let mut segment = SegmentWriter::new(&self.own_folder, progress.segment_ends.len())?;
         let first_item = progress.items();
         let mut item_count = 0;
-        // A restart goes on right after an item, so a segment may end only there.
+        // The collector also finds functions that `--exclude` leaves out, which are no items. A restart goes on right
+        // after an item, so a segment may not end after such a function.
         let mut is_after_item = true;
 
         loop {

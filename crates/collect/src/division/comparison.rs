@@ -89,6 +89,8 @@ impl Comparison {
             let conflict = group.conflict_of(key, value, near_duplicates);
             group.add(key, value);
 
+            // The other keys belong to functions that an earlier run has finished. They cause conflicts, but get no
+            // verdict.
             let is_item = key.item < FIRST_FINISHED;
             if is_item && let Some(conflict) = conflict {
                 take(key, conflict)?;
@@ -158,6 +160,8 @@ impl KeyGroup {
         };
         let is_near_duplicate = |limit| has_similar(&self.training, limit) || has_similar(&self.validation, limit);
 
+        // Keys of ids and fingerprints have no value, so they all count for the training split. For them, `same_split`
+        // is the whole group.
         match key.kind {
             Kind::Id if has_earlier(same_split) => Some(Conflict::RepeatedId),
             Kind::Fingerprint if has_earlier(same_split) => Some(Conflict::Duplicate),

@@ -81,6 +81,7 @@ pub fn read_item(bytes: &[u8; ITEM_BYTES]) -> u64 {
 
 /// Sends the keys of an item to their owners. Only an accepted function has `hashes`.
 pub fn send(outbox: &mut Outbox, part: u32, item: &Item, hashes: Option<&Hashes>, settings: &CollectSettings) {
+    // `--files legacy` does not make ids unique, so they need no keys.
     if settings.files != Files::Legacy {
         let id = match &item.outcome {
             Ok(function) => &function.id,

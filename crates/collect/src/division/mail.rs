@@ -86,6 +86,7 @@ impl Mail<'_> {
     /// Whether the folder has the last letter that this part has `sent` to part 0. If it has not, the folder was
     /// emptied or replaced.
     pub fn has_last_letter(&self, round: Round, sent: &SentLetters) -> Result<bool, Failure> {
+        // If nothing was sent, nothing can be lost.
         let Some(last) = sent.letters.checked_sub(1) else { return Ok(true) };
         Ok(self.read(&round.letter_name(self.part, 0, last))?.is_some())
     }

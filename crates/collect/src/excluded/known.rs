@@ -120,9 +120,9 @@ pub(super) fn without_unique_suffix(id: &str) -> String {
     [base, line].concat()
 }
 
-/// Returns the two keys by which a function is recognised under any id. The first is the key for duplicates, which
-/// holds in every file. The second holds only in the function's own file, for a sample that has masked the function's
-/// name.
+/// Returns the two keys by which a function is recognised under any id. The first is the key for duplicates, and
+/// matches a copy in any file. The second has the file's name in place of the function's. So it matches only in that
+/// file, but also if a sample has masked the function's name.
 pub(super) fn keys_of(id: &str, program: &str) -> Vec<u64> {
     let Some(function) = CanonicalFunction::of_program(program) else { return Vec::new() };
 
@@ -163,7 +163,8 @@ pub(super) fn function_digests(code: &str) -> Vec<u64> {
     let functions = python::with_module(&python::normalize(code), |module| module.definitions()).unwrap_or_default();
     let digests = functions.iter().filter_map(|function| program_digest(&function.code));
 
-    // The bits are inverted, so that these digests differ from that of a program without context.
+    // A function that needs no context is a whole program, so `program_digest` gives it the same digest as here. The
+    // bits are inverted to keep the two kinds of digests apart.
     let inverted = digests.map(|digest| !digest);
     inverted.chain([hash(code)]).collect()
 }

@@ -69,10 +69,12 @@ impl Excluded {
 
     fn add_output(&mut self, folder: &Path, settings: &CollectSettings) -> anyhow::Result<()> {
         let rules = settings.item_rules;
-        // With further imports, the collector may accept what it has rejected. So those rejections must not stay out.
+        // With further imports, the collector may accept what it has rejected. A run that keeps rejected code out would
+        // never try that, so it forgets this folder's rejections. Other runs judge rejected code anew anyway.
         let forgets_rejections = allows_further_imports(folder, settings)? && self.keeps_rejected_out;
 
         let tables = parts_of(folder)?;
+        // Without `data/`, the argument may be any table or folder, so its content is checked.
         if let Some(first) = tables.first()
             && !folder.join("data").is_dir()
         {
@@ -144,6 +146,7 @@ impl Excluded {
         }
 
         let (id, code) = CandidateCode::with_id(candidate);
+        // A parent for `--derive` is recognised by its family, and not by these keys.
         let has_known_key = || keys_of(id, &code.program).iter().any(|key| self.function_keys.contains(key));
         if code.family.is_none() && has_known_key() {
             return true;
@@ -156,6 +159,7 @@ impl Excluded {
         }
 
         let digests = code.digests();
+        // If either side has no digests, the code cannot be compared, so the same id is enough.
         let is_id_decisive = under_id.is_some_and(|known| known.is_empty() || digests.is_empty());
         let has_known_digest =
             under_id.into_iter().chain(under_plain_id).flatten().any(|known| digests.contains(known));

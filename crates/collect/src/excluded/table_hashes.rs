@@ -65,10 +65,12 @@ impl TableHashes {
 
     /// Returns `None` if the table has no manifest that can stand for it.
     fn in_manifest(table: &Path, rules: ItemRules) -> anyhow::Result<Option<Self>> {
+        // A run with older rules hashes functions in another way than manifests do.
         if (rules as u8) < KnownFunction::RULES {
             return Ok(None);
         }
 
+        // A table is at `OUT/data/part-00003.parquet`, so the output folder is two levels above it.
         let Some(out) = table.ancestors().nth(2) else { return Ok(None) };
         let name = table.strip_prefix(out)?.to_string_lossy();
         let Some((folder, shard)) = folder_and_shard(&name) else { return Ok(None) };
@@ -117,6 +119,7 @@ impl TableHashes {
         if !is_rejected_by_collector || rules <= ItemRules::V3 {
             self.functions.push(KnownFunction::of_row(row, rules)?);
         } else if row["reason"] != "license" {
+            // A rejection for the licence is not remembered, because the licence may be clear by now.
             let id = row["id"].as_str().context("no column `id`")?;
             self.rejections.push(rejection_key(hash(id), hash(code_of(&row["record"]))));
         }

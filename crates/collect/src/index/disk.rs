@@ -31,8 +31,10 @@ impl DiskMaps {
     }
 }
 
-/// Splits filters and block indexes into small parts, so that they need no memory besides the cache. In each policy,
-/// the first value is for the top level of the database's files, and the second is for all deeper levels.
+/// Splits filters and block indexes into small parts, so that they need no memory besides the cache.
+///
+/// In each policy, the first value is for the top level of the database's files, and the second is for all deeper
+/// levels. So only the deeper levels are split, and only the top level keeps its block index pinned in memory.
 fn map_options() -> KeyspaceCreateOptions {
     let filter = FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(FILTER_BITS_PER_KEY));
 
