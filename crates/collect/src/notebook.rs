@@ -72,7 +72,8 @@ fn code_of_notebook(
         return vec![Err(location.reject_too_large(code_bytes, cells[0].code.as_bytes(), settings))];
     }
 
-    // The module will lack the cells that are not valid Python. The comments at their start may still name a licence.
+    // The module will lack the cells that are not valid Python, but the comments at their start may name a licence. It
+    // is not known yet which cells those are, so the first comments of every cell are added to the prose.
     if reads_prose {
         for cell in &cells {
             let first_comments = cell.code.lines().take_while(|line| line.starts_with(['#', '%']));
@@ -89,7 +90,7 @@ fn code_of_notebook(
 }
 
 /// If the code of a row is a notebook or Markdown, replaces it by the Python in it. A rejection for each invalid cell
-/// follows. Returns `None` for a notebook in another language.
+/// follows. Other code is returned as it is. Returns `None` for a notebook in another language.
 pub(super) fn unwrapped(
     mut raw: RawCode,
     location: &SourceLocation,

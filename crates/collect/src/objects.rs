@@ -56,7 +56,8 @@ fn inputs_of(
 ) -> Result<Vec<Input>, Failure> {
     let Found { named, folder, objects, .. } = found;
 
-    // As with local files, a name is relative to the folder that the argument names. Otherwise it has no folder at all.
+    // As with local files: if the argument names a folder, an input is named by its path in that folder. If it names a
+    // file or a pattern, an input is named by its file name alone.
     let name_of = |object: &Object| {
         let start_of_file_name = object.key.rfind('/').map_or(0, |slash| slash + 1);
         let start = if named == Named::Folder { folder.len() } else { start_of_file_name };
@@ -125,7 +126,7 @@ fn choose_among_matches(
         _ => matches!(input.kind, InputKind::Data | InputKind::Other) && !probe::has_code(input, settings),
     };
     for input in inputs.extract_if(.., has_no_code) {
-        // A store that fails must not look like a file without code.
+        // The probe may have found no code only because the store failed. That is an error, and no reason to skip.
         input.check()?;
         skipped.add(SkipReason::of_other(&input.name), input.display_path());
     }

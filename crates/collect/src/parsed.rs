@@ -28,7 +28,7 @@ pub(super) struct ParsedFunction {
     pub source: Arc<EnclosingSource>,
     /// The line of its `def` in the source.
     pub line: u32,
-    /// The path of its file, as long as it waits for the calls in its project. `None` if it has no project.
+    /// The path of its file, until the calls in its project are added. `None` after that, or if it has no project.
     pub path_in_project: Option<String>,
 }
 

@@ -73,7 +73,8 @@ struct ParsedBatch {
     bytes: usize,
     /// The outermost folder around each of its files. The batch waits until the first pass has left these.
     folders: Vec<RepositoryFolder>,
-    /// Where the first pass is after this batch. `None` if the batch has no code that tells.
+    /// Where the first pass is after this batch. `None` if no row of the batch shows that. The place after the batch
+    /// before it then still holds.
     last_code: Option<LastCode>,
 }
 
@@ -229,8 +230,8 @@ impl FirstPass {
         Ok(())
     }
 
-    /// Applies `--exclude` to a candidate. Returns `None` for a rejection that an earlier run has stored. The second pass
-    /// checks rejections again, because masking may change them.
+    /// Applies `--exclude` to a candidate. Returns `None` for a rejection that an earlier run has stored. Stored
+    /// rejections have their secrets masked, so the second pass checks each rejection again after masking it.
     fn event_of(&self, candidate: Candidate, is_finished: bool, secrets: &KnownSecrets) -> Option<ParserEvent> {
         match candidate {
             Err(rejection) if is_finished || self.excluded.has_rejection(&rejection) => None,
@@ -259,7 +260,8 @@ impl ParsedBatch {
     fn enter_file(&mut self, row: &RowEntries, secrets: &[String], settings: &CollectSettings) -> Option<Surroundings> {
         let RowEntry::Code(first) = row.first()? else { return None };
         let Some(file) = &first.repository else {
-            // A rejected row without a repository may stand between two rows of the same one.
+            // A rejected row without a repository may stand between two rows of one repository. So only an accepted
+            // row shows that the first pass has left that repository.
             if first.code.is_ok() {
                 self.last_code = Some(LastCode::WithoutRepository);
             }
@@ -276,7 +278,7 @@ impl ParsedBatch {
             surroundings.outermost.add_secrets(&file.path, secrets);
         }
 
-        // A rejected file gives no calls, so its project takes it for an empty module.
+        // A rejected file gives no calls. It is added as an empty module, so that the project need not read it again.
         if first.code.is_err()
             && let Some(project) = &surroundings.project
         {

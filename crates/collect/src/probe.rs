@@ -60,7 +60,8 @@ pub(super) fn check(inputs: &Inputs, settings: &CollectSettings, skipped: &mut S
     }
     let Some(failure) = findings.first_failure else { return Ok(()) };
 
-    // Only one file on the Hub was opened, and the others may be readable. But a wrong column is reported anyway.
+    // Of the files on the Hub, only one was opened. If there is a second, it may be readable, so the run can start.
+    // Only a wrong column is reported anyway.
     let has_unopened_files = inputs.iter().filter(Input::is_on_hub).nth(1).is_some();
     let is_wrong_usage = matches!(failure, Failure::Usage(_));
     if has_unopened_files && !is_wrong_usage { Ok(()) } else { Err(failure) }
@@ -112,12 +113,14 @@ impl ProbeFindings {
 
         let usage = |message| Failure::Usage(format!("input {}: {message}", input.path.display()));
         let failure = match problem {
+            // These problems end the run at once.
             TableProblem::Column { message, is_certain } if is_certain || input.kind != InputKind::Rows => {
                 return Err(usage(message));
             }
             TableProblem::Unreadable(message) if input.kind == InputKind::Other => return Err(usage(message)),
             TableProblem::Failed(error) => return Err(input.unavailable(&error)),
 
+            // These are reported only if no file is readable.
             TableProblem::Column { message, .. } => usage(message),
             TableProblem::Unreadable(message) => input.unavailable(&message),
             TableProblem::Empty => {
@@ -262,7 +265,8 @@ fn missing_column(content: &str, names: &[String]) -> String {
 }
 
 /// Whether a file is a table with source code, or a pointer of Git LFS in place of a table. This is for files whose names
-/// do not tell. If reading fails, the file counts as such a table, so that [`check`] reports the failure.
+/// do not tell. If reading fails, the file counts as such a table, so that [`check`] reports the failure. The exception
+/// is a file that is missing or may not be opened.
 pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
     if input.is_on_hub() {
         let extension = input.name.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
@@ -363,6 +367,7 @@ fn warn_of_missing_columns(input: &Input, settings: &CollectSettings) {
         }
     }
 
+    // If `present` is empty, no row was readable, and nothing is known about the columns.
     if !missing.is_empty() && !present.is_empty() {
         WARNING
             .call_once(|| tracing::warn!("a table lacks the columns {missing:?}; it has {:.300}", present.join(", ")));

@@ -27,8 +27,8 @@ impl Progress {
         let finished_items = self.finished_files.items as f64;
         let remaining_share = 1.0 - self.finished_files.share;
 
-        // The finished files may be unlike the rest. So they correct the first estimate only as much as their share, and
-        // the corrected estimate is then applied to the rest.
+        // The finished files may be unlike the rest. So what they show is mixed with `from_sample`, and weighs only as
+        // much as their share. This corrected estimate of the whole input is then used for the remaining share.
         let corrected_estimate = finished_items + remaining_share * from_sample as f64;
         let items_in_input = finished_items + remaining_share * corrected_estimate;
 

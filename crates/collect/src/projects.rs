@@ -62,6 +62,7 @@ impl Projects {
             if bytes > MAX_PROJECT_BYTES {
                 break;
             }
+            // An outer folder of the same size has no further code, so the inner one stays the root.
             if root.is_none() || bytes > root_bytes {
                 root = Some(folder);
                 root_bytes = bytes;

@@ -81,6 +81,7 @@ fn groups_of(
 
     let is_start_of_corpus = start.file == 0 && start.rows == 0;
     let rows = TableRows::open(input, Arc::clone(settings), start.rows_before_group, is_start_of_corpus)?;
+    // `repository` has only source files. For a table, it merely shows that functions may use code from other files.
     let uses_other_files = repository.is_some();
     Ok(if uses_other_files { Box::new(RowGroups::new(rows, Arc::clone(settings))) } else { each_row_alone(rows) })
 }

@@ -179,6 +179,7 @@ fn is_edit(printed: Option<&Value>, read: &Value) -> bool {
         (Value::String(printed), Value::String(read)) => printed != read,
         (Value::Bool(printed), Value::Bool(read)) => printed != read,
         (Value::Number(printed), Value::Number(read)) => printed.as_f64() != read.as_f64(),
+        // A changed list counts as an edit only if it consists of texts.
         (Value::Array(printed), Value::Array(read)) => printed != read && read.iter().all(Value::is_string),
         _ => false,
     }

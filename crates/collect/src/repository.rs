@@ -101,7 +101,8 @@ impl Repository {
         })
     }
 
-    /// Returns the position of a Python file or a notebook. Both kinds are stored in the same list of inputs.
+    /// Returns the position of a Python file or a notebook. `modules` and `notebooks` refer to the same list of inputs,
+    /// so a position from either of them can be looked up in the storage of `modules`.
     pub fn position(&self, path: &str) -> Option<usize> {
         self.modules.position(path).or_else(|| self.notebooks.position(path))
     }
@@ -211,7 +212,8 @@ impl RepositoryPath {
     pub fn add_parsed(&self, module: &Module) -> Option<Arc<RepositoryFile>> {
         let Self { repository, path } = self;
 
-        // The repository leaves out rows that share their path. They must not get each other's names.
+        // If several rows have the same path, the repository has none of them. They must stay out of the cache, in
+        // which they would get each other's names.
         if !repository.modules.contains(path) {
             return None;
         }

@@ -131,7 +131,8 @@ fn secrets_of_file(repository: &Repository, path: &str) -> Result<Vec<String>, F
     };
     let Some(input) = inputs.get(position) else { return Ok(Vec::new()) };
 
-    // A file that is too large to be collected may still name secrets.
+    // A file that is too large to be collected may still name secrets. So it is read with the size limit of a whole
+    // project, and not with that of `--max-line-bytes`.
     let mut settings = CollectSettings::clone(&repository.settings);
     if settings.has_current_rules() {
         settings.max_line_bytes = MAX_PROJECT_BYTES;

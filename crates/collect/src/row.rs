@@ -204,8 +204,9 @@ fn add_sample_columns(raw: &mut RawCode, row: &Columns, location: &SourceLocatio
         raw.meta.extend(sample_meta.into_iter().filter(|(_, value)| !is_too_deep(value)));
     }
 
-    // All variants of a function have the same `switched_code`. So they are one seed, and all but the first count as
-    // duplicates. Without a name, the last function of that code is the seed.
+    // All variants of a function have the same `switched_code`. It replaces their own code, so that they give one
+    // seed, and all but the first count as duplicates. The name is cleared, which makes `seeds_of` take the last
+    // function of that code.
     if let Some(switched_code) = row.get("switched_code").and_then(Value::as_str)
         && !switched_code.is_empty()
     {

@@ -1,4 +1,4 @@
-//! Groups the rows of a table by their repository, so that a function can use code from the other files of its own.
+//! Groups the rows of a table by their repository, so that a function can use code from other files of its repository.
 //!
 //! A *group* is consecutive rows from one repository. It ends before the next accepted row of another repository.
 //! Rejected rows and rows without a repository do not end it.

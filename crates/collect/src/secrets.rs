@@ -53,7 +53,7 @@ pub(super) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String>
     let found = find(source).into_iter().map(|finding| &source[finding.range]);
     let values: BTreeSet<&str> = found.chain(passed.iter().map(String::as_str)).collect();
 
-    // Addresses come last, so that a long list of them does not push the keys over the limit.
+    // Only `MAX_FILE_VALUES` are kept. E-mail addresses come last, so that a long list of them does not crowd out keys.
     let (addresses, others): (Vec<&str>, Vec<&str>) = values.into_iter().partition(|value| value.contains('@'));
     others.into_iter().chain(addresses).take(MAX_FILE_VALUES).map(str::to_owned).collect()
 }
@@ -100,6 +100,7 @@ pub(super) fn clean_hints(function: &mut Function, file_secrets: &[String], sett
     drop_secrets_of_calls(function, file_secrets);
 
     if let Some(extraction) = &mut function.extraction {
+        // First the secrets that the notes reveal themselves are masked, and then those that they repeat from the file.
         mask_text(&mut extraction.notes, &mut Vec::new());
         extraction.notes = without_repeats(&extraction.notes, file_secrets);
     }

@@ -35,6 +35,7 @@ pub(super) fn seeds_of(
         Err(error) => return reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, 0)),
     };
     if let Some(ancestor) = &raw.ancestor {
+        // If the sample names no function, its last one is taken.
         let function_of_sample = seeds.into_iter().rfind(|seed| ancestor.name.is_empty() || seed.name == ancestor.name);
         seeds = Vec::from_iter(function_of_sample);
     }
@@ -63,7 +64,8 @@ fn find_seeds(code: &str) -> Result<Vec<SeedSource>, SyntaxError> {
         Err(error) => error,
     };
 
-    // A row may hold one method with its indentation. That parses below a line with a class.
+    // A row may hold one method with its indentation. That parses if a line with a class is put before it. The
+    // added line is then taken off the line numbers.
     let Ok(seeds) = python::with_module(&format!("class _:\n{code}"), |module| module.seeds()) else {
         return Err(error);
     };

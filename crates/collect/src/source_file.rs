@@ -62,7 +62,7 @@ pub(super) fn read_python_file(input: &Input, settings: &CollectSettings) -> Res
 
 /// Rejects a file that is a broken link, or that may not be read. Any other error ends the run.
 fn rejection_for_error(input: &Input, location: &SourceLocation, error: &io::Error) -> Result<Box<Rejection>, Failure> {
-    // A broken link has no version.
+    // A broken link is recognised by its missing `version`: its metadata could not be read when it was listed.
     if input.version.is_none() || error.kind() == ErrorKind::PermissionDenied {
         return Ok(location.reject(Reason::Unreadable, format!("cannot be read: {}", error.kind()), &json!(null)));
     }

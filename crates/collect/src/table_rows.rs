@@ -147,6 +147,7 @@ impl TableRows {
             io::ErrorKind::Unsupported => error.to_string(),
             _ => format!("the file is damaged, so the rest of it is skipped: {error}"),
         };
+        // The rejection names the row after the last one that could be read.
         self.location.row = self.location.row.map(|row| row + 1);
         self.location.item = None;
         Ok(self.ready(Err(self.location.reject(Reason::Unreadable, message, &json!(null)))))

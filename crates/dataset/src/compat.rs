@@ -37,8 +37,8 @@ pub(crate) fn format_of_columns(has_column: impl Fn(&str) -> bool) -> u64 {
     present_columns.map(|column| column.since).max().unwrap_or(0)
 }
 
-/// Version 0.2.0 did not record the split of a sample that `solve` had rejected. Such a `part` can be taken for training
-/// samples only if its output `folder` has no validation split. Otherwise this function fails.
+/// Version 0.2.0 did not record the split of a sample that `solve` had rejected. If the output `folder` has no
+/// validation split, all such samples in `part` must be for training. Otherwise their split is unknown, and this fails.
 pub(crate) fn ensure_rejected_samples_are_for_training(part: &Path, folder: &Path) -> Result<(), Failure> {
     let has_validation_split = ["validation", "sft/validation"].iter().any(|name| folder.join(name).exists());
     if !has_validation_split {

@@ -70,6 +70,7 @@ pub fn run_filter(
 
 /// Reads [`CHUNK_BYTES`] and the rest of the last line, and advances `next_line`. Returns `None` at the end of the input.
 fn read_chunk(input: &mut dyn BufRead, next_line: &mut u64) -> io::Result<Option<LineChunk>> {
+    // The extra quarter is room for the rest of the last line.
     let mut text = Vec::with_capacity(CHUNK_BYTES as usize * 5 / 4);
     (&mut *input).take(CHUNK_BYTES).read_to_end(&mut text)?;
     input.read_until(b'\n', &mut text)?;

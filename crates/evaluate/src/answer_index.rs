@@ -56,6 +56,7 @@ struct IndexBuilder<'a> {
 
 impl IndexBuilder<'_> {
     fn add(&mut self, row: AnswerRow) -> Result<(), Failure> {
+        // The id of a request in a batch already holds the hash and the attempt. Any other id is that of a sample.
         let (id_hash, attempt) =
             read_custom_id(&row.id).unwrap_or_else(|| (hash_of(&row.id), row.attempt.unwrap_or(0)));
         let sample = self.samples.get(&id_hash);
@@ -68,7 +69,9 @@ impl IndexBuilder<'_> {
         }
 
         for answer in row.answers {
-            let bytes = serde_json::to_vec(&(&row.id, answer.filter(|answer| !answer.is_filtered)))?;
+            // A request that has failed is stored as no answer.
+            let usable_answer = answer.filter(|answer| !answer.is_filtered);
+            let bytes = serde_json::to_vec(&(&row.id, usable_answer))?;
             self.file.write_all(&bytes)?;
             self.locations.push(AnswerLocation {
                 id_hash,
@@ -175,6 +178,6 @@ fn read_custom_id(id: &str) -> Option<(u64, u32)> {
 }
 
 /// Returns a short hash of a text, to keep in memory instead of the text.
-pub fn hash_of(id: &str) -> u64 {
-    u64::from_le_bytes(*blake3::hash(id.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"))
+pub fn hash_of(text: &str) -> u64 {
+    u64::from_le_bytes(*blake3::hash(text.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }

@@ -30,7 +30,7 @@ pub fn outcome_of(attempt: &Attempt) -> Outcome {
     }
 }
 
-/// How an attempt has ended. Only an answer can win.
+/// How an attempt has ended. Only an attempt that ends with `Answer` can be right.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     /// The model has answered.

@@ -62,6 +62,7 @@ struct Pair<'a> {
 impl PairedVerdicts {
     fn of(kind: &'static str, pairs: &[Pair]) -> Self {
         let count = |is_right| pairs.iter().filter(|pair| pair.is_right == is_right).count();
+        // `a` and `b` have one score for each function, in the first and in the second evaluation.
         let [a, b] = [0, 1].map(|side| by_function(pairs.iter().map(|pair| (pair.id, f64::from(pair.is_right[side])))));
         let differences = Vec::from_iter(a.iter().zip(&b).map(|(a, b)| b - a));
         let changed = pairs.iter().filter(|pair| pair.is_right[0] != pair.is_right[1]);
@@ -186,6 +187,7 @@ impl fmt::Display for Comparison {
             writeln!(f, "ignored: {ignored} completions that only one evaluation has")?;
         }
 
+        // The changed answers are listed for one kind of verdict: `clean` for a test set, and otherwise the reward.
         let listed = self.paired.iter().find(|paired| ["clean", REWARD].contains(&paired.kind));
         if let Some(PairedVerdicts { kind, changed, .. }) = listed {
             for (id, index, is_second) in changed {

@@ -54,6 +54,7 @@ impl Referee<'_> {
         let comparison = match on_examples {
             None => on_fresh_calls().await?,
             Some(known) if !known.fits_prompt || !wants_fresh(&reward, &known) => Comparison::Differs(known),
+            // A difference on fresh calls replaces the one on the examples, but keeps its list of failed examples.
             Some(known) => match on_fresh_calls().await? {
                 Comparison::Differs(on_fresh) => Comparison::Differs(Difference { failed: known.failed, ..on_fresh }),
                 _ => Comparison::Differs(known),
@@ -84,7 +85,8 @@ impl Referee<'_> {
                 fits_prompt: true,
                 failure,
                 failed: Vec::new(),
-                // After the first unfinished call, the answer was not called any more.
+                // After the first unfinished call, the answer was not called any more. So of the unfinished calls, only
+                // that first one was compared.
                 compared: compared - judgement.unfinished.len().saturating_sub(1),
                 fresh: differing.into_iter().map(|at| calls[at].clone()).collect(),
             }),
@@ -113,6 +115,7 @@ impl Referee<'_> {
     /// Says what the answer of `task` does on one input, in words for the model that wrote it.
     pub async fn failure_on(self, task: &Task, example: &Example) -> Result<String, Failure> {
         let failure = self.judge(&task.with_examples([example])).await?.reward.failure;
+        // Callers pass an input on which the answer has failed among others. If it passes alone, those others mattered.
         Ok(failure.unwrap_or_else(|| "the result depends on earlier calls".into()))
     }
 }

@@ -53,7 +53,7 @@ pub fn read_completions(path: &Path, items: &[Item]) -> Result<(Vec<Completion>,
     let hash = reader.read(path, |row| {
         for answer in row.answers {
             match answer {
-                // A request that has failed is missing, as it is from a server.
+                // A request that has failed gives no completion, just as when this program asks a server itself.
                 Some(answer) if answer.is_filtered => {}
                 Some(answer) => all.push(Completion::new(&row.id, &answer, answer.text.clone())),
                 None => {
@@ -94,7 +94,8 @@ pub(super) fn with_given(given: &str, program: &str) -> String {
     if given.is_empty() {
         program.to_owned()
     } else if program.contains("__future__") {
-        // Such an import must be the first statement of the code that is compiled.
+        // An import from `__future__` must be the first statement of the code that is compiled. So the program cannot
+        // simply follow `given`, and `exec` compiles it on its own.
         format!("{given}\nexec({})\n", quote(program))
     } else {
         // Without `pass`, an indented program would continue the last definition.

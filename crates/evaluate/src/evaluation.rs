@@ -99,7 +99,7 @@ impl Evaluation {
         let before =
             format::read_identity(folder.path(), &identity, &self.completions, self.completions_file_hash.as_deref())?;
         let (mut journal, stored) = Journal::open_records::<JudgedItem>(&folder.state_file("items.jsonl"))?;
-        // The settings may change until an item is judged.
+        // The settings may change until an item is judged. Only from then on must they equal the saved ones.
         let binding_identity = if stored.is_empty() { None } else { before };
         format::save(folder.path(), format::IDENTITY_FILE, binding_identity, &identity)?;
 

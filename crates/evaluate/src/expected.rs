@@ -53,7 +53,9 @@ impl Expected {
         let is_tuple = |class: &str| python::defines_named_tuple(code, class);
         match (self, &call.outcome) {
             (Self::Value { repr, is_builtin }, Outcome::Return(got)) => {
-                // An object of the program gets no allowance for its type.
+                // The two closures say which classes in `repr` and in `got` may be compared as plain tuples. If `got`
+                // is no literal, it may be an object of the program's own class. Then no class may, and the object
+                // cannot stand for a builtin value either, whose repr it may only imitate.
                 if call.literal {
                     equality.holds([repr, got], [&is_tuple, &|_| true], input)
                 } else {

@@ -85,7 +85,8 @@ pub(super) fn items_asked_in_format_1(out: &Path) -> Result<usize, Failure> {
     Ok(read(out, IDENTITY_FILE)?.as_ref().map_or(0, compat::items_asked_in_format_1))
 }
 
-/// Reads [`IDENTITY_FILE`]. If it names these `completions` by the hash of format 1, it gets their hash from `now`.
+/// Reads [`IDENTITY_FILE`]. Format 1 hashed the answers in another way. If the saved hash is that old hash of these
+/// `completions`, it is replaced by the one in `now`, the current identity, so that the answers count as unchanged.
 pub(super) fn read_identity(
     out: &Path,
     now: &Value,

@@ -27,7 +27,7 @@ pub fn render(
     let section = |title: &str, is_included: fn(&Verdict) -> bool| {
         let mut rows = Vec::new();
         for (item, judged) in items.iter().zip(judged) {
-            // Missing answers have no completion.
+            // The verdicts on missing answers come last and have no completion, so `zip` leaves them out.
             let answers = indices.get(item.id.as_str()).into_iter().flatten().zip(&judged.verdicts);
             rows.extend(answers.filter(|(_, verdict)| is_included(verdict)).map(|(at, verdict)| (item, at, verdict)));
         }

@@ -124,6 +124,7 @@ impl Judge<'_> {
 
     /// Judges all answers at once. Those with the same program run only once.
     pub async fn judge_all(&self, sample: &Sample, answers: &[&Answer]) -> Result<Vec<Option<Finding>>, Failure> {
+        // The essence of an answer is the code that would run. Answers with equal essences get equal findings.
         let essence = |answer: &&Answer| {
             if answer.is_unfinished() {
                 return None;

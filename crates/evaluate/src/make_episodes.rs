@@ -22,7 +22,8 @@ use crate::{
 
 const TOOLS: &str = include_str!("../../../prompts/episode-tools.json");
 
-/// A variant has rules that nobody would think of trying, so its episode gives more evidence.
+/// A *variant* is a function with some of its optional rules switched on. Nobody would think of trying those rules, so
+/// its episode has more examples and more checks.
 const EXAMPLES_OF_VARIANT: usize = 8;
 const CHECKS_OF_VARIANT: u32 = 3;
 const DEFAULT_EXAMPLES: usize = 2;
@@ -80,8 +81,8 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
             continue;
         }
 
-        let is_new =
-            seen_functions.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes()));
+        let name_and_code = format!("{}\0{}", sample.function_name, sample.code);
+        let is_new = seen_functions.insert(blake3::hash(name_and_code.as_bytes()));
         if is_new {
             write_episode(sample, settings, out, &mut counts)?;
         } else {
@@ -179,7 +180,8 @@ fn row_of(sample: Sample, examples: Option<usize>, calls: u32, checks: Option<u3
     let is_variant = sample.traits.switches.is_some();
     let checks = checks.unwrap_or(if is_variant { CHECKS_OF_VARIANT } else { DEFAULT_CHECKS });
     let shown = if is_variant {
-        // The first examples of a variant show each of its rules alone.
+        // The first examples of a variant show each of its rules alone, so they are taken in order. At least one
+        // example stays hidden.
         let count = examples.unwrap_or(EXAMPLES_OF_VARIANT).min(sample.examples.len() - 1);
         (0..count).collect()
     } else {

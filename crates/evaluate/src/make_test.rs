@@ -137,7 +137,7 @@ fn draw_candidates(
         found.nameless += usize::from(lacks_names);
         found.episodes_only += usize::from(sample.traits.episodes_only);
 
-        // The published form has only keyword arguments.
+        // The published form has only keyword arguments, so it cannot test a variadic function.
         let is_variadic = python::Variadic::of(&sample.code, &sample.function_name).is_some();
         let is_fair = !lacks_names && !sample.shown.is_empty() && !sample.traits.episodes_only && !is_variadic;
         if is_for_validation == is_from_validation && is_fair && count_held_out(&sample) >= held_out {
@@ -158,6 +158,7 @@ fn without_similar<'a>(
     is_from_validation: bool,
 ) -> Result<Vec<(usize, &'a Sample)>, Failure> {
     let mut similarity = SimilarityIndex::new(candidates.values());
+    // This begins with the behaviours of all candidates. Each behaviour that a training sample has too is removed.
     let mut without_twin: HashSet<&str> = candidates.values().map(|sample| sample.traits.behaviour.as_str()).collect();
     for sample in functions(dataset, |_, _| {}) {
         let (sample, is_for_validation) = sample?;

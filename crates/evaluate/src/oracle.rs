@@ -60,7 +60,8 @@ pub async fn fresh_calls_within(
     let mut fresh = FreshCalls::default();
 
     if let Some(generator) = &sample.traits.generator {
-        // The review has used the generator's seeds below `DRAWS`, so these start above them.
+        // Each draw has a seed of its own for the generator. The review has used the first `DRAWS` of those seeds, so
+        // `seed` 0 gets the second block of that size, `seed` 1 the third, and so on.
         let first = (u64::from(seed) + 1) * DRAWS;
         let Some(draws) = runner.draw(&sample.code, generator, first..first + DRAWS, false).await? else {
             return Ok(None);
@@ -142,7 +143,7 @@ impl KnownCalls {
     fn changed_copies(&mut self, sample: &Sample, seed: u32) -> Vec<Call> {
         let Some(function) = function_of(sample) else { return Vec::new() };
         let mut calls = changed_copies(&function, &code_of(&sample.examples), seed);
-        // An argument may have a type that only its annotation names, but none of its parts may.
+        // A whole argument may have a new type. But its elements, keys and values must have types that are known there.
         calls.retain(|call| !self.types.has_new_part(call));
         self.keep_new(calls)
     }
@@ -181,6 +182,7 @@ async fn results(
         }
 
         examples.extend(run.calls.iter().zip(remaining).filter_map(|(ran, call)| example(call, &ran.outcome, origin)));
+        // If the process reported no call at all, one is skipped anyway, so that the loop moves on.
         let finished = run.calls.len().max(1);
         remaining = remaining.get(finished..).unwrap_or_default();
     }

@@ -136,7 +136,7 @@ impl<'a> Game<'a> {
         mistakes: &mut Mistakes,
     ) -> Result<Value, Failure> {
         let (calls_left, checks_left) = episode.left();
-        let (response, left) = match (call.name.as_str(), &call.arguments) {
+        let (response, uses_left_before) = match (call.name.as_str(), &call.arguments) {
             ("call", Some(arguments)) => (episode.call(self.referee, arguments).await?, calls_left),
             ("check", Some(arguments)) => (episode.check(self.referee, &arguments["draft"]).await?, checks_left),
             _ => {
@@ -146,7 +146,7 @@ impl<'a> Game<'a> {
                 );
             }
         };
-        mistakes.beyond_budget += u32::from(left == 0);
+        mistakes.beyond_budget += u32::from(uses_left_before == 0);
         Ok(response)
     }
 
@@ -198,6 +198,7 @@ impl ToolCall {
             other => Some(other.clone()),
         };
         let name = sent["function"]["name"].as_str().unwrap_or_default().to_owned();
+        // Of a malformed call, only the id is kept. `for_server` can then rely on `sent` being an object.
         let sent =
             if sent["function"].is_object() { sent.clone() } else { json!({ "id": sent["id"], "function": {} }) };
         Self { sent, name, arguments: arguments.filter(Value::is_object) }
@@ -208,16 +209,17 @@ impl ToolCall {
     fn for_server(&self) -> Value {
         let mut call = self.sent.clone();
         call["type"] = "function".into();
-        call["function"] = json!({ "name": self.name, "arguments": self.arguments_or_none().to_string() });
+        call["function"] = json!({ "name": self.name, "arguments": self.arguments_or_empty_object().to_string() });
         call
     }
 
     /// Returns the call in the form that chat templates take.
     fn for_template(&self) -> Value {
-        json!({ "type": "function", "function": { "name": self.name, "arguments": self.arguments_or_none() } })
+        let arguments = self.arguments_or_empty_object();
+        json!({ "type": "function", "function": { "name": self.name, "arguments": arguments } })
     }
 
-    fn arguments_or_none(&self) -> Value {
+    fn arguments_or_empty_object(&self) -> Value {
         self.arguments.clone().unwrap_or_else(|| json!({}))
     }
 }

@@ -46,6 +46,7 @@ impl QuestionTemplate {
         environment.add_template_owned(name.to_owned(), text).map_err(|error| invalid(name, error))?;
 
         let template = Self { name: name.to_owned(), environment, hash };
+        // A trial shows whether the template includes the prompt. The `<&` also shows whether it escapes it.
         if !template.render("<&the prompt>", "f")?.contains("<&the prompt>") {
             return Err(invalid(name, "the template must contain {{ prompt }}"));
         }

@@ -38,7 +38,8 @@ impl Referee<'_> {
         let reward = self.judge(&reference_task).await?.reward;
 
         let Some(failure) = reward.failure else { return Ok(None) };
-        // A package that is missing altogether is no difference of versions.
+        // A package that is missing altogether is no difference of versions. "cannot import name" does not mean that:
+        // the package is there, but its version lacks the name.
         let lacks_package = is_about_import(&failure) && !failure.contains("cannot import name");
         if reward.passed > 0 || lacks_package {
             return Ok(None);
@@ -52,7 +53,8 @@ impl Referee<'_> {
 /// Whether the code imports anything outside the standard library.
 fn imports_packages(code: &str) -> bool {
     let imports_package = |module: &python::Module| {
-        let standard = AllowedImports::new(&[], true);
+        let is_broad_profile = true;
+        let standard = AllowedImports::new(&[], is_broad_profile);
         let mut imports =
             Nodes::of_module(module).statements.into_iter().flat_map(|statement| imports_of(statement, &standard));
         imports.any(|(_, imported)| !imported.is_allowed)

@@ -182,6 +182,7 @@ fn published_outcome(output: &ExpectedOutput) -> Option<Expected> {
     // The text may begin with what the function printed.
     let text = output.error.as_deref()?;
     let raised = published::raised(&text[text.rfind(EXCEPTION_MARK)?..]).ok()?;
+    // Only the class is compared with the observed outcome, so the message and the function's name are not needed.
     Some(Expected::error(&raised.class, "", ""))
 }
 

@@ -9,7 +9,8 @@ pub(super) struct CommentBlock {
     pub is_at_top: bool,
 }
 
-/// Returns the blocks of a file. It stops at the first function or class, unless the rest of the source `may_matter`.
+/// Returns the blocks of a file. At the first function or class, `may_matter` is called with the rest of the source. If
+/// it returns false, the rest is not read.
 pub(super) fn comment_blocks(source: &str, may_matter: impl Fn(&str) -> bool) -> Vec<CommentBlock> {
     let source = source.trim_start_matches('\u{feff}');
     let line_end = if source.contains('\n') { '\n' } else { '\r' };

@@ -39,7 +39,8 @@ pub(super) fn claims_in(folder: &Path, names: &[String], is_older: bool) -> Vec<
         claims.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER), is_older));
     }
 
-    // The LGPL 3 only adds to the GPL, so projects ship both.
+    // The text of the LGPL 3 only adds to that of the GPL 3, so a project under the LGPL ships both texts. The GPL is
+    // then no second licence.
     if claims.iter().any(|claim| claim.exact() == Some("LGPL-3.0")) {
         claims.retain(|claim| claim.exact() != Some("GPL-3.0"));
     }
@@ -131,7 +132,7 @@ fn of_licenses_folder(folder: &Path, is_older: bool) -> Vec<Claim> {
     names_in(folder).unwrap_or_default().into_iter().map(claim_of).collect()
 }
 
-/// Judges one of the [`FURTHER_TERMS`] like a comment, because it need not speak of a licence.
+/// Judges a file that is named in [`FURTHER_TERMS`]. It is read like a comment, because it need not speak of a licence.
 fn of_further_terms(folder: &Path, name: &str) -> Option<Claim> {
     if !may_have_further_terms(name) {
         return None;

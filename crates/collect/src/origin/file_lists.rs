@@ -1,6 +1,7 @@
 //! Reads the lists by which a folder gives licences to some of the files below it. There are three kinds:
 //!
-//! - `REUSE.toml` and `.reuse/dep5` give a licence to the files that match a pattern. See <https://reuse.software>.
+//! - `REUSE.toml` gives a licence to the files that match a pattern. See <https://reuse.software>.
+//! - `.reuse/dep5` does the same in another format.
 //! - The metadata of an installed package lists the files of that package.
 
 use std::{
@@ -172,7 +173,7 @@ fn rules_of_reuse(text: &str) -> Option<Vec<PatternRule>> {
         let license = match &one_or_more_texts(&annotation["SPDX-License-Identifier"])[..] {
             [] => continue,
             [only] => (*only).to_owned(),
-            // An expression with an operator needs brackets.
+            // A space shows that one of them has an operator, as in `MIT OR ISC`. Then each gets brackets.
             several if several.concat().contains(' ') => format!("({})", several.join(") AND (")),
             several => several.join(" AND "),
         };
@@ -235,7 +236,7 @@ fn claim_of_package(metadata_folder: &Path) -> Claim {
         let folders =
             [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
         for folder in folders {
-            // Runs with the rules of 0.7.0 read no lists of files.
+            // Runs with the rules of 0.7.0 read no lists of files, so they never get here.
             let is_older = false;
             claims.extend(claims_in(&folder, &names_in(&folder).unwrap_or_default(), is_older));
         }

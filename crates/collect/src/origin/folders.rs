@@ -61,6 +61,7 @@ impl FolderFacts {
     }
 }
 
+/// `fees.py.license` is a sidecar. `MIT.license` is not, because `MIT` has no extension.
 fn is_sidecar(name: &str) -> bool {
     name.strip_suffix(".license").is_some_and(|file| file.contains('.'))
 }
@@ -221,6 +222,7 @@ fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedCl
     }
 
     let text = small_files::read(&file.with_added_extension("license"))?;
+    // A sidecar stands for the header of its file, so it is turned into a comment and read like one.
     let as_comment = format!("#{}", text.replace('\n', "\n#"));
     Some(InheritedClaim { claim: header::claim_of(&as_comment), is_binding: true })
 }
@@ -263,7 +265,8 @@ fn claim_with_list(
     folder: &ParentFolder,
     border_claim: Option<&Claim>,
 ) -> Option<InheritedClaim> {
-    // A project that is being developed has the metadata of its package beside its licence file.
+    // Only the list of an installed package has no pattern. Outside a vendor folder, that package is taken for the
+    // project itself, which is being developed there. So the licence file beside the metadata must agree with it.
     let is_own_package = listed.pattern.is_empty() && !is_vendor_folder(folder.path);
     let claim_beside = if is_own_package { folder.facts.claim.as_ref() } else { None };
 

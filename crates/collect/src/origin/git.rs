@@ -16,7 +16,8 @@ use std::{
 
 use runtime::error::Failure;
 
-/// A limit is needed because a configuration may include a pipe, on which git would wait for ever.
+/// How long one git command may take. A clone's configuration may include a named pipe as if it were a file, and git
+/// would wait for ever to read it.
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Without these arguments and variables, git could run a monitor of the file system, a hook, or a fetch in a partial
 /// clone.

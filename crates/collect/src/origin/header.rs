@@ -61,7 +61,8 @@ fn claim_of_prose(blocks: &[CommentBlock]) -> Option<Claim> {
     let has_block_at_top = blocks.first().is_some_and(|block| block.is_at_top);
 
     match Claim::agreed(&claims)? {
-        // A statement beside one function does not speak for the others, so it can only cast doubt.
+        // A statement beside one function does not speak for the others. So only its families are kept: they can
+        // contradict the licence of the folder, but cannot give the file a licence.
         Claim::Exact(license) if !has_block_at_top => {
             let families = families_in(&license).families;
             Some(if families.is_empty() { Claim::Unclear } else { Claim::Vague(families) })

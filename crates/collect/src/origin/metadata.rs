@@ -70,7 +70,8 @@ fn of_setup(text: &str) -> Option<LicenseMetadata> {
             .filter(|expression| last_name(expression) == "setup")
             .filter_map(|expression| expression.as_call_expr());
         let arguments = setup_calls.filter_map(|call| call.arguments.find_keyword("license"));
-        // A value that is computed still says that the package has a licence of its own.
+        // A value that is no plain string still says that the package has a licence of its own. So it is kept, as a
+        // placeholder that names no known licence.
         let license_fields =
             arguments.map(|argument| text_of(&argument.value).unwrap_or_else(|| "computed".to_owned())).collect();
 

@@ -38,7 +38,8 @@ const FAMILIES: [(&str, &str); 24] = [
 /// These words add nothing to the name of a licence.
 const FILLERS: [&str; 10] =
     ["the", "gnu", "license", "licence", "licensed", "software", "public", "version", "v", "clause"];
-/// These phrases speak of terms that no free licence has. The third also matches "noncommercial".
+/// These phrases speak of terms that no free licence has. "commercial " has no space before it, so that it
+/// also matches "noncommercial".
 const RESTRICTIONS: [&str; 6] =
     [" proprietary ", " confidential ", "commercial ", " commons clause ", " unlicensed ", " research use "];
 
@@ -159,6 +160,7 @@ impl NamedFamilies {
             // People write "LGPL 2" for both 2.0 and 2.1.
             ["2", ..] if family == "LGPL" => None,
             [major, "or", "later", ..] => Some(format!("{family}-{major}.0-or-later")),
+            // These are "3", "3.0", and "3.0" given twice.
             [major] | [major, "0"] | [major, "0", _, "0"] => Some(format!("{family}-{major}.0")),
             _ => None,
         }

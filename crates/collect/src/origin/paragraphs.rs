@@ -78,7 +78,7 @@ pub(super) fn is_copyright(sentence: &str) -> bool {
         return true;
     }
 
-    // In a sentence with a year, a few other words may stand before the telling one.
+    // In a sentence with a year, up to three other words may stand before a word such as "copyright".
     let has_year = lower.contains(" 20");
     let mut first_words = written_words(&lower).take(if has_year { 4 } else { 1 });
     first_words.any(|word| ["copyright", "author", "authors", "filecopyrighttext"].contains(&word))

@@ -59,8 +59,8 @@ const APPENDICES: [&str; 6] = [
 ];
 /// The terms of Creative Commons begin with one of these, after remarks that many copies leave out.
 const CREATIVE_COMMONS_OPENINGS: [&str; 2] = ["Statement of Purpose", "By exercising the Licensed Rights"];
-/// People write their own name, or that of their program, in place of these words. The last three are from the example
-/// in the GPL.
+/// People write their own name, or that of their program, in place of these words. The last three are the made-up names
+/// in the example at the end of the GPL.
 #[rustfmt::skip]
 const STAND_INS: [&str; 18] = [
     "author", "authors", "contributors", "copyright", "holder", "holders", "isc", "regents", "program", "organization",
@@ -123,6 +123,7 @@ fn other_wording(id: &str, text: &str) -> Option<String> {
     match id {
         // The list appends the whole GPL to this licence.
         "LGPL-3.0" => text.split("GNU GENERAL PUBLIC LICENSE").next().map(str::to_owned),
+        // The third clause may also read "The name … may not be used".
         "BSD-3-Clause" => Some(text.replace("Neither the name", "The name").replace("may be used", "may not be used")),
         // The list leaves out the last paragraph of this licence. Version 3 has that paragraph too.
         "GPL-2.0" => {

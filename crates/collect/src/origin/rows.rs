@@ -2,8 +2,9 @@
 
 use super::{header, names::Claim};
 
-/// Corrects the licences that a column `names` by what the row's `source` says. Returns those of them that the source
-/// confirms, or else the source's own licence, or else an empty list. Returns `None` if the column stays as it is.
+/// Corrects `names`, the licences in a row's column, by what the row's `source` says. Returns those of them that the
+/// source confirms, or else the source's own licence, or else an empty list. Returns `None` if the column stays as it
+/// is.
 pub(crate) fn corrected(names: &[&str], source: &str) -> Option<Vec<String>> {
     let claim = header::claim_of(source)?;
     let is_confirmed = |name: &str| claim.confirms(Claim::of_name(name).exact().unwrap_or(name));

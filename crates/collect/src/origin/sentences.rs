@@ -189,6 +189,7 @@ fn with_usual_names(sentence: &str) -> String {
     // The foundation is a holder, and no licence.
     let text = words.join(" ").replace("Apache Software Foundation", "");
 
+    // Beside the Unlicense, "Public Domain" names no second licence. "ASL" is short for the Apache Software License.
     let text =
         if text.contains("Unlicense") { text.replace("Public Domain", "") } else { text.replace("ASL ", "Apache ") };
     text.replace("GNU Public", "GPL")

@@ -55,7 +55,8 @@ fn read(text: &str, kind: TextKind) -> Option<Claim> {
         return claim;
     }
 
-    // Comparing with the rare licences takes long. Nearly every licence speaks of warranty, and few other comments do.
+    // Comparing with the rare licences takes long. So a comment is compared only if it speaks of warranty, as nearly
+    // every licence does, and few other comments.
     let may_be_license = kind == TextKind::Terms || words.words.iter().any(|word| word.starts_with("warrant"));
     if may_be_license && let Some(claim) = known_license_in(text, &words, kind, Rarity::Rare) {
         return Some(claim);

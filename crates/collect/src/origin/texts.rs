@@ -60,6 +60,7 @@ fn similar_references(words: &Words, rarity: Rarity) -> Vec<&'static Reference> 
 
     let mut scored = Vec::new();
     for reference in REFERENCES.iter().filter(|reference| reference.is_common == wants_common) {
+        // The text must be at least 60% as long as the reference without its appendix.
         let possible_bytes = reference.required_bytes * 3 / 5..reference.text.len() + MAX_EXTRA_BYTES;
         if !possible_bytes.contains(&text_bytes) {
             continue;
@@ -86,7 +87,8 @@ fn align(text: &str, words: &Words, reference: &Reference) -> Option<LicenseMatc
     let first_run = runs.first()?;
     let last_run = runs.last()?;
 
-    // What the text has before the first run and after the last one is left to the caller.
+    // What the text has before the first run and after the last one is left to the caller. So these two gaps have no
+    // words of the text, and only the words that the text lacks there are judged.
     let before = Pairing { in_reference: 0..first_run.in_reference.start, in_text: 0..0 };
     let after = Pairing { in_reference: last_run.in_reference.end..reference_words.len(), in_text: 0..0 };
     let between = runs.windows(2).map(|pair| gap_between(&pair[0], &pair[1]));
@@ -187,6 +189,7 @@ fn is_harmless(reference: &Reference, missing: Range<usize>, added: &[Cow<str>],
     let with_neighbours = missing.start.saturating_sub(1)..words.len().min(missing.end + 1);
     let is_at_slot = is_slot[with_neighbours].contains(&true);
     // The appendix of a GNU licence asks for a line with the program's name "and a brief idea of what it does".
+    // Where the word "idea" is replaced, the text may therefore describe its program.
     let is_description = missing.start >= terms.end && missing_words.iter().any(|word| word == "idea");
     is_at_slot && is_name(written, adds_nothing, is_description)
 }

@@ -74,8 +74,8 @@ fn begins_with_phrase(words: &[&str]) -> bool {
     PHRASES.iter().any(|phrase| phrase.starts_with(first_word) && is_at_start(phrase))
 }
 
-/// Whether the text only names people or programs, apart from the words that `is_known` accepts. If the text
-/// `is_description` of a program, it may have any number of ordinary words.
+/// Whether the text only names people or programs, apart from the words that `is_known` accepts. With
+/// `is_description`, the text describes a program, and may have any number of words in lower case.
 pub(super) fn is_name(text: &str, is_known: impl Fn(&str) -> bool, is_description: bool) -> bool {
     let is_unknown = |word: &str| word.len() > 1 && !is_known(&word.to_lowercase());
 

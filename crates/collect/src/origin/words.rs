@@ -13,6 +13,7 @@ const SYNONYMS: [(&str, &str); 8] = [
     ("redistribution", "redistributions"),
     ("owner", "holder"),
 ];
+/// These may mark the entries of a list. "i" and "v" are not needed here, because all single letters are left out.
 const ROMAN_NUMBERS: [&str; 6] = ["ii", "iii", "iv", "vi", "vii", "viii"];
 
 /// The words of a text in lower case, without addresses, and without the numbers and letters that mark a list.
@@ -39,6 +40,7 @@ impl<'t> Words<'t> {
                 continue;
             }
 
+            // The word is a slice of the text, so the difference of their pointers is its offset.
             let start = written.as_ptr().addr() - text.as_ptr().addr();
             words.push(usual_spelling(word));
             places.push(start..start + written.len());

@@ -17,6 +17,7 @@ pub(super) fn repeated_in<'a>(text: &'a str, file_secrets: &'a [String]) -> impl
     file_secrets.iter().filter(move |value| is_unusual(value) && text.contains(value.as_str()))
 }
 
+/// Whether a value is long, or mixes letters and digits, so that it is unlikely to occur by chance.
 fn is_unusual(value: &str) -> bool {
     value.len() >= 16 || (value.len() >= MIN_REPEATED_BYTES && has_letter_and_digit(value))
 }
@@ -50,7 +51,7 @@ pub(super) fn mask_json(value: &mut Value, seen_secrets: &mut Vec<String>) {
 
 /// Masks the secrets of a text, and adds them to `seen_secrets`. Then it masks all repeats of the `seen_secrets`.
 pub(super) fn mask_text(text: &mut String, seen_secrets: &mut Vec<String>) {
-    // `masked_start` takes the place of `text[..done]`.
+    // `done` is the end of the last secret so far. `masked_start` is `text[..done]` with its secrets masked.
     let mut masked_start = String::new();
     let mut done = 0;
 

@@ -177,7 +177,8 @@ fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
     let operators = ["==", "!=", ":=", "=", ":", "or ", "in "];
     let value = operators.iter().find_map(|operator| rest.strip_prefix(operator))?;
     if let Some(content) = literal(value).or_else(|| fallback(value)).or_else(|| default_of_variable(value)) {
-        // In `input("Password: ").strip()`, the quote ends a string. What seems to be its content is code.
+        // In `input("Password: ").strip()`, the quote after the name closes a string, but is read as opening one. The
+        // supposed content is then the code `).strip()`, which shows in its first character.
         let is_code = content.starts_with([')', ',', '+', '.', ']', ':', ';', '}']);
         return if is_code { None } else { Some(content) };
     }

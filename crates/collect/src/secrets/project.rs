@@ -70,6 +70,6 @@ pub(super) fn passed_secrets(calls: &CallIndex) -> impl Iterator<Item = &str> {
 pub(super) fn is_distinctive(value: &str) -> bool {
     let mixes_digits = value.len() >= 8 && has_letter_and_digit(value) && count_changes(value, u8::is_ascii_digit) >= 3;
 
-    // Beside the vague name `key`, only a value that looks random is a secret.
+    // `key` is a vague name, beside which only a value that looks random is a secret. So this tests for such a value.
     mixes_digits || named::is_secret("key", value)
 }

@@ -81,6 +81,7 @@ fn needs_upgrade<R: Row>(part: &Path, layout: Layout) -> anyhow::Result<bool> {
     let names_in = |layout| R::columns(layout).iter().map(|column| column.name).collect::<Vec<_>>();
     let found_names = column_names(part, layout.format).with_context(|| format!("reading {}", part.display()))?;
 
+    // The legacy columns count as known even if `layout` does not have them.
     let known_names = names_in(Layout { legacy_columns: true, ..layout });
     if let Some(name) = found_names.iter().find(|name| !known_names.contains(&name.as_str())) {
         bail!("{} has the unknown column `{name}`; continue with the version that wrote it", part.display());

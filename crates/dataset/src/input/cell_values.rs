@@ -83,8 +83,8 @@ pub(super) fn parse_scalar(cell: &Value) -> Value {
         return Value::Null;
     }
 
-    // A float must have a decimal point. Otherwise `12e3`, or an integer that is too large, would become one.
     let Ok(value) = serde_json::from_str::<Value>(&text) else { return cell.clone() };
+    // The parser also reads `12e3` and very large integers as floats. They have no decimal point, and stay texts.
     let is_decimal_fraction = value.is_f64() && text.contains('.');
     if value.is_boolean() || value.is_i64() || is_decimal_fraction { value } else { cell.clone() }
 }

@@ -119,11 +119,11 @@ fn is_namesake(name: &str, row: &Columns) -> bool {
     let has = |name: &str| row.get(name).is_some_and(|cell| !cell.is_null());
 
     match name {
-        // Our column `model` comes with the other columns of `solve`.
+        // Our column `model` comes with the other columns of `solve`. Without them, it is the user's.
         "model" => !has("attempts") && !has("pass_rate"),
-        // Our column `output` repeats `completion`.
+        // Our column `output` repeats `completion`. If it differs, it is the user's.
         "output" => has("completion") && answer_in(&row["output"]).trim() != answer_in(&row["completion"]).trim(),
-        // Our column `messages` comes with `output`.
+        // Our column `messages` comes with `output`. Without that, it is the user's.
         "messages" => !has("output"),
         _ => false,
     }
@@ -165,13 +165,13 @@ fn is_older_than(column: &Column, fields: &Columns) -> bool {
 
 /// Gives empty cells the form in which a sample can be read from them.
 fn restore_empty_cells(fields: &mut Columns) {
-    // The columns of `solve` are read only together.
+    // A sample reads the columns of `solve` only as a group. So if the row has one, the others get defaults.
     if fields.contains_key("attempts") || fields.contains_key("pass_rate") {
         fields.entry("attempts").or_insert(0.into());
         fields.entry("model").or_insert("".into());
     }
 
-    // The empty text is not one of the values of this column, so its default must apply.
+    // The empty text is no valid value of this column. Removing the cell gives the column its default.
     if fields.get("blind_attempt").is_some_and(|attempt| attempt == "") {
         fields.remove("blind_attempt");
     }

@@ -75,7 +75,7 @@ struct ComparisonWithConstant {
 }
 
 impl Condition {
-    /// Compiles a condition on rows with these columns. The error is a message for the user.
+    /// Compiles a condition on rows that have the `known` columns. The error is a message for the user.
     pub fn new(text: &str, known: &[impl AsRef<str>]) -> Result<Self, String> {
         let source = with_dotted_fields(text);
         let expression = ENVIRONMENT.compile_expression_owned(source.clone()).map_err(|error| describe(&error))?;

@@ -50,8 +50,8 @@ fn type_of(cell: &Value) -> Option<&'static str> {
     Some(if has_trailing_zero(cell) { TEXT_TYPE } else { type_name(&value) })
 }
 
-/// Whether a cell such as `1.10` would lose a digit as a number. It must be a text, because programs write floats as `1.1`
-/// or `1.0`.
+/// Whether a cell such as `1.10` would lose a digit as a number. Such a cell is taken for a text, because a program
+/// would have written that float as `1.1`. `1.0` is a usual float, and does not count.
 fn has_trailing_zero(cell: &Value) -> bool {
     let Some((_, decimals)) = cell.as_str().and_then(|text| text.trim().split_once('.')) else { return false };
     decimals.len() > 1 && decimals.ends_with('0') && decimals.bytes().all(|byte| byte.is_ascii_digit())

@@ -45,7 +45,8 @@ pub(super) fn divide_into_splits(
     }
     warn_about(unknown_labels);
 
-    // Each split has numbers of its own, so a file that has joined the validation split may repeat one.
+    // The files of each split are numbered separately. So a training file that has joined the validation split may
+    // have the same number as a file there.
     if has_moved_rows {
         renumber(&mut training);
         renumber(&mut validation);

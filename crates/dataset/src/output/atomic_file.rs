@@ -80,6 +80,7 @@ impl ClosedFile {
                 Err(error) if error.kind() != ErrorKind::NotFound => return Err(error).with_context(|| context),
                 // Without a folder, there is nothing to sync.
                 Err(_) if !folder.exists() => return Ok(()),
+                // There was no older file to delete.
                 Err(_) => {}
             }
         }

@@ -60,8 +60,8 @@ pub fn changed_models(usage: &serde_json::Value) -> Option<String> {
     AnsweringModels::deserialize(&usage["answered_by"]).ok()?.changes()
 }
 
-/// Returns a paragraph which says that this many `samples` are variants of this many `functions`. It is empty if there are
-/// no such functions.
+/// Returns a paragraph that says how many samples are variants, and of how many functions. It is empty if `functions`
+/// is 0.
 pub fn about_variants(functions: u64, samples: u64) -> String {
     if functions == 0 {
         return String::new();

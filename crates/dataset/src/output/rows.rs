@@ -77,6 +77,7 @@ impl Row for Sample {
     fn in_reference_format(&self) -> Value {
         let mut row = json!({ "id": self.id, "prompt": self.prompt, "output": self.completion });
 
+        // A published `output` must not replace the completion.
         for (name, value) in &self.published {
             if name != "output" {
                 row[name] = value.clone();
@@ -163,7 +164,8 @@ pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
         return Ok(row);
     }
 
-    // The line may be from an upgraded part, which needs a slower way of reading.
+    // The line may be from an upgraded part, which has the origin "unknown" in place of null. Replacing that takes a
+    // detour through a `Value`, which is slower.
     serde_json::from_value(compat::with_null_origins(serde_json::from_str(line)?))
 }
 

@@ -42,6 +42,7 @@ impl TableFile {
     ) -> anyhow::Result<()> {
         let read = || {
             let table = (self.open)(&Options { max_row_bytes: u32::MAX.into(), ..options })?;
+            // A typed table is a Parquet file. Any other is JSON Lines.
             let json_storage = if table.is_typed { JsonStorage::AsText } else { JsonStorage::AsValue };
 
             for row in table.take(limit) {

@@ -65,7 +65,8 @@ pub struct VerlWriter {
 impl VerlWriter {
     /// Begins the file.
     pub fn new(file: File) -> anyhow::Result<Self> {
-        // The schema is inferred from an example. That needs a tool, because an empty list does not show its type.
+        // The schema is inferred from an example. The example offers a tool, because an empty list of tools would not
+        // show the type of its entries.
         let example = Self::row(&Sample::default(), &["call"], 0);
         let schema = Arc::new(infer_json_schema_from_iterator([Ok(example)].into_iter())?);
 

@@ -99,7 +99,8 @@ fn counts_of_execution(executed: &ExecutedFunction) -> ShardSummary {
     let review = executed.review.as_deref().map(ReviewCounts::from).unwrap_or_default();
     let mut counts = ShardSummary { prompt_tokens, completion_tokens, review, ..ShardSummary::default() };
 
-    // A function that the model has declined runs with built-in inputs too, but a model has seen it.
+    // A function that the model has declined runs with built-in inputs too. But a model has seen it, so it does not
+    // count. Its review shows it as rejected.
     if method.write == WriteMethod::Builtin && review.rejected == 0 {
         counts.without_model = 1;
     }

@@ -59,6 +59,7 @@ impl ShardFiles {
                     add_samples(&mut self.training, TRAINING, samples, screen)
                 }
             }
+            // The records of older runs also hold the collector's rejections, which then arrive as outcomes.
             Err(rejection) if function.is_none() && rejection.is_of_collector() => {
                 self.add_collector_rejection(RawRejection::new(*rejection)?)
             }

@@ -65,7 +65,7 @@ pub fn one_answer(value: &Value) -> Result<String, String> {
         return Ok(text);
     }
 
-    // The messages have no text. The model may have said nothing, or only have called tools.
+    // No text was found. In messages, that is no error: the model may have said nothing, or only have called tools.
     let holds_only_messages = match value {
         Value::Array(items) => items.iter().all(is_message_or_part),
         _ => is_message_or_part(value),
@@ -107,6 +107,7 @@ fn answer_text(value: &Value) -> String {
             text
         }
         _ if has_other_role(value) => String::new(),
+        // A part of any other type, such as a thought or the call of a tool, is no text of the answer.
         _ if !matches!(value["type"].as_str(), None | Some("text" | "output_text" | "message")) => String::new(),
         Value::Object(fields) if fields.contains_key("content") => answer_text(&value["content"]) + "\n",
         _ => value["text"].as_str().unwrap_or_default().to_owned(),
@@ -192,7 +193,8 @@ pub(super) fn message(value: &Value) -> Answer {
         _ => Answer { text: answer_text(value), ..Answer::default() },
     };
 
-    if let Some(thoughts) = THOUGHT_FIELDS.iter().map(|name| message_text(&value[name])).find(|text| !text.is_empty()) {
+    let mut thought_texts = THOUGHT_FIELDS.iter().map(|name| text_if_string_or_list(&value[name]));
+    if let Some(thoughts) = thought_texts.find(|text| !text.is_empty()) {
         answer.reasoning = thoughts;
     }
     if is_thought(value) {
@@ -233,7 +235,7 @@ fn is_thought(value: &Value) -> bool {
         || value["thought"] == true
 }
 
-fn message_text(value: &Value) -> String {
+fn text_if_string_or_list(value: &Value) -> String {
     if value.is_string() || value.is_array() { answer_text(value) } else { String::new() }
 }
 
@@ -257,10 +259,10 @@ pub(super) fn failed(error: &Value) -> Answer {
     }
 }
 
-/// Applies the reason for which the model stopped to its answer. A null answer becomes a cut-off one at the token limit,
-/// because the model may have run out of tokens while it thought.
+/// Marks an answer as cut off or as failed, if the `reason` for which the model stopped says so. At the token limit,
+/// even a null answer counts as cut off, because the model may have run out of tokens while it thought.
 pub(super) fn ended(answer: Option<Answer>, reason: &Value) -> Option<Answer> {
-    // SGLang gives an object.
+    // SGLang gives the reason as an object, with its name in the field `type`.
     let reason = reason.as_str().or(reason["type"].as_str()).unwrap_or_default().to_ascii_lowercase();
 
     if LIMITS.contains(&reason.as_str()) {

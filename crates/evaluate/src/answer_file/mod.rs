@@ -70,7 +70,7 @@ const OTHERS: [&str; 11] = [
 
 /// Reads a table of answers. Its fields hold what differs between the commands.
 pub struct AnswerTableReader<'a> {
-    /// The columns of the id, the preferred one first.
+    /// The names of the columns that may hold the id, the preferred one first.
     pub ids: [&'static str; 2],
     /// The command's own name for the column of answers.
     pub column: &'static str,
@@ -162,10 +162,12 @@ impl AnswerTableReader<'_> {
         let is_from_solve = ["round", "turn", "verdict"].iter().all(|name| get(name).is_some());
         let (id, attempt) = self.id_and_attempt(row, is_from_batch)?;
 
+        // A turn above 0 revises an earlier answer, and is no attempt of its own. CSV has the number as a text.
         if is_from_solve && get("turn").is_some_and(|turn| *turn != 0 && turn != "0") {
             notes.revisions += 1;
             return Ok(None);
         }
+        // A row with `resps` is from lm-eval, which repeats it for each filter. Only the first filter's rows are read.
         if get("resps").is_some()
             && let Some(filter) = get("filter")
         {
@@ -195,8 +197,8 @@ impl AnswerTableReader<'_> {
     fn id_and_attempt(&self, row: &Map<String, Value>, is_from_batch: bool) -> Result<(String, Option<u32>), String> {
         let get = |name: &str| non_null(row.get(name));
         // In the output of a batch, `id` names the request and not the sample.
-        let first = if is_from_batch { "custom_id" } else { self.ids[0] };
-        let names = [first, self.ids[0], self.ids[1], "custom_id", "doc.id", "doc.gen_answer_id"];
+        let preferred = if is_from_batch { "custom_id" } else { self.ids[0] };
+        let names = [preferred, self.ids[0], self.ids[1], "custom_id", "doc.id", "doc.gen_answer_id"];
         let id = match names.into_iter().find_map(get) {
             Some(Value::String(id)) => id.clone(),
             Some(Value::Number(id)) => id.to_string(),
@@ -232,6 +234,7 @@ impl AnswerTableReader<'_> {
         candidates.dedup_by(|a, b| a.answers == b.answers);
 
         match candidates.as_slice() {
+            // The row has a column for answers, but no answer of the model in it.
             [] if answer_columns(row).next().is_some() => Ok(vec![None]),
             [] => Err(format!("has no `{}`; it has {}", self.column, listed(row.keys()))),
             [AnswerColumn { name, answers }] => {
@@ -247,8 +250,8 @@ impl AnswerTableReader<'_> {
 
     /// Drops the columns with the dataset's own answer, which a script may have copied next to the model's.
     ///
-    /// They stay only if nothing else is there. A column such as `generation` counts as there even if it is null: the
-    /// dataset's answer must not stand in for a missing one.
+    /// They are kept only if the row has no other column with answers. A column that only a model fills, such as
+    /// `generation`, counts even if it is null: the dataset's answer must not stand in for a missing one.
     fn drop_dataset_columns(&self, candidates: &mut Vec<AnswerColumn>, row: &Map<String, Value>, id: &str) {
         let is_from_dataset = |column: &AnswerColumn| {
             ["completion", "output", "messages"].contains(&column.name)
@@ -264,7 +267,8 @@ impl AnswerTableReader<'_> {
 
     /// If some columns can hold nothing but a model's answers, drops all others.
     fn prefer_certain_columns(&self, candidates: &mut Vec<AnswerColumn>, notes: &mut ReadingNotes) {
-        // For `eval`, `completion` is a column of the samples.
+        // `completion` is certain only if it is the command's own column for answers. For `eval` it is not, and may be
+        // the column of that name in the samples.
         let is_certain = |column: &AnswerColumn| {
             ANSWERS.contains(&column.name) && (column.name != "completion" || self.column == column.name)
         };

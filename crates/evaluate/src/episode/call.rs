@@ -13,7 +13,9 @@ pub(super) const MAX_OUTPUT_CHARS: usize = 2_000;
 /// Restores the builtin names before the arguments are built. The program may have given these names to its own data and
 /// helpers, which arguments must not reach.
 ///
-/// The check of [`REFLECTION`] needs this import too, because the sandbox does not report inputs that are only literals.
+/// The import has a second purpose. `visible_result` searches the input that the sandbox reports for the names in
+/// [`REFLECTION`]. The sandbox does not report an input whose code consists only of literals. With this import in it,
+/// the code never does.
 const BUILTINS: &str =
     "from builtins import set, frozenset, dict, list, tuple, range, bytes, bytearray, float, complex, Ellipsis\n";
 /// Through `str.format` or `getattr`, a text with one of these attributes could lead a function to its own code.
@@ -32,16 +34,17 @@ impl Signature {
     /// Writes a JSON value as Python arguments. Parsers of tool calls make such values from a model's text.
     fn arguments_in(&self, value: &Value) -> String {
         match value {
-            Value::Object(named) if self.names_all(value) => {
+            Value::Object(named) if self.is_object_of_parameters(value) => {
                 named.iter().map(|(name, value)| format!("{name}={}", source_of(value))).collect::<Vec<_>>().join(", ")
             }
+            // If the function needs several arguments, a list holds them. Otherwise the list is itself the argument.
             Value::Array(values) if self.required > 1 => values.iter().map(source_of).collect::<Vec<_>>().join(", "),
             value => source_of(value),
         }
     }
 
     /// Whether the value is an object with at least one key, and all its keys are parameters.
-    fn names_all(&self, value: &Value) -> bool {
+    fn is_object_of_parameters(&self, value: &Value) -> bool {
         value
             .as_object()
             .is_some_and(|named| !named.is_empty() && named.keys().all(|key| self.parameters.contains(key)))
@@ -53,12 +56,14 @@ impl Signature {
         let inside_call = text.strip_prefix(&self.name).and_then(|rest| rest.strip_prefix('(')?.strip_suffix(')'));
         let text = inside_call.unwrap_or(text);
 
-        // Reading the text as JSON would round a number with this many digits.
+        // A number of more than 18 digits may not fit into 64 bits, so reading the text as JSON could round it.
         let has_long_number = text.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() > 18);
+        // `imports` is `Some` only if the arguments are plain data in Python's syntax.
         let is_python = || Arguments::parse(text).is_some_and(|arguments| arguments.imports.is_some());
         match serde_json::from_str::<Vec<Value>>(&format!("[{text}]")).as_deref() {
-            Ok([named]) if self.names_all(named) && has_long_number => format!("**{text}"),
-            Ok([named]) if self.names_all(named) => self.arguments_in(named),
+            // Python unpacks the object itself, so that the long number stays exact.
+            Ok([named]) if self.is_object_of_parameters(named) && has_long_number => format!("**{text}"),
+            Ok([named]) if self.is_object_of_parameters(named) => self.arguments_in(named),
             Ok(values) if !has_long_number && !is_python() => {
                 values.iter().map(source_of).collect::<Vec<_>>().join(", ")
             }
@@ -108,7 +113,7 @@ pub(super) fn inputs_of(message: &Value, signature: &Signature) -> Result<(Strin
     let input = match message.get("input") {
         Some(Value::String(text)) if text.len() <= MAX_INPUT_BYTES => signature.arguments_in_text(text),
         Some(value) => signature.arguments_in(value),
-        None if signature.names_all(message) => signature.arguments_in(message),
+        None if signature.is_object_of_parameters(message) => signature.arguments_in(message),
         None => return Err("`input` must hold the arguments, such as \"7, 'a b'\"".into()),
     };
     if input.len() > MAX_INPUT_BYTES {

@@ -78,7 +78,7 @@ impl Episode {
     /// Continues an episode from `state`, or begins a new one.
     pub fn new(row: Arc<Row>, state: Option<EpisodeState>) -> Self {
         let state = state.unwrap_or_else(|| EpisodeState {
-            // Some clients keep numbers as floats, which have 53 bits.
+            // Some clients keep numbers as floats, which are exact up to 53 bits. So 11 of the 64 bits are dropped.
             id: getrandom::u64().unwrap_or_default() >> 11,
             seed: row.new_seed(),
             calls_left: row.max_calls,
@@ -94,7 +94,7 @@ impl Episode {
     /// Begins an episode whose fresh calls depend on `number` alone, so that it can be repeated.
     pub fn numbered(row: Arc<Row>, number: u32) -> Self {
         let mut episode = Self::new(row, None);
-        // Episodes begin with even seeds. A counterexample adds 1.
+        // A counterexample adds 1 to the seed. Episodes begin with even seeds, so that this is not the next one's seed.
         episode.state.seed = number.wrapping_mul(2);
         episode
     }
@@ -223,6 +223,7 @@ impl Episode {
         };
 
         let unseen_failures = fresh.iter().filter(|call| is_unseen(call)).count();
+        // Only unseen calls earn a share. They come first in `calls`, so `compared.min(unseen)` of them were compared.
         let right = compared.min(unseen).saturating_sub(unseen_failures);
         // The 1 in the divisor keeps the share below 1, and avoids a division by zero.
         Ok(FreshResult { share: right as f64 / (unseen + 1) as f64, difference: fresh.into_iter().next() })
@@ -249,7 +250,8 @@ impl Episode {
     pub async fn verify(&mut self, referee: Referee<'_>, answer: &str, code: Option<&str>) -> Result<Reward, Failure> {
         let hash = blake3::hash(answer.as_bytes()).to_string();
         let refused = |failure: &str| Reward { reward: 0.0, passed: 0, tests: 0, failure: Some(failure.into()) };
-        // NeMo Gym lets a model post to any path, so it could have begun an episode with a function of its own.
+        // NeMo Gym lets a model post to any path, so the model could have begun an episode with a function of its own.
+        // `code` is the function that the trainer expects, and must be that of this episode.
         if code.is_some_and(|code| code != self.row.sample.code) {
             return Ok(refused("the cookie belongs to the episode of another row"));
         }
@@ -276,6 +278,7 @@ impl Episode {
 
         let FreshResult { share, difference } = self.on_fresh_calls(referee, &task).await?;
         if passes_tests && let Some(example) = difference {
+            // The fresh call on which the answer differs counts as one more test, which has failed.
             reward.tests += 1;
             reward.failure = Some(referee.failure_on(&task, &example).await?);
         }

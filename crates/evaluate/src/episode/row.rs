@@ -49,7 +49,7 @@ pub const COLUMNS: [&str; 12] = [
 
 /// Largest size of the code and the examples of a row.
 const MAX_BYTES: usize = 1 << 20;
-/// This many consecutive seeds share a pool of calls.
+/// The number of consecutive seeds that share one pool of calls.
 const SEEDS_PER_POOL: u32 = 64;
 /// A seed draws this many calls from a pool that a generator has made.
 const FRESH_CALLS: usize = 200;
@@ -234,8 +234,8 @@ impl Row {
             let calls = fresh_calls(referee.runner, &self.sample, number).await?.ok_or(NotRun::SandboxFailed)?.calls;
             Ok::<_, Failure>(if calls.len() < MIN_COMPARED { self.reserve.clone() } else { calls })
         };
-        let pool = self.pool(number);
-        let pool = pool.get_or_try_init(fill).await?;
+        let pool_cell = self.pool(number);
+        let pool = pool_cell.get_or_try_init(fill).await?;
 
         let mut chosen: Vec<usize> = (0..pool.len()).collect();
         Random::new(seed.into(), "fresh calls").shuffle(&mut chosen);
@@ -281,17 +281,18 @@ fn first_seed_of_random_pool() -> Result<u32, String> {
     Ok(random / SEEDS_PER_POOL * SEEDS_PER_POOL)
 }
 
-/// The signature of the function, if it can stay hidden.
+/// Returns the signature of the function. Fails if `code` lacks the function, or if a model could read its source
+/// through an argument.
 fn checked_signature(Task { code, function_name, .. }: &Task) -> Result<Signature, String> {
     let checked = with_module(code, |module| {
-        let def = function(module, function_name)
+        let definition = function(module, function_name)
             .ok_or_else(|| format!("`code` must define the function {function_name}"))?;
         let mut names = Nodes::of_module(module).expressions.into_iter().filter_map(variable);
         if let Some(name) = names.find(|name| matches!(*name, "eval" | "exec" | "globals")) {
             return Err(format!("`code` uses `{name}`, through which an argument could read the function"));
         }
 
-        let parameters = || def.parameters.iter_non_variadic_params();
+        let parameters = || definition.parameters.iter_non_variadic_params();
         Ok(Signature {
             name: function_name.clone(),
             parameters: parameters().map(|parameter| parameter.name().to_string()).collect(),

@@ -123,6 +123,7 @@ impl Task {
             self.examples.iter().enumerate().partition(|(index, _)| !shown_indices.contains(index));
 
         if question == Question::Induction {
+            // The held-out examples are the tests. If there are none, the shown ones are.
             let test_count = if held_out.is_empty() { shown.len() } else { held_out.len() };
             let mut examples = held_out;
             examples.extend(shown);
@@ -192,9 +193,9 @@ impl CheckedTask<'_> {
         let results = self.examples.iter().filter_map(|(_, expected)| expected.repr());
         let equality = Equality::new(code, &self.task.function_name, results, tolerance);
 
-        let fails = |index: &usize| {
-            let (example, expected) = &self.examples[*index];
-            !run.call(*index).is_some_and(|call| expected.matches(call, &example.input, code, &equality))
+        let fails = |position: &usize| {
+            let (example, expected) = &self.examples[*position];
+            !run.call(*position).is_some_and(|call| expected.matches(call, &example.input, code, &equality))
         };
         (0..self.examples.len()).filter(fails).collect()
     }
@@ -207,6 +208,7 @@ impl CheckedTask<'_> {
         let share = passed as f64 / tests as f64;
 
         Reward {
+            // Without `partial`, rounding down gives 1 if all tests pass, and otherwise 0.
             reward: if self.task.partial { share } else { share.floor() },
             passed,
             tests,
@@ -274,15 +276,15 @@ impl CheckedTask<'_> {
     }
 
     /// Says in words how a run fails the example at this position in `self.examples`.
-    fn explain(&self, run: &SingleRun, index: usize) -> String {
+    fn explain(&self, run: &SingleRun, position: usize) -> String {
         let shortened = |text: &str| text.chars().take(MAX_SHOWN_CHARS).collect::<String>();
-        let (example, _) = &self.examples[index];
+        let (example, _) = &self.examples[position];
 
         let expected = match (&example.output, &example.error) {
             (Some(output), _) => format!("not {}", shortened(output)),
             (None, error) => format!("and did not raise {}", shortened(error.as_deref().unwrap_or_default())),
         };
-        let did = match run.call(index).map(|call| &call.outcome) {
+        let did = match run.call(position).map(|call| &call.outcome) {
             None => return run.problem.clone().unwrap_or_else(|| "the function was not called".into()),
             Some(Outcome::Return(repr)) => format!("returned {}", shortened(repr)),
             Some(Outcome::Error(error)) => format!("raised {}", shortened(&error.text())),

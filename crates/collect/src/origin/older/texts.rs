@@ -34,8 +34,9 @@ const TERMS: [&str; 28] = [
 ];
 /// If a text lacks one of these words of its reference, it grants less.
 const RIGHTS: [&str; 3] = ["distribute", "modify", "sell"];
-/// An added word counts as a ban if "not" is among this many words before it. The "not" itself may not seem to be
-/// added, because a long licence has the first words of most bans, such as "you may not use this".
+/// An added word counts as a ban if "not" is among this many words before it. Looking for an added "not" is not enough:
+/// a long licence already has the first words of most bans, such as "you may not use this", so only the rest of the ban
+/// counts as added.
 const BAN_WORDS: usize = 4;
 /// The end of the Latin letters in Unicode.
 const LAST_LATIN_LETTER: char = '\u{24f}';
@@ -125,6 +126,7 @@ impl ScoredReference {
 
 /// Compares a text with the references that have a wanted id and about the same length.
 fn most_similar(words: &str, data: &TextData, is_wanted: impl Fn(&str) -> bool) -> Option<ScoredReference> {
+    // A reference may be from 0.8 to 1.5 times as long as the text.
     let possible_lengths = words.len() * 4 / 5..words.len() * 3 / 2;
 
     REFERENCES
@@ -196,6 +198,7 @@ fn added_positions(words: &[&str], reference: &[&str]) -> Vec<usize> {
 /// Judges the added word at a position.
 fn may_add_term(words: &[&str], at: usize, reference: &[&str]) -> bool {
     let word = words[at];
+    // One more word is taken, to see whether an "if" stands before the earliest possible "not".
     let words_before = &words[at.saturating_sub(BAN_WORDS + 1)..at];
 
     let is_other_version = words_before.last() == Some(&"version") && !reference.contains(&word);

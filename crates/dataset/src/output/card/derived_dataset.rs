@@ -100,7 +100,8 @@ impl CardConfiguration {
     fn needs_features(&self, format: &str) -> bool {
         match self.name {
             "transcripts" => true,
-            // In the format `reference`, samples may have further columns that the card does not know.
+            // The format `reference` is JSON Lines too. But its samples may have further columns that the card does
+            // not know, so their types are not declared.
             "samples" => format == "jsonl",
             _ => format == "jsonl" || format == "reference",
         }
