@@ -79,7 +79,7 @@ impl ReviewDriver {
         let step = machine.next(record, event);
 
         if is_derivation {
-            // A request for a repair is about the inputs, so the function itself was taken.
+            // `ModelStep::Repair` asks only for better inputs, so the derived function itself was taken.
             let is_taken = matches!(step, Step::Run(..) | Step::Ask(ModelStep::Repair(_)));
             self.metrics.count_derivation(is_taken);
         }

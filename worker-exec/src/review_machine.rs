@@ -36,8 +36,8 @@ struct CachedMachine {
 
 impl MachineCache {
     pub fn new(source: SampleSettings) -> Self {
-        // The run's limit for outputs is not known here. No output may count as too long, because that would cost a
-        // repair.
+        // The run's limit for the length of outputs is not known here, so there is none. Too low a guess would reject
+        // good inputs, and the model would be paid to repair them.
         let default_settings = AssembleSettings { max_output_chars: usize::MAX, ..AssembleSettings::default() };
         Self { source, default_settings, latest: Mutex::default() }
     }

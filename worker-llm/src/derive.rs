@@ -69,7 +69,8 @@ pub fn prompt(
 
 /// Chooses the kind of computation for a new function. The functions of one seed get different hints.
 fn choose_hint(lineage: &Lineage, run_seed: u64) -> Option<&'static str> {
-    // Above level 1, the seed is a derived function itself. Its first function gets no hint, and keeps to its kind.
+    // Above level 1, the seed is a derived function itself. The first function that is derived from such a seed gets no
+    // hint, so that it keeps to the seed's kind of computation.
     let gets_hint = lineage.level == 1 || lineage.variant > 1;
     if !gets_hint {
         return None;

@@ -323,6 +323,7 @@ impl Estimate {
         for (role, requests) in Role::ALL.into_iter().zip(requests) {
             let Some(price) = self.settings.llm_of(role).billed_price()? else { return Ok(None) };
             let mut tokens = Tokens::new(requests.prompt_tokens as u64, requests.completion_tokens as u64);
+            // The cache is counted only if the price gives a discount for it.
             if price.cached < price.prompt {
                 tokens.cached_tokens = requests.cached_tokens as u64;
                 tokens.cache_write_tokens = requests.cache_write_tokens as u64;
@@ -337,6 +338,7 @@ impl Estimate {
         for requests in self.likely.iter_mut().chain(&mut self.at_most) {
             requests.calls *= factor;
             requests.prompt_tokens *= factor;
+            // `cache_write_tokens` stays, because the cache is written only once however large the input is.
             requests.cached_tokens *= factor;
             requests.completion_tokens *= factor;
         }

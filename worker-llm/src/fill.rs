@@ -7,7 +7,7 @@ use python::{entries, literals::Literal};
 use records::{Call, GeneratedInputs};
 use runtime::random::Random;
 
-/// No further input is added beyond this size, because the record has to fit into a message.
+/// Once the added inputs have this size together, no more are added, because the record has to fit into a message.
 const MAX_ADDED_BYTES: usize = 256 << 10;
 
 /// How often to look for the missing inputs. Some functions do not have that many: a bool has two values.

@@ -219,6 +219,7 @@ impl PromptTemplate {
 impl PromptVariables<'_> {
     /// How many inputs the question asks for.
     fn input_count(&self) -> u32 {
+        // The wordings before release 0.8.0 always asked for the full number.
         let has_recent_wording = self.release.is_none_or(|release| release == releases::V0_8);
         if self.may_decline && has_recent_wording { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION }
     }

@@ -70,6 +70,7 @@ impl WriterSettings {
                 role.name()
             )));
         }
+        // Without reviews, nobody asks a reviewer or a reader, so their models are left out.
         if self.output.review == ReviewMode::Off {
             return Ok(self);
         }

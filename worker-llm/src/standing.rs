@@ -83,7 +83,7 @@ impl LlmResources {
                 return Err(other_model(workers_model, planned_model, role.name()));
             }
 
-            // If only the plan names the model, the client has to check that the servers list it.
+            // If only the plan names the model, the servers may not have it. `planned_for` makes the client check that.
             let is_named_in_flags =
                 self.settings.models().iter().any(|flags| flags.model.as_deref() == Some(planned_model));
             if !is_named_in_flags {

@@ -142,6 +142,7 @@ where
     for _ in 0..MAX_REPEATS {
         let tokens_before = completion_tokens();
         match attempt().await {
+            // The attempt has run out of time, but the model has written more than a few tokens meanwhile.
             Err(StageError::Unavailable(_)) if completion_tokens() > tokens_before + MIN_THOUGHT_TOKENS => {}
             result => return result,
         }

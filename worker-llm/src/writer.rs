@@ -90,7 +90,7 @@ impl Writer {
             rejected_or_declined => return Ok(rejected_or_declined),
         };
 
-        // The reference profile leaves the inputs as they were written.
+        // Only the reference profile sets `ignores_calls`, and that profile leaves the inputs as they were written.
         if !self.settings.output.ignores_calls {
             fit_inputs_to_program(&mut written);
         }
@@ -243,10 +243,12 @@ impl Stage for Writer {
     const NAME: StageName = StageName::WriteInputs;
 
     async fn process(&self, task: WriteTask, seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
-        self.write(task, seed, false).await
+        let is_reviewed = false;
+        self.write(task, seed, is_reviewed).await
     }
 
     fn capacity(&self) -> usize {
+        // The builtin writer has no models, and so no servers that would limit it.
         self.models.iter().map(ModelWriter::capacity).reduce(usize::saturating_add).unwrap_or(usize::MAX)
     }
 

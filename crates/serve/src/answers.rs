@@ -22,6 +22,7 @@ pub(crate) async fn verify(State(server): State<Arc<Server>>, request: Request) 
     let session = SessionId::of(request.headers());
 
     let result = server.handle(request, async |message| {
+        // Only NeMo Gym sends the answer in a field `response`.
         let nemo_gym_row = message.as_object().filter(|row| row.contains_key("response")).cloned();
         let result = if session.is_some() || episodes::is_carried(&message) {
             episodes::verify(&server, session, message).await
@@ -40,8 +41,8 @@ pub(crate) async fn verify(State(server): State<Arc<Server>>, request: Request) 
     server.respond("/verify", started, StatusCode::SERVICE_UNAVAILABLE, result.await)
 }
 
-/// If the prompt ends by opening the model's thoughts, as some chat templates do, puts that opening before the answer.
-/// Without it, an answer that was cut off while thinking would look like a final answer.
+/// Some chat templates end the prompt with the tag that opens the model's thoughts, so the answer lacks that tag. This
+/// copies it to the start of the answer. Otherwise an answer that was cut off while thinking would look final.
 pub(crate) fn add_opening(prompt: &Value, answer: &mut Value) {
     let opening = prompt.as_str().and_then(python::answer::opening_of_thoughts);
     if let Some(opening) = opening

@@ -8,10 +8,11 @@ use serde_json::Value;
 
 /// A list of numbers is not parsed if the name of its field ends with one of these.
 const UNPARSED: [&str; 4] = ["token_ids", "log_probs", "logprobs", "routed_experts"];
-/// The memory for one parsed value, with the copies that are made while a request is answered.
+/// The memory for one parsed value: about 100 bytes itself, and the rest for the copies that are made while a request
+/// is answered.
 const BYTES_PER_VALUE: usize = 300;
 /// The memory for one byte of text, with its copies.
-const BYTES_PER_BYTE: usize = 3;
+const BYTES_PER_TEXT_BYTE: usize = 3;
 
 /// The body of a request.
 pub(crate) struct RequestBody {
@@ -44,9 +45,11 @@ impl RequestBody {
             let length = if first == b'"' { string_length(&bytes[offset..]) } else { 1 };
             let token = &bytes[offset..offset + length];
             text.extend_from_slice(token);
+            // Every key and value but the outermost one follows one of these bytes.
             values += usize::from(matches!(first, b',' | b':' | b'[' | b'{'));
             offset += length;
 
+            // Any string may be the name of a field. Only the end of the name matters, so its opening quote can stay.
             let name = token.strip_suffix(b"\"").unwrap_or_default();
             if UNPARSED.iter().any(|ending| name.ends_with(ending.as_bytes()))
                 && let Some((start, end)) = numbers_after_colon(&bytes[offset..])
@@ -61,7 +64,7 @@ impl RequestBody {
 
     /// The memory that the parsed request takes at most.
     pub fn cost_bytes(&self) -> usize {
-        self.values * BYTES_PER_VALUE + self.text.len() * BYTES_PER_BYTE
+        self.values * BYTES_PER_VALUE + self.text.len() * BYTES_PER_TEXT_BYTE
     }
 
     pub fn parse(self) -> serde_json::Result<(Value, UnparsedLists)> {

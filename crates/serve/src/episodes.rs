@@ -100,6 +100,7 @@ impl Server {
         let mut episode = episode.lock().await;
         let response = self.make_move(&mut episode, next).await;
         if episode.is_over() {
+            // A finished episode is kept for repeated requests, but its turns are no longer needed.
             episode.state.turns = Vec::new();
             self.sessions.end(id);
         }
@@ -124,6 +125,7 @@ impl Server {
         let started = Instant::now();
         let was_over = episode.is_over();
         let result = episode.verify(self.referee(), answer, code).await;
+        // The episode has had an answer before, and that one was counted and logged.
         if was_over {
             return Ok(result?);
         }
@@ -152,7 +154,8 @@ impl Server {
     }
 }
 
-/// A row of NeMo Gym that offers the model none of the tools is a single question, and its reward needs no episode.
+/// Whether `/seed_session` begins an episode for this row. A row of NeMo Gym, which has `responses_create_params`, must
+/// offer the model one of the tools; otherwise it is a single question. Any other row must have a column of a sample.
 fn wants_episode(row: &Map<String, Value>) -> bool {
     match row.get("responses_create_params") {
         Some(request) => {
@@ -192,6 +195,7 @@ pub(super) async fn seed_session(
     let started = Instant::now();
     let SessionRequest { fields: row, confirmation, memory: _memory } = read_session(&server, body).await;
     let message = json!({ "episode": row.get("episode") });
+    // There is no episode to begin, so the request is only confirmed.
     if !wants_episode(&row) && !is_carried(&message) {
         return respond(StatusCode::OK, confirmation);
     }
@@ -199,6 +203,7 @@ pub(super) async fn seed_session(
     let mut id = None;
     let begun = async {
         server.check_password(&uri, &headers)?;
+        // The cookie names an episode that a model is still playing, so the model may have posted this as a tool call.
         if SessionId::of(&headers).is_some_and(|current| server.sessions.is_guarded(current, None)) {
             return Err(Refusal::no_tool());
         }
@@ -216,7 +221,8 @@ pub(super) async fn seed_session(
     response
 }
 
-/// Forgets an episode, unless the request may come from its model.
+/// Forgets an episode, unless the request may come from its model: NeMo Gym posts any tool name that a model gives as a
+/// path, so a model could reach this one.
 pub(super) async fn close_session(
     State(server): State<Arc<Server>>,
     uri: Uri,
@@ -256,7 +262,7 @@ pub(super) async fn check(State(server): State<Arc<Server>>, request: Request) -
     server.respond("/check", started, StatusCode::SERVICE_UNAVAILABLE, result.await)
 }
 
-/// Scores the answer of an episode. The tests are those of its first row.
+/// Scores the answer of an episode. The tests are those of the row that began it, even if this request has a row too.
 pub(super) async fn verify(server: &Server, id: Option<SessionId>, message: Value) -> Result<Value, Refusal> {
     let Value::Object(row) = &message else {
         return Err(Refusal::invalid("an episode has one answer; send several without its cookie"));

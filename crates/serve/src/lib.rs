@@ -244,7 +244,8 @@ impl Server {
         Err(Refusal::Invalid(StatusCode::UNAUTHORIZED, message.into()))
     }
 
-    /// Makes the response and counts it. Clients of this path repeat a request after the status `try_again`.
+    /// Makes the response and counts it. `try_again` is the status for a `Refusal::TryAgain`: the one that makes the
+    /// clients of this path repeat their request.
     fn respond(
         &self,
         path: &str,

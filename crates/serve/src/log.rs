@@ -44,6 +44,7 @@ impl AnsweredEpisodes {
         let mut latest = self.latest.lock();
         let RecentKeys { keys, order } = &mut *latest;
 
+        // The id 0 stands for none. Such episodes cannot be told apart, so none of their answers counts as repeated.
         let has_id = episode.state.id != 0;
         if has_id {
             let is_new = keys.insert(key);

@@ -16,8 +16,9 @@ use evaluate::{
     episode::{COLUMNS, Row},
 };
 
-/// Largest size of all rows. Each counts as `FRESH_CALLS_BYTES` more, for its fresh calls.
+/// Largest size of all rows. The size of a row is that of its JSON text plus `FRESH_CALLS_BYTES`.
 const MAX_BYTES: usize = 128 << 20;
+/// The size that is assumed for the fresh calls of one row.
 const FRESH_CALLS_BYTES: usize = 128 << 10;
 
 /// The first request for a row fills its slot, and the others wait for that.
@@ -65,7 +66,7 @@ impl RowCache {
             && let Some((oldest, bytes)) = known.order.pop_front()
         {
             known.bytes -= bytes;
-            // Open episodes may still hold the row, so removing it would not free its fresh calls.
+            // Open episodes may still hold the row, so removing it is not enough to free its fresh calls.
             if let Some(slot) = known.rows.remove(&oldest)
                 && let Some(row) = slot.get()
             {

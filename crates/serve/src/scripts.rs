@@ -19,11 +19,13 @@ use tokio::time::timeout;
 use super::{Refusal, Server, sessions::SessionId};
 use evaluate::{runner::NotRun, table::null_as_default};
 
-/// A script gets a response within twice its limit plus this time. One second later, verl would give the reward 0.
+/// A script gets a response within twice its time limit plus this time. verl waits only one second longer than that,
+/// and then gives the reward 0.
 const SCRIPT_SPARE_TIME: Duration = Duration::from_secs(9);
 /// Time limit of a script if the request names none, as in SandboxFusion.
 const DEFAULT_TIMEOUT_S: f64 = 10.0;
-/// The scratch folder holds 1024 files and folders.
+/// The most entries in `files`, and in `fetch_files`. It stays well below the 1024 files and folders that the sandbox's
+/// scratch folder can hold.
 const MAX_FILES: usize = 500;
 const MAX_PATH_BYTES: usize = 1024;
 
@@ -130,6 +132,7 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
     let session = SessionId::of(request.headers());
 
     let result = server.handle(request, async |message| {
+        // A request with the cookie of an episode may come from its model, which may use only the episode's tools.
         if session.is_some() {
             return Err(Refusal::no_tool());
         }
@@ -140,10 +143,12 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
         let Ok(result) = timeout(time_left, run).await else { return Err(Refusal::busy()) };
 
         match result? {
-            // Other scripts can be run, so this script itself breaks sandboxes. It is reported as a failed script.
+            // `SandboxFailed` means that the sandbox failed on this script, although it can run others. So the script
+            // is to blame, and is reported as failed.
             Err(why @ NotRun::SandboxFailed) => {
                 Ok(script_response(ScriptRun { stderr: why.to_string(), return_code: Some(1), ..ScriptRun::default() }))
             }
+            // Only an older worker, which ignores both fields of the request, returns no `files` at all.
             Ok(ScriptRun { files: None, .. }) if !request.files.is_empty() || !request.fetch_files.is_empty() => {
                 Err(Refusal::invalid("a worker is too old for `files` and `fetch_files`; upgrade the workers"))
             }
@@ -151,6 +156,6 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
             Err(why) => Err(Refusal::invalid(why.to_string())),
         }
     });
-    // verl repeats a request only after this status.
+    // verl repeats a request only after the status 504, so this path does not use 503 as the others do.
     server.respond("/run_code", started, StatusCode::GATEWAY_TIMEOUT, result.await)
 }

@@ -21,6 +21,7 @@ pub(crate) async fn reward(State(server): State<Arc<Server>>, request: Request) 
     let session = SessionId::of(request.headers());
 
     let result = server.handle(request, async |message| {
+        // A request with the cookie of an episode may come from its model, which may use only the episode's tools.
         if session.is_some() {
             return Err(Refusal::no_tool());
         }

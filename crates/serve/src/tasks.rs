@@ -86,6 +86,7 @@ impl Server {
         for (mean_reward, _) in &counted {
             self.metrics.count_group(*mean_reward);
         }
+        // The rewards may have moved functions to other levels. Reading the status updates the metrics of the levels.
         self.curriculum_status(tasks, "")?;
         Ok(json!({ "learned": counted.iter().any(|(_, is_known)| *is_known) }))
     }
@@ -106,8 +107,8 @@ fn read_report(message: Value) -> Result<(BTreeMap<String, Rewards>, Option<Repo
     Ok((groups, Some(reporter)))
 }
 
-fn check_length(field: &str, name: &str) -> Result<(), Refusal> {
-    if name.len() > MAX_KEY_BYTES {
+fn check_length(field: &str, value: &str) -> Result<(), Refusal> {
+    if value.len() > MAX_KEY_BYTES {
         return Err(Refusal::invalid(format!("{field}: it may have at most {MAX_KEY_BYTES} bytes")));
     }
     Ok(())
@@ -136,6 +137,7 @@ pub(crate) async fn serve(State(server): State<Arc<Server>>, request: Request) -
             "/episode_row" => read(message).and_then(default_row).map_err(Refusal::invalid),
             "/task" => server.task(tasks()?, message).await,
             "/task_rewards" => server.take_rewards(tasks()?, message),
+            // The only path left is `/curriculum`.
             _ => Ok(json!(server.curriculum_status(tasks()?, message["training"].as_str().unwrap_or_default())?)),
         }
     });

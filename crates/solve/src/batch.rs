@@ -26,7 +26,8 @@ pub fn write(
         let sample = sample?;
         let question = template.render(&sample.prompt, &sample.function_name)?;
         let request = |attempt| {
-            // The key is that of round 0, so the seed is the one that `solve` would send to a server.
+            // `solve` derives the seed of a request from `ROUND/ATTEMPT`, and first prompts are round 0. So this is the
+            // seed that it would send to a server.
             let seed = request_seed(seed, &attempt_key(&sample.id, format!("0/{attempt}")));
             Ok((custom_id(&sample.id, attempt), Request::for_batch(settings, model, &question, seed)?))
         };
@@ -38,6 +39,7 @@ pub fn write(
         .flat_map(|sample| requests_about(sample.map_err(Failure::from)).unwrap_or_else(|failure| vec![Err(failure)]));
     let counts = write_request_files(requests, |index| numbered(path, index))?;
 
+    // If a file has the next number after ours, an earlier command wrote more files than this one.
     let stale = numbered(path, counts.len());
     if stale.exists() {
         tracing::warn!(file = %stale.display(), "this file is from an earlier command; do not send it");

@@ -15,7 +15,7 @@ const ALWAYS_SOLVED_BIN: usize = 5;
 const NO_PASS_RATE_BIN: usize = 6;
 
 /// The user is warned if more than one in this many answers is cut off, because that distorts the pass rates.
-const CUT_OFF_SHARE: u64 = 10;
+const WARN_AT_ONE_CUT_OFF_IN: u64 = 10;
 
 /// What has become of some samples.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -122,7 +122,7 @@ impl SolveCounts {
         let bin = match solved.difficulty.as_ref().and_then(|difficulty| difficulty.pass_rate) {
             None => NO_PASS_RATE_BIN,
             Some(1.0) => ALWAYS_SOLVED_BIN,
-            // Each of the bins 1 to 4 covers a quarter.
+            // A rate of 0 gives the bin 0. Each of the bins 1 to 4 covers a quarter.
             Some(rate) => (rate * 4.0).ceil() as usize,
         };
         self.pass_rates.entry(solved.task.clone()).or_default()[bin] += 1;
@@ -133,7 +133,7 @@ impl SolveCounts {
         let Self { answers, cut_off, .. } = self;
         let mut warnings = Vec::new();
 
-        if CUT_OFF_SHARE * cut_off > *answers {
+        if WARN_AT_ONE_CUT_OFF_IN * cut_off > *answers {
             warnings.push(format!("{cut_off} of {answers} answers are cut off and count as failed: raise --max-tokens, or the limit of the program that wrote them"));
         }
         if self.samples == 0 {
@@ -185,7 +185,8 @@ impl fmt::Display for SolveCounts {
         if self.cut_off > 0 {
             writeln!(f, "answers cut off at the token limit (--max-tokens): {}", self.cut_off)?;
         }
-        // `result` already accounts for the attempts of the first round, which is the only one if no prompt has changed.
+        // `result`, printed above, already tells the unanswered attempts of the first round. Further rounds exist only
+        // if a prompt has changed, so otherwise this line would repeat it.
         if self.unanswered > 0 && (self.result.is_none() || self.prompts_changed > 0) {
             writeln!(
                 f,

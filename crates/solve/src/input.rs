@@ -42,7 +42,8 @@ pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
         }
         Some(_) => {}
     }
-    // Answers are stored by id. Our own commands write distinct ones, but a table may join several runs.
+    // Answers are stored by the id of their sample, so ids must be distinct. They are in a folder that our own commands
+    // wrote, which is therefore not checked. But any other table may join several runs.
     let mut ids = HashSet::new();
     let mut count = 0;
     for id in dataset.ids() {

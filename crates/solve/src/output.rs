@@ -74,6 +74,7 @@ impl Output<'_> {
         concurrency: usize,
     ) -> Result<SolveCounts, Failure> {
         let mut written = self.resume(parts)?;
+        // The answers that a model gave to an earlier process, in the parts that this one skips.
         let old_answers = match solver.source {
             AnswerSource::Model(_) => written.counts.answers + written.counts.revisions,
             AnswerSource::File(_) => 0,
@@ -125,6 +126,7 @@ impl Output<'_> {
         };
 
         for (part, FinishedPart { counts, scoreboard }) in parts.iter().zip(finished) {
+            // Files of samples are numbered within their split, and files of rejections across both splits.
             self.folder.ensure_has_shard(part.file.number, counts.samples, 0)?;
             self.folder.ensure_has_shard(part.position, 0, counts.rejected)?;
             written.counts.add(&counts);

@@ -35,7 +35,8 @@ pub struct PartFiles {
     pub scoreboard: Scoreboard,
 }
 
-/// Opens the file of a part for one kind of row. If that kind has no splits, the parts of both splits are numbered through.
+/// Opens the file of a part for one kind of row. If that kind has a folder for each split, the file has the part's
+/// number within its split. If it has only one folder, the file has the part's position among all parts.
 fn writer<R: Row>(folder: &Path, part: &Part, layout: Layout) -> std::io::Result<PartWriter<R>> {
     match R::FOLDERS {
         [only] => PartWriter::new(&folder.join(only), part.position, layout),

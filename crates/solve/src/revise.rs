@@ -41,7 +41,7 @@ impl Conversation<'_> {
                 break;
             }
 
-            // The failure of a deduction would give the answer away.
+            // In a deduction, the model predicts the result of a call. The text of the failure would give it away.
             let failure =
                 if self.sample.task == "deduction" { "the call has another result" } else { &finding.failure };
             let said = answer.without_reasoning();

@@ -174,7 +174,8 @@ impl Solver<'_> {
         attempts: &[RoundAnswer],
         mut room: usize,
     ) -> Result<Option<Sample>, Failure> {
-        // The examples of a variant rule out all other settings already, and its prompt has a form of its own.
+        // A sample with `switches` is a variant: a function with one of several settings. It is not improved, because
+        // its examples rule out all other settings already, and its prompt has a form of its own.
         let improvable = judge.original.filter(|original| original.traits.switches.is_none());
         let Some(function) = improvable.and_then(function_of) else { return Ok(None) };
 

@@ -112,8 +112,8 @@ pub(crate) fn row_at(
     Ok(Ok(row))
 }
 
-/// Returns the text of a cell, or the code that it has as bytes. Other bytes, such as hashes, are left to the writer of
-/// JSON, which writes them in hexadecimal.
+/// Returns the text of a cell. A cell of bytes counts too if they decode to something that looks like source code.
+/// Other bytes, such as hashes, are left to the writer of JSON, which writes them in hexadecimal.
 fn text_or_code_at(cells: &dyn Array, at: usize, max_bytes: u64) -> Option<Cow<'_, str>> {
     if let Some(text) = text_at(cells, at) {
         return Some(text.into());

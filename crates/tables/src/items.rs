@@ -12,7 +12,7 @@ use crate::{
 /// rows even if their row has a `text` of its own, such as a description.
 const FILES: &str = "files";
 
-/// Whether this field makes an item of an object in the column `list`.
+/// Whether an object in the column `list` counts as an item if it has this field.
 pub(crate) fn is_item_field(list: &str, field: &str, options: &Options) -> bool {
     options.item_columns.iter().any(|name| is_same(field, name))
         || fields_within(list, &options.item_columns).any(|name| is_same(field, name))
@@ -58,6 +58,7 @@ fn is_item(list: &str, entry: &Value, options: &Options) -> bool {
 pub(crate) fn joined(other_columns: &Columns, list: &str, item: Columns, options: &Options) -> Columns {
     let mut row = other_columns.clone();
 
+    // A field of the item also wins over a column of the row that means the same under another name.
     for synonyms in &options.synonyms {
         let is_synonym = |column: &str| synonyms.iter().any(|name| is_same(column, name));
         let item_has_one = item.iter().any(|(field, value)| !value.is_null() && is_synonym(field));

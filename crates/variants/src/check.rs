@@ -98,11 +98,13 @@ pub async fn check(
 ) -> Result<Result<Checked, Fault>, Failure> {
     let mut combined = wide::combined(generator);
     let mut drawn = draw(workshop, switched, &combined).await?;
+    // A generator without `generate_wide` gets one that stretches the calls just drawn, and is then run again.
     if !wide::is_wide(generator)
         && let Ok(calls) = &drawn
     {
-        combined =
-            wide::combined(&wide::stretched(generator, &Vec::from_iter(&calls.all), &switched.program, |_| true));
+        let every_parameter = |_: &str| true;
+        let stretched = wide::stretched(generator, &Vec::from_iter(&calls.all), &switched.program, every_parameter);
+        combined = wide::combined(&stretched);
         drawn = draw(workshop, switched, &combined).await?;
     }
     let is_stretched = wide::is_stretched(&combined);
@@ -126,7 +128,8 @@ async fn try_calls_twice(
     calls: &Calls,
     is_stretched: bool,
 ) -> Result<Option<Fault>, Failure> {
-    // Stretched calls may be invalid, so they are not tried. A crash on one is no fault, and only drops that test.
+    // The author has not written the stretched calls, so they may be invalid, and are not tried here. If a variant
+    // crashes on one later, it only loses that test.
     let tried_count = if is_stretched { calls.ordinary } else { calls.all.len() };
     let tried = calls.at(0..tried_count);
 
@@ -174,7 +177,8 @@ async fn find_effects(
 
 /// Runs a generator on all seeds. The inner error says why the generator is of no use.
 async fn draw(workshop: Workshop<'_>, switched: &Switched, generator: &str) -> Result<Result<Calls, String>, Failure> {
-    let draws = workshop.runner.draw("", &wide::marked(generator), SEEDS, true).await?;
+    let checks_repeatability = true;
+    let draws = workshop.runner.draw("", &wide::marked(generator), SEEDS, checks_repeatability).await?;
     let draws = draws.ok_or_else(|| anyhow::anyhow!("{}: {}", switched.name, NotRun::SandboxFailed))?;
     let has_own_wide_calls = wide::is_wide(generator) && !wide::is_stretched(generator);
     let draws = draws.map_err(|problem| format!("`generate` is of no use: {problem}"));

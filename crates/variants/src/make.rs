@@ -134,7 +134,8 @@ impl Maker<'_> {
     }
 }
 
-/// Shuffles the settings so that each turn has one setting for each number of rules that are on, while there are any.
+/// Shuffles the settings, and orders them in *turns*. A turn has one setting with no rule on, one with one rule on, and
+/// so on, as far as such settings are left. So the first settings of the result already cover all numbers of rules.
 pub fn in_turns(mut settings: Vec<Setting>, switched: &Switched, random: &mut Random) -> Vec<Setting> {
     random.shuffle(&mut settings);
 

@@ -118,6 +118,7 @@ pub async fn write(
         counts.merge(part_counts);
     }
 
+    // On a fresh start, the first task is made ahead of its part, so that `on_first` need not wait for the whole part.
     if finished_parts.is_empty() {
         let first_task = sequence.tasks(&[indices.start], |_| ()).await?;
         if let Some(sample) = first_task.iter().flat_map(|task| task.samples.iter().flatten()).next() {

@@ -16,6 +16,7 @@ const MAX_FUNCTIONS: usize = 1_000;
 /// # Errors
 /// The folder cannot be read.
 pub fn card(run: &Manifest<VariantCounts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+    // The folder `data` holds the training split. Without it, the card's example loads the validation split.
     let split = if out.join("data").exists() { "train" } else { "validation" };
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \

@@ -20,11 +20,13 @@ const SHOWN_PER_SWITCH: usize = 2;
 /// Each switch should act on this many tests.
 const TESTS_PER_SWITCH: usize = 2;
 const MIN_SHOWN: usize = 10;
-/// A small task shows a short call, a middling one and a long one. Each is taken from these tenths of the surveyed calls.
+/// A small task shows a short call, a middling one and a long one. The surveyed calls are sorted by length, and each
+/// range says from which tenths of them one call is taken.
 const SMALL_EXAMPLES: [Range<usize>; 3] = [0..3, 3..7, 8..10];
 /// The number of ordinary tests.
 const TESTS: usize = 20;
-/// The number of long calls among the ordinary tests. A long call lets a function's state end and begin again.
+/// The number of long calls among the ordinary tests. Only a long input lets a state inside the function, such as a run
+/// of equal items, end and begin again.
 const LONG_TESTS: usize = 4;
 /// The number of wide tests that are taken from the start of the wide calls, where the most telling ones stand.
 const TELLING_TESTS: usize = 16;
@@ -218,6 +220,7 @@ impl CallChooser<'_> {
     fn tests(&self, switch_count: usize, random: &mut Random) -> Vec<usize> {
         let mut unshown = Vec::from_iter((0..self.survey.surveyed).filter(|call| !self.shown.contains(call)));
         let mut unsurveyed = Vec::from_iter(self.survey.surveyed..self.survey.calls.ordinary);
+        // These calls are sorted by length, so the last quarter has the longest.
         let mut long = unsurveyed.split_off(unsurveyed.len() * 3 / 4);
         random.shuffle(&mut unshown);
         random.shuffle(&mut unsurveyed);

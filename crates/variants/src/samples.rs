@@ -114,6 +114,7 @@ impl<'a> Wording<'a> {
         for Sample { measures, task, .. } in &mut samples {
             measures.mutants = variant.mutants;
             measures.killed = variant.killed;
+            // The lab counts a mutant as killed only once a shown example kills it, so for induction both counts agree.
             measures.killed_by_shown = if task == "induction" { variant.killed } else { 0 };
         }
         samples
@@ -158,7 +159,8 @@ impl<'a> Wording<'a> {
             }
         }
 
-        // The loop takes only the first distractors. Without another shuffle, the last rules would tend to be on.
+        // Once the loop has enough distractors, it adds only rules that are on. Without another shuffle, a model could
+        // tell from their place at the end of the list that they are on.
         random.shuffle(&mut rules);
         ListedSwitches { rules, choices }
     }

@@ -64,7 +64,8 @@ fn source(name: &'static str, text: &'static [u8], split: Split, size: Size) -> 
     source
 }
 
-/// A stored survey begins with a hash of its function's file. So a stale one is not used.
+/// Returns the line with which a stored survey begins: a hash of its function's file. If the file has changed since,
+/// the line does not match, and the survey is made anew.
 fn first_line(text: &[u8]) -> String {
     format!("{}\n", blake3::hash(text))
 }

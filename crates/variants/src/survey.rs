@@ -26,13 +26,13 @@ use crate::{
 const SHORT_CALLS: usize = 30;
 /// A survey also runs this many of the longest third.
 const LONG_CALLS: usize = 4;
-/// With at most this many settings a survey is cheap, so it runs `MORE_CALLS` times as many calls. Prompts then repeat
-/// each call less often.
+/// With at most this many settings a survey is cheap, so it runs `CALLS_FACTOR` times as many calls. The variants then
+/// have more calls to choose their examples from, and their prompts share fewer.
 const FEW_SETTINGS: usize = 32;
-const MORE_CALLS: usize = 5;
+const CALLS_FACTOR: usize = 5;
 /// The number of ordinary calls that are not surveyed, but kept for tests.
 const FURTHER_CALLS: usize = 48;
-/// The results of a step must fit into one frame of the sandbox.
+/// A step runs one call with at most this many settings, so that its results fit into one message from the sandbox.
 const SETTINGS_PER_STEP: usize = 4_096;
 const STEPS_PER_JOB: usize = 24;
 const COMPRESSION_LEVEL: i32 = 9;
@@ -64,7 +64,7 @@ fn spread(indices: &[usize], count: usize) -> impl Iterator<Item = usize> {
 fn choose_calls(drawn: &Calls, effects: Vec<Effect>, settings: usize) -> (Calls, usize) {
     let ordinary = Vec::from_iter(0..drawn.ordinary);
     let (short, long) = ordinary.split_at(2 * ordinary.len() / 3);
-    let factor = if settings <= FEW_SETTINGS { MORE_CALLS } else { 1 };
+    let factor = if settings <= FEW_SETTINGS { CALLS_FACTOR } else { 1 };
     let mut chosen: BTreeSet<usize> = effects.into_iter().flat_map(|effect| effect.telling).collect();
     chosen.extend(spread(short, factor * SHORT_CALLS).chain(spread(long, factor * LONG_CALLS)));
     let surveyed = chosen.len();
@@ -186,6 +186,7 @@ impl Packed {
     pub fn settings_with(&self, rules: &RangeInclusive<u32>) -> Vec<Setting> {
         let mut settings = Vec::new();
         for (setting, letter) in (0..).zip(self.part(0)) {
+            // `NO_VARIANT` comes before `NO_RULE` in ASCII, so the subtraction fails for it.
             let Some(rules_on) = letter.checked_sub(NO_RULE) else { continue };
             if rules.contains(&rules_on.into()) {
                 settings.push(setting);

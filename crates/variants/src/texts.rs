@@ -32,6 +32,7 @@ fn computed(statement: &Stmt) -> Option<(usize, String)> {
     }
     let variable = target.as_name_expr()?;
     let name = variable.id.as_str();
+    // A string is wrong for a name that needs a dict, and the other way round. Anything else is wrong for both.
     let is_wrong = match literal {
         Some(Literal::Str(_)) => DICTS.contains(&name),
         Some(Literal::Dict(_)) => TEXTS.contains(&name),

@@ -16,10 +16,10 @@ use serde_json::{Value, json};
 
 /// The number of rows in a block of Parquet. It is a multiple of the rows in one of our row groups.
 const PARQUET_ROWS: u64 = 4_000;
-/// A block of JSON Lines ends with the line that reaches this size.
-const MAX_LINE_BYTES: u64 = 4 << 20;
+/// A block of JSON Lines ends with the line that brings the block to this size.
+const JSON_LINES_BYTES: u64 = 4 << 20;
 
-/// The columns of a rejection that its table has as they are shown.
+/// The columns of a rejection that a page shows just as the file stores them.
 const STORED_REJECTION_COLUMNS: [&str; 4] = ["id", "stage", "reason", "detail"];
 
 /// What the rows of a file are.
@@ -189,7 +189,7 @@ fn line_ranges(path: &Path) -> io::Result<Vec<(Range<u64>, usize)>> {
         rows += usize::from(!line.trim_ascii().is_empty());
 
         let is_end_of_file = bytes == 0;
-        let is_full = end - start >= MAX_LINE_BYTES;
+        let is_full = end - start >= JSON_LINES_BYTES;
         if rows > 0 && (is_end_of_file || is_full) {
             ranges.push((start..end, rows));
             start = end;

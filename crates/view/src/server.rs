@@ -30,7 +30,8 @@ pub async fn serve(viewer: Viewer, listener: TcpListener, stop: &CancellationTok
 }
 
 async fn answer(State(viewer): State<Arc<Viewer>>, request: Request) -> Response {
-    // Another site could point its own name to this machine, and then read the pages.
+    // Another site could point its own DNS name to this machine, and its scripts could then read the pages. Such
+    // requests have that name in the header `Host`, so only local names are accepted.
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let name = match host.rsplit_once(':') {
         // The colons inside an IPv6 address, such as `[::1]`, begin no port.

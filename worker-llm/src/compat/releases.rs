@@ -28,6 +28,7 @@ const TEMPLATES: [(&str, &str, &str); 13] = [
     (V0_8, "write-inputs-json", include_str!("../../../prompts/0.8.0/write-inputs-json.jinja")),
     (V0_7, "review", include_str!("../../../prompts/0.7.0/review.jinja")),
     (V0_2, "repair", include_str!("../../../prompts/0.2.0/repair.jinja")),
+    // Releases 0.2.0 and 0.3.0 share this file.
     (V0_2, "write-inputs", include_str!("../../../prompts/0.3.0/write-inputs.jinja")),
     (V0_2, "write-inputs-json", include_str!("../../../prompts/0.2.0/write-inputs-json.jinja")),
     (V0_3, "repair", include_str!("../../../prompts/0.3.0/repair.jinja")),

@@ -88,7 +88,7 @@ impl InputsAnswer<'_> {
 /// How close an answer comes to what was asked for. A greater value is better.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ReplyQuality {
-    /// The later [`Reason`] lists the reason, the closer the answer came to being usable.
+    /// The variants of [`Reason`] are ordered: a later one means that the answer came closer to being usable.
     Unusable(Reason),
     /// Even inputs that were cut short are better than none.
     HasInputs,

@@ -29,7 +29,8 @@ impl ModelWriter {
         // The higher limit may be more than the model's context holds, so the usual limit gets a try.
         let reply = self.client.reply_to(request, Some(&check), deadline).await?;
 
-        // Another worker may have a server with a larger context, which would not cut the answer off.
+        // If the usual limit cuts the answer off, the refusal is reported after all. The task can then go to another
+        // worker, whose server may have a context that is large enough for the higher limit.
         if reply.finish_reason == "length" && self.client.has_other_workers() {
             return Err(refusal);
         }

@@ -38,7 +38,7 @@ use crate::{
 /// Each further round adds this to the seed.
 const SEEDS_PER_ROUND: u64 = 1_000;
 
-/// If a server gives fewer answers than `--n`, each of them adds this to the seed of the request for the rest.
+/// If a server gives fewer answers than `--n`, the rest are requested again. Each answer so far adds this to the seed.
 const SEEDS_PER_ANSWER: u64 = 500;
 
 /// The repair of an unusable answer adds this to the seed.

@@ -102,8 +102,9 @@ impl ModelWriter {
 
     /// Whether the repair should ask for JSON.
     ///
-    /// JSON helps a model that cannot write Python, but it cannot express tuples, sets or objects. So unless the user
-    /// demands JSON, it is used only if the model does not review, and if the failed inputs have no such values.
+    /// JSON helps a model that cannot write Python, but it cannot express tuples, sets or objects. A model that reviews
+    /// is strong, and needs no such help. So unless the user demands JSON, it is used only if the model does not
+    /// review, and if the failed inputs have no such values.
     fn repairs_in_json(&self, record: &GeneratedInputs, failed_text: &str) -> bool {
         if self.settings.output.structured == Structured::Json {
             return true;

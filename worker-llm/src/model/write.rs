@@ -52,7 +52,8 @@ impl ModelWriter {
     ) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let written = self.write_in_rounds(function, seed, may_decline).await?;
 
-        let try_easy_function = || self.write_in_rounds(easy_function(), 1, false);
+        let (easy_seed, may_decline_easy) = (1, false);
+        let try_easy_function = || self.write_in_rounds(easy_function(), easy_seed, may_decline_easy);
         if let Some(objection) = self.fitness.objection(&written, try_easy_function).await? {
             self.client.budget().halt(&objection);
             return Err(StageError::Unavailable(objection));

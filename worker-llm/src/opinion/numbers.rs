@@ -45,7 +45,7 @@ pub fn read(text: &str, call_count: usize) -> Option<NumberList> {
         }
         // The first item may be a word such as `none`. After that, a line without a number ends the list.
         if numbers.is_some() && !begins_with_number(item) {
-            // In an open list, such a bullet may name a call in other words.
+            // While the list goes on, a bullet without a number may name a call in words, so the list is unclear.
             if is_bullet && is_open {
                 return None;
             }
@@ -115,6 +115,7 @@ fn read_line(line: &str, call_count: usize, is_bullet: bool) -> Option<BTreeSet<
     let list = skip_fillers(&tokens);
     match list {
         [Number(_), ..] => read_numbers(list, line, call_count, is_bullet),
+        // A dash alone stands for an empty list.
         [Dash] => Some(BTreeSet::new()),
         [first, rest @ ..] if first.is_any_of(&WORDS_FOR_NONE) => read_numbers(rest, line, call_count, is_bullet),
         // `all calls are fine` means the opposite, so only a separator may follow `all`.
@@ -189,6 +190,7 @@ fn may_change_list(remark: &[ListToken], named: &BTreeSet<usize>, call_count: us
             let stands_like_call = position == 0 || remark[position - 1].is_filler();
             !is_bullet || stands_like_call
         }
+        // `keep` may take a named call back.
         Word(word) if word == "keep" => !named.is_empty(),
         // `the last one` names a call without its number.
         _ => !is_bullet && token.is_any_of(&["first", "last"]),

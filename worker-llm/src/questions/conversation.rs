@@ -180,7 +180,8 @@ impl<'a> Conversation<'a> {
 fn follow_up_prompt(question: &str, unclear_answer: &str, keys: &[&str]) -> String {
     let template = UNCLEAR.trim_end().replace("{keys}", &keys.join(", "));
 
-    // Splitting first leaves it alone if the question or the answer contains the text of a placeholder.
+    // The question or the answer may itself contain `{answer}` or `{question}`. The template is split before they are
+    // put in, so that such text is not replaced.
     let (before_answer, after_answer) = template.split_once("{answer}").unwrap_or_default();
     [&before_answer.replace("{question}", question), unclear_answer.trim(), after_answer].concat()
 }

@@ -35,7 +35,8 @@ pub fn type_schema(kind: &Type) -> Option<Value> {
         }
         Type::OneOf(values) => json!({ "enum": values.iter().map(to_json).collect::<Vec<_>>() }),
         Type::AnyOf(kinds) => {
-            // The first type is the most likely one. If JSON cannot express it, the model could only give wrong values.
+            // The first type is the most likely one. If JSON cannot express it, there is no schema, because one for the
+            // other types would force the model to give values that are probably wrong.
             type_schema(&kinds[0])?;
             json!({ "anyOf": kinds.iter().filter_map(type_schema).collect::<Vec<_>>() })
         }

@@ -78,7 +78,8 @@ impl Stage for LlmWorker {
         let test_waits_for_batch = matches!(is_reviewed, Err(StageError::Deferred));
         if test_waits_for_batch && self.asks_ahead() {
             // This only puts the task's request into the same batch, worded as if the model had passed its test.
-            let _ = self.carry_out(task, seed, true).await;
+            let as_if_reviewed = true;
+            let _ = self.carry_out(task, seed, as_if_reviewed).await;
             return Err(StageError::Deferred);
         }
 
@@ -94,6 +95,7 @@ impl Stage for LlmWorker {
     /// Takes the test of `--review auto` before the task begins. On a slow server, the test takes longer than an
     /// attempt at a task may.
     async fn prepare(&self, task: &LlmTask) -> Result<(), StageError> {
+        // With batches, `process` takes the test instead, so that the task's own request can join the same batch.
         if task.may_be_reviewed() && !self.writer.clients().any(Client::sends_batches) {
             self.reviews_are_on().await?;
         }

@@ -62,6 +62,7 @@ impl<R: BufRead + Send + 'static> JsonReader<R> {
         // The first piece may be a whole table.
         let Some(first) = self.next_piece(LARGE_PIECE_FACTOR) else { return };
 
+        // A row with a list of items may be large too. If the first row has one, the second probably does.
         let second = match &first {
             Ok(piece) if self.has_items(piece) => self.next_piece(LARGE_PIECE_FACTOR),
             Ok(_) => self.next_piece(1),

@@ -104,7 +104,7 @@ impl<R: BufRead> Splitter<R> {
             if bytes.last() == Some(&line_end) {
                 bytes.pop();
             } else if bytes.len() as u64 > max_bytes {
-                // The line end does not count.
+                // The line is over the limit, so its rest is skipped. The line end does not count toward its length.
                 skipped_bytes = self.text.skip_until(line_end)?.saturating_sub(1);
             }
 

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::ladder::{LEVELS, SMALL_LEVELS, levels_of};
 use crate::form::Size;
 
+/// The highest level.
 const TOP: f64 = (LEVELS.len() - 1) as f64;
 /// If all answers to a task are right, the trainee is taken to be this many levels above it. If none is, this many below.
 const REACH: f64 = 2.0;
@@ -22,7 +23,7 @@ const OFFSET_RATE: f64 = 0.3;
 /// The number of tasks that are remembered, so that other processes can ask for them and their rewards can be counted.
 const REMEMBERED: usize = 4_096;
 
-/// The ids of the functions that a server has. Only the small ones may be missing.
+/// The ids of the functions that a server has. `small` may be empty, but `normal` never is.
 pub struct FunctionIds<'a> {
     pub small: Vec<&'a str>,
     pub normal: Vec<&'a str>,
@@ -147,7 +148,8 @@ impl Curriculum {
         let error = estimate.clamp(floor, TOP) - self.level_of(&task.function, size);
         self.skill = (self.skill + SKILL_RATE * error).clamp(floor, TOP);
 
-        // The offset must not push the function beyond the levels of its size. An offset of 0 is always allowed.
+        // The offset must not push the function beyond the levels of its size. If the skill itself lies beyond them,
+        // the offset need not make up for that, so 0 is always allowed.
         let (lowest, highest) = bounds(size);
         let least = (lowest - self.skill).min(0.0);
         let most = (highest - self.skill).max(0.0);

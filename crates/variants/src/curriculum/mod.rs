@@ -97,8 +97,9 @@ impl Tasks {
         }
 
         let tasks = Self { small, normal, file: behind_links(file) };
-        let folder = fs::create_dir_all(tasks.file.parent().unwrap_or(file));
-        let opened = folder.map_err(Into::into).and_then(|()| tasks.update(|_, _| ()));
+        let folder_created = fs::create_dir_all(tasks.file.parent().unwrap_or(file));
+        // An update that changes nothing creates the file, or shows that the existing one can be used.
+        let opened = folder_created.map_err(Into::into).and_then(|()| tasks.update(|_, _| ()));
         opened.map_err(|error| Failure::Usage(format!("--curriculum {}: {error:#}", file.display())))?;
         Ok(tasks)
     }

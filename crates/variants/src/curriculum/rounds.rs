@@ -44,7 +44,8 @@ struct Round {
 }
 
 impl Rounds {
-    /// The round with which a training begins. Its processes agree on it, because no round counts before all have begun.
+    /// The round with which a training begins: the one after its last round that has counted. All its processes get the
+    /// same number, because no further round counts before each of them has begun.
     pub fn next(&self, training: &str) -> u64 {
         let counted = self.latest.iter().filter(|round| round.training == training && round.shares.is_none());
         counted.map(|round| round.number.saturating_add(1)).max().unwrap_or(0)

@@ -63,6 +63,7 @@ async fn compare(workshop: Workshop<'_>, sample: &Sample, answer: &str) -> Resul
 
     let referee = Referee { runner: workshop.runner, float_tolerance: DEFAULT_TOLERANCE };
     let task = Task::of(sample, answer);
+    // The fresh calls exist already, so they are wanted whatever the examples have shown.
     let (_, comparison) = referee.compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await?;
     Ok(comparison)
 }

@@ -48,6 +48,7 @@ impl SwitchReview<'_> {
                 Some(answer) => self.read_function(answer),
                 None => self.refuse_function("it was cut off at the token limit (--max-tokens)".into()),
             },
+            // Without a usable answer to one of the later questions, the variants are made from the draft as it is.
             SwitchQuestion::Review { draft, .. } => match opinion {
                 Some(opinion) => self.take_review(draft, opinion.fault.clone()),
                 None => self.finish(draft.clone()),
@@ -74,11 +75,13 @@ impl SwitchReview<'_> {
                 self.reject(&format!("the model's answer: {problem}"))
             }
             (SwitchPhase::NewGenerator(draft, fault), VariantJobResult::Checked(checked)) => {
+                // If the reviewer's generator has a fault, the draft keeps its own.
                 let generator = checked.map_or(draft.generator.clone(), |checked| checked.generator);
                 self.take_verdict(Draft { generator, ..draft }, fault)
             }
             (SwitchPhase::Mending(switched, ..), VariantJobResult::Checked(Ok(checked))) => {
-                self.ask_for_review(&switched, &checked, true)
+                let is_mended = true;
+                self.ask_for_review(&switched, &checked, is_mended)
             }
             (SwitchPhase::Mending(_, draft, fault), VariantJobResult::Checked(Err(_))) => {
                 self.done(&draft, Vec::new(), Some(fault))
@@ -120,7 +123,8 @@ impl SwitchReview<'_> {
             .map_err(|(reason, problem)| format!("{reason}: {problem}"))?;
         let source = generator_in(text, &switched.name).ok_or("it has no function `generate`")?;
 
-        // The generator must work without the function's context, because a variant lacks the switches and may lack imports.
+        // The generator must work without the code around the function. It is also used with the variants, whose code
+        // has no switches and may have lost imports.
         generator_source::checked(&source, &Function { context: String::new(), ..function }, "")
             .map_err(|problem| format!("`generate` is of no use: {problem}"))
     }
@@ -145,7 +149,8 @@ impl SwitchReview<'_> {
             return self.refuse_function(problem);
         }
         if self.reply.wants_review {
-            return self.ask_for_review(switched, checked, false);
+            let is_mended = false;
+            return self.ask_for_review(switched, checked, is_mended);
         }
         self.finish(draft_of(switched, checked))
     }
@@ -160,6 +165,7 @@ impl SwitchReview<'_> {
     fn take_review(&self, draft: &Draft, fault: Option<Fault>) -> SwitchStep {
         let draft = Draft { is_reviewed: true, ..self.amended(draft) };
         let switched = switched_of(&draft);
+        // The reviewer may have written a new generator. One that has `generate_wide` is checked before the verdict.
         if generator_in(self.answer(), &switched.name).is_some_and(|generator| wide::is_wide(&generator)) {
             return self.check(SwitchPhase::NewGenerator(draft, fault), switched, self.answer());
         }

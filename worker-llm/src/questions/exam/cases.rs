@@ -74,7 +74,7 @@ pub(super) const CASES: [ExamCase; 6] = [
 
 impl ExamCase {
     /// Like [`Self::find_mistake`], but tries again while the server is only busy. On a slow server with one slot, a
-    /// request may have to wait for the reviews of all other cases.
+    /// request may have to wait for the reviews of all other cases, so there are as many tries as cases.
     pub async fn find_mistake_patiently(&self, model: &ModelWriter, seed: u64) -> Result<Option<Mistake>, StageError> {
         let budget = model.client().budget();
         let is_only_busy = || model.outage().is_none() && budget.why().is_none() && !budget.permit().is_revoked();

@@ -131,7 +131,7 @@ impl Scorecard {
     fn into_grade(self) -> Grade {
         let has_passed = self.has_passed() == Some(true);
 
-        // The count begins with the first function.
+        // The first function has no entry in `scores`, and was reviewed rightly.
         let mut right_count = 1;
         let mut mistakes = Vec::new();
         for score in self.scores {
