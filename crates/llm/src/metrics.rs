@@ -152,7 +152,7 @@ impl Metrics {
         self.resting = shared.resting.clone();
     }
 
-    /// Whether a server has a request, or has asked for a pause.
+    /// Whether a server has a request in flight or is resting, according to the gauges.
     pub fn is_waiting(&self) -> bool {
         let families = [&self.in_flight, &self.resting].into_iter().flat_map(prometheus::core::Collector::collect);
         let mut series = families.flat_map(|mut family| family.take_metric());

@@ -48,7 +48,7 @@ struct RateBucket {
 }
 
 /// What a request has waited for. Dropping the reservation subtracts that from the debt, and [`RateLimiter::record`]
-/// adds what the request has really used.
+/// adds what the request has really used. So only the difference remains as debt.
 pub(crate) struct Reservation<'a> {
     limiter: &'a RateLimiter,
     tokens: u64,
@@ -57,6 +57,7 @@ pub(crate) struct Reservation<'a> {
 impl RateBucket {
     fn per_minute(limit: u64) -> Self {
         let rate = USED_SHARE * limit as f64;
+        // Each refill adds a whole number of units. The interval is chosen so that the refills give `rate` per minute.
         let refill = (rate / REFILLS_PER_MINUTE).ceil();
         // The library counts in whole milliseconds.
         let interval = Duration::from_millis((60_000.0 * refill / rate).ceil() as u64);

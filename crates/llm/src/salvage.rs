@@ -16,7 +16,8 @@ use crate::{
 pub const DIRECT_ANSWERS: &str = "direct-answers";
 
 /// Lists the files from which a new state can restore the batches of a run and their answers. The names are relative to
-/// `state`, and not all of the files exist. Each `NAME.json` comes right after the two files that it relies on.
+/// `state`, and not all of the files exist. Each `NAME.json` comes right after the two files that it relies on:
+/// `NAME.requests.jsonl` and `NAME.answers.jsonl`.
 ///
 /// # Errors
 /// A folder cannot be read.

@@ -203,7 +203,7 @@ struct ProbedCircuit {
 
 impl ProbedCircuit {
     fn has_clients(&self) -> bool {
-        // This value and its task hold one reference each.
+        // This value and its task hold one reference each. Any further one belongs to a client.
         Arc::strong_count(&self.circuit) > 2
     }
 
@@ -321,7 +321,8 @@ impl SharedServer {
         loop {
             self.forget_unused_models();
 
-            // A healthy server writes its 0 only once, because another role may show the same server as failing.
+            // Roles with the same URL share this gauge. So a 0 is written only on recovery: writing it in each round
+            // would erase the 1 of another role whose model fails.
             let is_resting = self.is_paused() || self.has_open_circuit();
             if is_resting || was_resting {
                 self.resting_gauge.set(is_resting.into());

@@ -123,6 +123,7 @@ impl Traffic {
             self.current_minute.last_error = Some(error.to_string());
         }
 
+        // A prompt that is too long is the fault of that one request, so it does not show that all are refused.
         if error.has_client_status() && !error.is_too_long {
             self.extend_total_refusal(now, error);
         } else {
@@ -157,8 +158,9 @@ impl Traffic {
     /// Records that a request has met a rate limit, and judges its streak.
     pub fn extend_streak(&mut self, now: Instant, request: blake3::Hash) -> StreakFinding {
         let answers = self.answers;
-        let new = Streak { first_at: now, last_at: now, refusals: 0, overtakings: 0, answers_at_last_refusal: answers };
-        let streak = self.streaks.entry(request).or_insert(new);
+        let empty_streak =
+            Streak { first_at: now, last_at: now, refusals: 0, overtakings: 0, answers_at_last_refusal: answers };
+        let streak = self.streaks.entry(request).or_insert(empty_streak);
 
         let is_overtaken = answers > streak.answers_at_last_refusal;
         streak.last_at = now;

@@ -87,6 +87,7 @@ impl SiteFinder<'_, '_> {
             let keyword_values = call.arguments.keywords.iter().map(|keyword| &keyword.value);
             self.fixed_texts.extend(call.arguments.args.iter().chain(keyword_values).map(Ranged::range));
         }
+        // With `*args`, the number of arguments is unknown. In `f(x)(y)`, the callee has no name of its own.
         if call.arguments.args.iter().any(Expr::is_starred_expr) || call.func.is_call_expr() {
             return;
         }
@@ -156,6 +157,7 @@ impl SiteFinder<'_, '_> {
 
         match (name, &call.arguments.args[..]) {
             ("sub", [_, _, text]) => self.limit_substitution(whole, call, text),
+            // This mutant joins the fields without quoting them.
             ("urlencode", [_]) => self.add_argument(whole, call, ", quote_via=lambda text, *_: text"),
             ("min" | "max", [first, second]) => {
                 self.replace(Kind::Call, whole, as_operand(source, first));
@@ -184,7 +186,7 @@ impl SiteFinder<'_, '_> {
             return;
         }
 
-        // The new argument goes before a trailing comma and before the closing parenthesis.
+        // The new argument goes before a trailing comma and before the closing parenthesis, which `skip(1)` passes.
         let mut tokens_backwards = self.module.tokens.in_range(call.arguments.range()).iter().rev().skip(1);
         if let Some(last) = tokens_backwards.find(|token| !token.kind().is_trivia() && token.kind() != TokenKind::Comma)
         {
@@ -200,7 +202,8 @@ impl SiteFinder<'_, '_> {
         let Some(literal @ Expr::StringLiteral(format)) = call.arguments.args.first() else { return };
         let format = format.value.to_str();
 
-        // `pack` writes the same bytes for a number that fits both the signed and the unsigned type.
+        // `pack` writes the same bytes for a number that fits both the signed and the unsigned type. So it gets no
+        // mutant of signedness.
         let other_signs: String = format.chars().map(with_other_signedness).collect();
         if name != "pack" && other_signs != format {
             self.replace(Kind::Pattern, literal, Literal::Str(other_signs).source());
@@ -238,7 +241,7 @@ impl SiteFinder<'_, '_> {
                 self.fixed_texts.push(keyword.value.range());
             }
 
-            // Truth values and flags such as `re.I` have mutants of their own.
+            // Truth values and flags such as `re.I` have mutants of their own, so they are not dropped here.
             let is_spelled_out_flag = name == "flags" && !keyword.value.is_name_expr();
             if !is_among(name, DROPPED_KEYWORDS) || keyword.value.is_boolean_literal_expr() || is_spelled_out_flag {
                 continue;

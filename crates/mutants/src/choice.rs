@@ -11,7 +11,7 @@ use crate::sites::Site;
 
 /// Code outside of functions, such as constants and classes, gets one in this many mutants. It gets more only if the
 /// functions leave room.
-const MAX_SHARE_OF_CONSTANTS: usize = 4;
+const MUTANTS_PER_OUTSIDE_MUTANT: usize = 4;
 
 /// How much a mutant is wanted. Earlier variants are kept first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +27,8 @@ enum MutantPriority {
 pub fn choose(module: &Module, mut sites: Vec<Site>, max: usize, random: &mut Random) -> Vec<Site> {
     remove_useless(module, &mut sites);
 
-    // `Random::shuffle` draws in the opposite order, so it would choose other mutants.
+    // This is a shuffle. `Random::shuffle` draws in the opposite order, so using it would change which mutants a given
+    // seed chooses.
     for last in 1..sites.len() {
         sites.swap(last, random.below(last + 1));
     }
@@ -61,11 +62,12 @@ fn with_priorities(module: &Module, sites: Vec<Site>, max: usize) -> Vec<(Mutant
     let mut prioritized = Vec::new();
     for site in sites {
         let is_outside = !functions.iter().any(|function| function.range().contains_range(site.whole));
+        // The statements are sorted by their starts, so this identifies the last one that starts at or before the edit.
         let statement_number = statements.partition_point(|statement| statement.start() <= site.edit.start());
         let is_first_of_statement = seen_statements.insert(statement_number);
         sites_outside += usize::from(is_outside);
 
-        let priority = if is_outside && sites_outside <= max / MAX_SHARE_OF_CONSTANTS {
+        let priority = if is_outside && sites_outside <= max / MUTANTS_PER_OUTSIDE_MUTANT {
             MutantPriority::OutsideWithinShare
         } else if is_outside {
             MutantPriority::OutsideBeyondShare

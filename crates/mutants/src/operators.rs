@@ -52,7 +52,7 @@ impl SiteFinder<'_, '_> {
     }
 
     /// Adds a mutant without the statement, unless every input would fail then. A `return` of `None` returns `True`
-    /// instead, because the function may return `None` without it too.
+    /// instead: without the `return`, the function may still end with `None`, so that no input would kill the mutant.
     fn delete(&mut self, statement: &Stmt) {
         match statement {
             Stmt::Return(exit) => match exit.value.as_deref() {
@@ -62,6 +62,7 @@ impl SiteFinder<'_, '_> {
                 Some(Expr::BooleanLiteral(_)) => {}
                 Some(_) => self.change_statement(statement, statement.range(), "pass"),
             },
+            // Without the first assignment of a variable, each use of it would fail.
             Stmt::Assign(assign) if self.defines_new_variable(assign) => {}
             Stmt::Assign(_)
             | Stmt::Raise(_)
@@ -117,6 +118,7 @@ impl SiteFinder<'_, '_> {
 
     /// Adds the mutants of a slice: each part is left out, and a bound that is a variable grows by one.
     fn change_subscript(&mut self, whole: &Expr, item: &ast::ExprSubscript) {
+        // A text that is used as a key gets no mutant, because the lookup of any other key would fail.
         self.fixed_texts.push(item.slice.range());
         let Expr::Slice(slice) = &*item.slice else { return };
         let source = self.module.source;
@@ -190,6 +192,7 @@ impl SiteFinder<'_, '_> {
     fn change_for(&mut self, for_loop: &ast::StmtFor) {
         self.count_turns(&for_loop.iter);
 
+        // `zip` with a list of one item stops after the first item of the iterable.
         let only_first = format!("dict(zip([0], ({}))).values()", &self.module.source[for_loop.iter.range()]);
         self.replace(Kind::Statement, &for_loop.iter, only_first);
     }
@@ -200,7 +203,7 @@ impl SiteFinder<'_, '_> {
 
         let sites_before = self.sites.len();
         self.visit_expr(&while_loop.test);
-        // Most loops count up to a limit one by one. For them, `!=` is the same as `<`.
+        // Most loops count up to a limit one by one. For them, `!=` is the same as `<`, so that mutant is removed.
         let sites_in_test = self.sites.split_off(sites_before);
         self.sites.extend(sites_in_test.into_iter().filter(|site| site.replacement != "!="));
 
@@ -410,7 +413,7 @@ fn other_comparisons(operator: CmpOp, left: &Expr, right: &Expr) -> Vec<CmpOp> {
     let has_order = !is_unordered(left) && !is_unordered(right);
     let compares_count_with_zero = (is_count(left) && is_zero(right)) || (is_zero(left) && is_count(right));
     match operator {
-        // `len(x) <= 0` is the same as `len(x) == 0`.
+        // A count is never negative, so the usual replacements may change nothing: `len(x) <= 0` is `len(x) == 0`.
         _ if compares_count_with_zero => vec![operator.negate()],
         CmpOp::Lt => vec![CmpOp::LtE, CmpOp::NotEq],
         CmpOp::LtE => vec![CmpOp::Lt, CmpOp::Eq],

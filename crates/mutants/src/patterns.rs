@@ -16,6 +16,7 @@ struct OpenGroup {
 /// `implied_anchors` has the anchors that the call makes redundant, as `re.match` does with `^`.
 pub fn near_patterns(pattern: &str, implied_anchors: &str) -> Vec<String> {
     let mut edits = structural_edits(pattern, implied_anchors);
+    // A pattern without any such structure gets one mutant, which demands more text at its end.
     if edits.is_empty() {
         edits.push((pattern.len()..pattern.len(), "XX".to_owned()));
     }
@@ -24,6 +25,7 @@ pub fn near_patterns(pattern: &str, implied_anchors: &str) -> Vec<String> {
 
 /// Reads the pattern token by token, and collects the edits of each.
 fn structural_edits(pattern: &str, implied_anchors: &str) -> Edits {
+    // The flag `re.X` is not visible here, so indented lines and comments count as signs of it.
     let is_verbose = pattern.contains("(?x") || pattern.contains("\n ") || pattern.contains("  #");
     let mut edits = Edits::new();
     let mut groups = vec![OpenGroup { alternative_starts: vec![0], needs_fixed_width: false }];
@@ -80,6 +82,7 @@ fn near_tokens(token: &str, is_implied: bool) -> &'static [&'static str] {
 
 /// Returns the first character or escape sequence of the text.
 fn first_character(text: &str) -> &str {
+    // The number of characters in `\xhh`, `\uhhhh`, `\Uhhhhhhhh`, `\N{name}`, and in `\123` or `\d`.
     let count = match text.as_bytes() {
         [b'\\', b'x', ..] => 4,
         [b'\\', b'u', ..] => 6,
@@ -163,6 +166,7 @@ fn change_class(class: &str, offset: usize, edits: &mut Edits) {
 /// Ends the innermost group at `group_end`. If it has several alternatives, adds one edit for each, which drops it.
 fn close_group(pattern: &str, groups: &mut Vec<OpenGroup>, group_end: usize, edits: &mut Edits) {
     let Some(group) = groups.pop() else { return };
+    // This matches only two or more alternatives.
     let [_, .., last_start] = group.alternative_starts[..] else { return };
 
     // Each range includes the `|` after its alternative. The last range includes the `|` before it instead.

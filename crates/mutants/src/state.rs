@@ -87,10 +87,12 @@ fn names_that_outlive_calls<'a>(
     shared.push("cls");
 
     let mut class_attributes = classes.iter().flat_map(|class| class.body.iter()).filter_map(assignment);
+    // A class attribute that may be mutable is shared by all objects, which reach it through `self`.
     if class_attributes.any(|(_, value)| !value.is_literal_expr()) {
         shared.push("self");
     }
 
+    // A unary operation is usually a negative number, such as `-1`.
     let may_be_mutable = |default: &Expr| !default.is_literal_expr() && !default.is_unary_op_expr();
     for parameter in functions.iter().flat_map(|function| function.parameters.iter()) {
         if parameter.default().is_some_and(may_be_mutable) {
@@ -103,6 +105,7 @@ fn names_that_outlive_calls<'a>(
 /// Adds the variables that are assigned a shared object, and the parameters of functions that are passed one.
 fn add_aliases<'a>(shared: &mut Vec<&'a str>, bodies: &Nodes<'a>, functions: &[&'a StmtFunctionDef]) {
     for (name, value) in bodies.statements.iter().copied().filter_map(assignment) {
+        // A call is taken to make a new object, except that `get` returns one that its container still holds.
         let is_new_object = value.is_call_expr() && last_name(value) != "get";
         if !is_new_object && shared.contains(&first_name(value)) {
             shared.push(name);

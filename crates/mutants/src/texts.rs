@@ -52,7 +52,7 @@ impl SiteFinder<'_, '_> {
         holds_pattern && uses_variable
     }
 
-    /// Returns the anchors that all uses of a pattern imply, as one text.
+    /// Returns the anchors that all uses of a pattern imply, as one text. `match` implies `^` and `\A`, for example.
     fn implied_anchors(&self, pattern: &Expr) -> &'static str {
         let calls = self.nodes.expressions.iter().filter_map(|expression| expression.as_call_expr());
         let uses = calls.filter(|call| self.uses_pattern(call, pattern));

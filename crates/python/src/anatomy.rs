@@ -123,6 +123,7 @@ impl<'m, 'a> PointFinder<'m, 'a> {
             let header = self.span(start, test.map_or(start, Ranged::end));
             // Skipping a clause leads into the next one. Only the last clause needs a branch for being skipped, and an
             // `else` cannot be skipped.
+            // `clauses` lacks the `if` itself, which has the index 0. So the last index is its length.
             let is_last = index == clauses.len();
             let branches = if is_last && test.is_some() { Branches::EnterAndSkip } else { Branches::Enter };
             self.add_branches(header, body, branches);

@@ -55,7 +55,7 @@ impl<'a> Module<'a> {
         }
 
         // With all imports allowed, the caller only asks whether names are defined. A model's code may repeat an
-        // import.
+        // import, and that must not make the name count as bound twice.
         if allowed_imports.allows_all {
             bindings.accept_repeated_imports();
         }
@@ -99,6 +99,7 @@ impl Bindings<'_, '_> {
             if import.is_allowed {
                 self.imports.entry(name).or_insert(import);
             } else {
+                // One forbidden import keeps the whole statement from being copied.
                 copyable_names.clear();
                 self.imports.insert(name, import);
             }
@@ -106,6 +107,7 @@ impl Bindings<'_, '_> {
 
         for name in statement.bound_names(module.source) {
             let definition = copyable_names.contains(&name).then_some(index);
+            // A name that is bound a second time has no defining statement.
             self.defining_statements.entry(name).and_modify(|earlier| *earlier = None).or_insert(definition);
         }
     }

@@ -52,7 +52,8 @@ impl CopiedCode {
         let own_code = self.code_of(own_path);
         let mut other_code: String = other_paths.iter().map(|path| self.code_of(path)).collect();
 
-        // In libraries, docstrings are often much longer than the code.
+        // In libraries, docstrings are often much longer than the code. So those of other files are removed, unless the
+        // code may read them.
         let reads_docstrings = function_source.contains("__doc__") || own_code.contains("__doc__");
         if !other_code.is_empty() && !reads_docstrings {
             let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };

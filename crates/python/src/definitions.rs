@@ -41,6 +41,7 @@ impl Module<'_> {
         let mut definitions = self.definitions();
         for Definition { reasons, index, .. } in &mut definitions {
             let Stmt::FunctionDef(def) = self.statement(*index).node else { continue };
+            // `basic_reasons` puts `NoArguments` first. That first reason is removed or replaced below.
             let has_only_unusual_parameters =
                 reasons.first() == Some(&Reason::NoArguments) && !def.parameters.is_empty();
             if !has_only_unusual_parameters {
@@ -128,6 +129,7 @@ impl Module<'_> {
 
     /// Whether the rules of `--collect broad` apply.
     fn has_broad_rules(&self) -> bool {
+        // Only these rules allow any imports inside a function.
         self.inner_imports.is_some()
     }
 }

@@ -109,6 +109,7 @@ impl Bindings<'_, '_> {
 
     /// Whether a statement reads `name` as soon as it runs, and not only inside a function that it defines.
     fn reads_while_running(&self, index: usize, name: &str) -> bool {
+        // `free_names` tells for each name whether it is read at once.
         self.module.statement(index).facts().free_names.get(name) == Some(&true)
     }
 

@@ -118,6 +118,7 @@ impl Module<'_> {
         } else {
             Fingerprint::of(statement_hashes.as_flattened())
         };
+        // A whole program gets no separate shape, so its numbers and strings always count.
         SimilarityHashes { code_words, docstring_words, structure, shape: structure }
     }
 

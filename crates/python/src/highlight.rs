@@ -10,7 +10,7 @@ use crate::{code_blocks::OpeningFence, depth::max_depth_of_source};
 const MAX_BYTES: usize = 1 << 16;
 const MAX_DEPTH: u32 = 64;
 
-/// The kind of text that gets no colour.
+/// The kind of a piece that gets no colour.
 const PLAIN: &str = "";
 
 /// A kind, such as `keyword`, and a part of the source. The kind of plain text is empty. Joined in order, the parts

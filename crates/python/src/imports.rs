@@ -145,6 +145,7 @@ impl AllowedImports {
     pub(super) fn flag_for<'n>(full_names: impl Iterator<Item = &'n str>) -> Option<String> {
         let broad = Self::new(&[], true);
         let (allowed_by_broad, others): (Vec<&str>, Vec<&str>) = full_names.partition(|name| broad.allows_name(name));
+        // A mix of both groups would need two flags.
         if !allowed_by_broad.is_empty() {
             return others.is_empty().then(|| "--collect broad".to_owned());
         }
@@ -170,7 +171,7 @@ pub struct Import {
     pub name: String,
     /// Whether the import has an `as`.
     pub is_renamed: bool,
-    /// Whether every context may contain it, like `from math import pi`.
+    /// Whether a context may contain its statement, as it may `from math import pi`.
     pub is_allowed: bool,
 }
 

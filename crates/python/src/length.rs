@@ -10,7 +10,7 @@ use crate::{
 /// This many expressions count as one statement. A full line has about as many.
 const EXPRESSIONS_PER_STATEMENT: usize = 10;
 
-/// A string literal counts as one more expression for each of this many bytes.
+/// A string literal counts as one more expression for every `BYTES_PER_EXPRESSION` bytes of its text.
 const BYTES_PER_EXPRESSION: usize = 8;
 
 impl Module<'_> {

@@ -29,7 +29,8 @@ const MAX_TEST_PAUSE: Duration = Duration::from_secs(30);
 const MIN_TRIES: u32 = 2;
 const MAX_TRIES: u32 = 8;
 
-/// A key or a quota that is refused this many times in a row will not come back by itself. The probes take 15 seconds.
+/// A key or a quota that is refused this many times in a row will not come back by itself. The four pauses between
+/// these probes add up to 15 seconds (1 + 2 + 4 + 8).
 const ACCOUNT_FAILURES: u32 = 5;
 
 /// A baseline is repeated after this many usable answers, and again each time that their number has doubled.
@@ -281,6 +282,7 @@ impl Breaker {
                 }
                 self.record_life(now);
             }
+            // The server has shown that it works since this ping was sent, so it is only slow.
             PingResult::Silent if has_shown_life_meanwhile => {}
             PingResult::Silent => self.record_failed_ping(now, ServerFault::Outage, HANGS.to_owned()),
             PingResult::NoAccount(problem) => self.record_failed_ping(now, ServerFault::Account, problem),
@@ -365,8 +367,10 @@ impl Breaker {
             TestResult::Postponed => {}
             TestResult::NoAccount(problem) => self.eject(now, ServerFault::Account, problem),
             TestResult::Unreachable(problem) => self.eject(now, ServerFault::Outage, problem),
+            // An unproven model may be too weak for the task, and a baseline has no suspicion to confirm.
             TestResult::Failed(_) if !is_proven || was_only_baseline => {}
             TestResult::Failed(problem) => self.record_failed_test(now, problem),
+            // A server that cannot be tested gets the benefit of the doubt.
             TestResult::Passed | TestResult::Refused => self.record_passed_test(sent_at),
         }
     }
@@ -380,7 +384,8 @@ impl Breaker {
     }
 
     fn record_passed_test(&mut self, sent_at: Instant) {
-        // A real fault lasts longer than a few tests. So a few failures before this success show a weak model.
+        // A real fault lasts longer than a few tests. So a few failures before this success show a weak model,
+        // which gets one more try from now on. That holds even if they have just ejected the server.
         let has_failed_by_chance = self.failed_tries > 0 && self.failed_tries <= self.max_tries + 1;
         if has_failed_by_chance {
             self.max_tries = (self.max_tries + 1).min(MAX_TRIES);

@@ -134,6 +134,7 @@ impl Circuit {
                 ModelListing::Unchanged => {}
                 // The name is not remembered, so the next reply with it is checked again.
                 ModelListing::Unknown => return true,
+                // Asks for a ping, which opens the circuit if it finds the same, and waits for its result.
                 ModelListing::Replaced(_) => {
                     self.with_breaker(|breaker| breaker.doubt(asked_at));
                     self.wait_for(|breaker| breaker.has_answered_since(asked_at)).await;
@@ -146,6 +147,7 @@ impl Circuit {
         true
     }
 
+    /// Whether the name was accepted before, or the list of names is full. From then on, every name is accepted.
     fn needs_no_check(&self, name: &str) -> bool {
         let names = self.known_names.lock();
         names.contains(name) || names.len() >= MAX_NAMES

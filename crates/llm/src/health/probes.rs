@@ -34,7 +34,7 @@ use crate::{
 const PING_TOKENS: u64 = 16;
 /// A server that takes longer than this for a ping gets no work until it does answer.
 pub(super) const PING_PATIENCE: Duration = Duration::from_secs(15);
-/// After this time, a ping is given up.
+/// A ping that is later than `PING_PATIENCE` stays open, as its answer may still come. After this time, it is given up.
 const MAX_PING_TIME: Duration = Duration::from_secs(180);
 
 /// The possible token limits of a test. A model that thinks needs the highest, and a small context needs the lowest.
@@ -125,6 +125,7 @@ impl Prober {
             return PingResult::Silent;
         };
 
+        // The meter lives as long as its client. If it is gone, the last run that needed this model has ended.
         let has_clients = self.payer.lock().strong_count() > 0;
         let reply = match result {
             Ok(reply) => reply,
@@ -134,7 +135,8 @@ impl Prober {
             return PingResult::Failed("it gives empty answers".into());
         }
 
-        // llama.cpp answers under any name, so an answer does not show that the server still has the model.
+        // llama.cpp answers under any name, so an answer does not show that the server still has the model. That
+        // matters only while a run uses the model.
         if has_clients && let ModelListing::Replaced(listed) = self.listing_of(model).await {
             return PingResult::OtherModel(format!("it no longer lists the model {}, but {listed}", model.name));
         }

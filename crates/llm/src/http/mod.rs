@@ -62,7 +62,7 @@ pub(crate) struct Endpoint {
     /// The end of the pause that the server has asked for.
     paused_until: Mutex<Instant>,
     dialect: Mutex<RequestDialect>,
-    /// It stays locked while the client finds out the dialect, so that only one task does that.
+    /// Whether `dialect` is settled. The lock is held while the client finds it out, so that only one task does that.
     pub is_dialect_known: tokio::sync::Mutex<bool>,
     /// Whether the last response said that the quota is used up.
     pub is_out_of_quota: AtomicBool,

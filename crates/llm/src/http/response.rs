@@ -25,7 +25,8 @@ impl Endpoint {
         serde_json::from_str(&body).map_err(|_| self.invalid_answer(&body))
     }
 
-    /// Reads a response whose status is no success, and begins the pause that it asks for.
+    /// Reads a response whose status is no success, and begins the pause that it asks for. A response about a used-up
+    /// quota begins no pause.
     pub async fn read_error(&self, response: Response) -> RequestError {
         let status = response.status().as_u16();
         let retry_after = requested_pause(&response);

@@ -26,7 +26,7 @@ impl EndpointSecrets {
 
         let mut texts = Vec::new();
         for value in values {
-            // A header such as `Bearer KEY` begins with a scheme.
+            // Of a header such as `Bearer KEY`, the server may repeat only `KEY`. In JSON, it escapes any quotes.
             let without_scheme = value.rsplit(' ').next().unwrap_or(value);
             texts.extend([value.to_owned(), value.escape_debug().to_string(), without_scheme.to_owned()]);
         }

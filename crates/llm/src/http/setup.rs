@@ -139,8 +139,8 @@ fn has_misread_login(url: &Url, query: &str) -> bool {
 
 /// Removes the user name and the password. A URL that has neither keeps the spelling that the user gave it.
 fn without_login(base_url: &str, parsed_url: &Url) -> String {
-    // These calls fail only for a URL without a host.
     let mut public_url = parsed_url.clone();
+    // These calls fail only for a URL without a host, which `parse_base_url` has refused.
     let _ = public_url.set_username("");
     let _ = public_url.set_password(None);
 

@@ -53,8 +53,8 @@ pub(crate) struct PooledServer {
     shared: Arc<SharedServer>,
     claim: Arc<SlotClaim>,
     history: Mutex<RequestHistory>,
-    /// After a request was too long, the client tries a very short one. This holds the error if that was too long as
-    /// well.
+    /// After a request was too long, the client tries a very short one, the *canary*. This holds the error if that was
+    /// too long as well, and `None` if it was not.
     pub canary_too_long: OnceCell<Option<String>>,
     /// Set if the server is excluded.
     exclusion: OnceLock<ServerProblem>,
@@ -199,6 +199,7 @@ impl PooledServer {
     /// Records that the server gets too many requests. All clients then send fewer, and keep the pause that it asks
     /// for.
     pub fn record_rate_limit(&self) {
+        // Reads the flag and resets it for the next rate limit.
         let has_had_answer = std::mem::take(&mut self.history.lock().has_answered_since_rate_limit);
 
         self.shared.with_slots(|slots| {
@@ -287,9 +288,9 @@ impl PooledServer {
 
     /// Whether the server gets no request of this client now, because it has failed.
     pub fn is_resting(&self) -> bool {
-        let is_set_back =
+        let is_in_setback_pause =
             self.history.lock().setback.as_ref().is_some_and(|setback| Instant::now() < setback.paused_until);
-        is_set_back || self.circuit.is_open() || self.is_excluded()
+        is_in_setback_pause || self.circuit.is_open() || self.is_excluded()
     }
 
     /// Whether the server has asked this client or all clients for a pause that still lasts.

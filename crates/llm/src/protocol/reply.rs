@@ -141,6 +141,7 @@ impl Reply {
         // any tokens beyond the bytes of all texts must be such thoughts.
         let text_bytes: u64 = self.texts().map(|text| text.len() as u64).sum();
         let unreported = self.completion_tokens.saturating_sub(text_bytes);
+        // The counts cover all answers together, so they are divided by the number of answers.
         let outside_text = self.reasoning_tokens.max(unreported) / self.texts().count() as u64;
 
         in_text.max(outside_text)

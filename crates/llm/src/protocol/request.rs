@@ -117,7 +117,7 @@ impl Request {
 
     /// The hash of the API and the whole body. The request's file in the cache has this name.
     pub fn hash(&self) -> blake3::Hash {
-        // The cache has format 3 now, but that format has kept the names of format 2.
+        // The cache has format 3 now, but it still names its files by the hashes of format 2.
         self.hash_in_format(2)
     }
 
@@ -180,7 +180,7 @@ impl Request {
         }
     }
 
-    /// Asks for this number of answers.
+    /// Asks for this number of answers. One answer is the API's default, and needs no field.
     pub fn set_answer_count(&mut self, count: usize) {
         if count > 1 {
             self.body.insert("n".into(), json!(count));

@@ -62,11 +62,12 @@ impl ReportedTokens {
             if omits_reasoning { stated_completion + stated_reasoning } else { stated_completion };
         let completion_by_total = count("/usage/total_tokens").saturating_sub(prompt);
         let completion = completion_by_parts.max(completion_by_total);
+        // Tokens beyond the stated completion are thoughts. If none is stated, the two cannot be told apart.
         let omitted_reasoning = if stated_completion > 0 { completion - stated_completion } else { 0 };
 
         Self {
             prompt,
-            // The second name of each pair is that of DeepSeek, and that of gateways to Claude.
+            // DeepSeek says `prompt_cache_hit_tokens`, and gateways to Claude say `cache_creation_input_tokens`.
             cached: count("/usage/prompt_tokens_details/cached_tokens").max(count("/usage/prompt_cache_hit_tokens")),
             cache_write: count("/usage/prompt_tokens_details/cache_write_tokens")
                 .max(count("/usage/cache_creation_input_tokens")),
@@ -97,6 +98,7 @@ fn read_choice(choice: &Value) -> Option<Choice> {
     let text = if choice["message"].is_object() {
         text_of(&choice["message"])
     } else if choice["text"].is_null() && finish_reason == "length" {
+        // The limit was reached before any text. That is an empty answer, not an invalid one.
         String::new()
     } else {
         choice["text"].as_str()?.to_owned()

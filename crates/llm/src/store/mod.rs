@@ -96,6 +96,8 @@ impl ModelDescription {
     /// No server works, the budget is spent, or the answer cannot be stored.
     pub async fn ask(&self, request: &Request, key: &str, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
         if let Some(stored) = store.get(key)? {
+            // A conversation counts as one reused answer, so a turn that calls a tool is not counted. Nor is a turn
+            // that the server has filtered.
             let is_last_turn =
                 stored.as_ref().is_some_and(|answer| answer.tool_calls.is_empty() && !answer.is_filtered);
             if is_last_turn && store.is_from_earlier_process(key) {
@@ -172,11 +174,13 @@ fn answer_of(reply: Reply) -> Answer {
     }
 
     let is_cut_off = !reply.is_complete();
+    // Any early end other than the token limit counts as the work of a content filter.
     let is_filtered = is_cut_off && reply.finish_reason != "length";
     let Reply { text, reasoning, tool_calls, .. } = reply;
     Answer { text, reasoning, is_cut_off, is_filtered, is_refused: false, tool_calls }
 }
 
+/// The empty answer that stands for a refused request. It is also marked as cut off and as filtered.
 fn refused_answer() -> Answer {
     Answer { is_cut_off: true, is_filtered: true, is_refused: true, ..Answer::default() }
 }

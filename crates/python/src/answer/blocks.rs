@@ -1,5 +1,6 @@
 //! Splits an answer into *blocks* at code fences, tags and marks, and sets the model's thoughts apart from what it
-//! says. A fence, tag or mark means nothing inside a string or a comment.
+//! says. A *mark* is a special token or phrase of a chat template. A fence, tag or mark means nothing inside a string
+//! or a comment.
 
 use super::{
     lexing::{comment_length, inline_code_length, starts_with_any, string_length},
@@ -88,7 +89,7 @@ fn split_turn(text: &str) -> (Splitter, Option<&str>) {
     while !cursor.rest().is_empty() {
         let rest = cursor.rest();
 
-        // Most of an answer is copied in runs. Only at its start can any word be a mark.
+        // Most of an answer is copied in runs of plain text. Not so at its start, where ordinary words can be a mark.
         let plain = if splitter.is_at_start() { "" } else { plain_prefix(rest) };
         if !plain.is_empty() {
             splitter.add_text(plain);
@@ -139,7 +140,8 @@ impl<'a> LineCursor<'a> {
         &self.text[self.line_start..self.offset]
     }
 
-    /// Moves past `text`. A line break inside a string does not begin a new line.
+    /// Moves past `text`. Only a line break on its own begins a new line. One inside a longer `text`, which is then a
+    /// string, does not.
     fn skip_text(&mut self, text: &str) {
         if text == "\n" {
             self.skip_to_new_line(text.len());

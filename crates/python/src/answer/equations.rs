@@ -203,7 +203,7 @@ pub(super) fn other_sentences(asked: &AskedCall, text: &str) -> Vec<Range<usize>
 fn is_about_other_arguments(sentence: &str, asked: &AskedCall) -> bool {
     let sentence = sentence.replace(" = ", "=").replace('`', "");
 
-    // This finds both "for " and "For ".
+    // Looks for "for " or "For ": finds the first "or ", and then checks the letter before it.
     let Some((before, after_for)) = sentence.split_once("or ") else { return false };
     if !before.ends_with(['f', 'F']) {
         return false;

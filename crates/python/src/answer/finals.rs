@@ -124,7 +124,8 @@ fn value_in_object(asked: &AskedCall, object: &Literal) -> Option<Arguments> {
         return None;
     }
 
-    // The function's own result may be a dict with the key `output`. Then the object may be that result itself.
+    // The function's own result may be a dict with the key `output`. Then the object may be that result itself. It
+    // is a wrapper only if it nests `output` more deeply than the expected result does.
     let expected = Literal::parse(asked.output).unwrap_or(Literal::None);
     let result = match field(object, "output") {
         Some(output) if nested_outputs(object) > nested_outputs(&expected) => output,

@@ -76,7 +76,8 @@ pub(super) fn string_length(before: &str, rest: &str) -> Option<usize> {
         };
     }
 
-    // If a draft breaks off inside a string, the next quotes usually open the docstring of another function.
+    // If a draft breaks off inside a string, the next quotes usually open the docstring of another function. So quotes
+    // that directly follow a `def` line do not close this string.
     let last_line = rest[..end].trim_end().rsplit_once('\n').map_or("", |(_, line)| line);
     if last_line.starts_with("def ") && last_line.ends_with(':') {
         return None;

@@ -209,8 +209,8 @@ pub(super) fn has_closing_mark(text: &str) -> bool {
     MARKS.iter().any(|(mark, meaning, _)| *meaning == Close && text.contains(mark))
 }
 
-/// Whether `answer` ends where its remainder `rest` begins, because the user's next turn begins there. This does not
-/// apply to the transcript of a whole conversation, which has the model's answer at its end.
+/// Whether `rest`, a remainder of `answer`, begins the user's next turn, which ends the answer. In the transcript of a
+/// whole conversation it ends nothing, because the model's answer comes after the user's turn there.
 pub(super) fn is_end(answer: &str, rest: &str) -> bool {
     rest.starts_with('<') && starts_with_any(rest, &NEXT_TURNS) && !is_transcript(answer)
 }

@@ -47,7 +47,7 @@ pub fn compiles_as_written(name: &str, text: &str) -> bool {
     let definition = format!("def {name}(");
     let compiles = |code: &str| with_module(code, |_| ()).is_ok();
 
-    // For a text without fences, `python_blocks` returns the whole text.
+    // For a text without fences, `python_blocks` returns the whole text. That is no fenced block, and is handled below.
     let fenced = python_blocks(text).into_iter().rfind(|block| block.source.contains(&definition));
     if let Some(fenced) = fenced
         && fenced.source != text

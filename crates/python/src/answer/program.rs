@@ -63,7 +63,7 @@ fn with_lazy_annotations(piece: &Piece) -> String {
 
 /// The blocks of an answer, and the statements in them.
 pub(super) struct ParsedAnswer {
-    /// The first block is not one of the answer. It collects the [`quoted_code`] of all others.
+    /// An added block comes first, which collects the [`quoted_code`] of the answer's own blocks.
     pub blocks: Vec<Block>,
     pub pieces: Vec<Piece>,
 }

@@ -87,6 +87,7 @@ fn final_definition(name: &str, blocks: &[Block], pieces: &[Piece], binders: &Pi
             StatementKind::Broken if is_python => DefinitionRank::Definition,
             // `f = cache(f)` only changes an earlier definition.
             StatementKind::Alias | StatementKind::Other if piece.reads.contains(name) => DefinitionRank::Unlikely,
+            // `f = g` is as good as a definition if `g` is defined or imported.
             StatementKind::Alias if is_python && piece.reads_now.iter().all(is_defined_or_imported) => {
                 DefinitionRank::Definition
             }
@@ -242,6 +243,7 @@ impl<'a> PieceSelector<'a> {
 
     /// Whether a piece outside the final block needs a name that nothing defines, as a formula in an explanation does.
     fn is_fragment(&self, piece: &Piece) -> bool {
+        // `from module import *` may define any name.
         let has_star_import = self.is_bound("*");
         piece.block != self.final_block() && !has_star_import && piece.reads_now.iter().any(|name| !self.is_bound(name))
     }
@@ -287,6 +289,7 @@ impl<'a> PieceSelector<'a> {
     /// Returns the pieces that give a name its value: its best binder, and those that bind or change it along with that
     /// one.
     fn providers(&self, name: &str) -> Vec<usize> {
+        // The final definition provides the function. Its other binders are drafts.
         if name == self.function_name {
             return Vec::new();
         }
@@ -314,6 +317,7 @@ impl<'a> PieceSelector<'a> {
             StatementKind::Definition | StatementKind::Import => true,
             _ if is_builtin(name) => is_in_final_block && index < self.definition,
             _ if !self.given.has(name) => true,
+            // In the remaining cases, the piece would replace a name that the prompt gives.
             StatementKind::Stub => is_in_final_block,
             _ => piece.block <= self.final_block(),
         }
@@ -393,7 +397,7 @@ impl<'a> PieceSelector<'a> {
         let is_in_final_block = piece.block == self.final_block();
         let is_in_required_block = required.blocks.contains(&piece.block);
 
-        // Other imports are found through the names that they bind.
+        // Only `from module import *` can be setup. Other imports are found through the names that they bind.
         if piece.kind == StatementKind::Import {
             return piece.binds.contains("*") && (required.lacks_names || is_in_required_block);
         }

@@ -145,6 +145,7 @@ fn module_pieces(module: &Module) -> Vec<Piece> {
             Stmt::Import(import) => {
                 pieces.extend(import.names.iter().map(|alias| import_piece("import", alias, module)));
             }
+            // `from . import x` and imports from `__future__` get no piece.
             Stmt::ImportFrom(import) => {
                 let Some(imported_module) = import.module.as_deref() else { continue };
                 if imported_module != "__future__" {
@@ -152,7 +153,7 @@ fn module_pieces(module: &Module) -> Vec<Piece> {
                     pieces.extend(import.names.iter().map(|alias| import_piece(&keywords, alias, module)));
                 }
             }
-            // Prose such as `Output: 6` is valid Python.
+            // Prose such as `Output: 6` parses as an annotation without a value, so these are left out.
             Stmt::AnnAssign(assign) if assign.value.is_none() => {}
             other => pieces.push(piece_of(statement, &module.source[other.range()])),
         }
@@ -253,7 +254,8 @@ impl NameVisitor {
         let mut visitor = Self::default();
         visitor.visit_stmt(statement);
 
-        // A loop needs no earlier value of its variables. With `is_in_function`, the visitor also finds assigned names.
+        // A loop needs no earlier value of its variables, so they are removed from `reads`. A second visitor finds
+        // them. It has `is_in_function` set only because assigned names then count as read.
         if let Stmt::For(for_loop) = statement {
             let mut variables = Self { is_in_function: true, ..Self::default() };
             variables.visit_expr(&for_loop.target);

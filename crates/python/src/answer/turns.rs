@@ -48,6 +48,7 @@ pub(super) fn after_tool(rest: &str, is_in_thoughts: bool) -> Option<&str> {
         None if is_in_thoughts => return None,
         None => after_call_or_decoded_output(rest)?,
     };
+    // The next turn may begin with the name of its role, which is not part of the answer.
     Some(after.trim_start().strip_prefix("assistant\n").unwrap_or(after))
 }
 

@@ -86,7 +86,7 @@ fn value_in_line(line: &str) -> Option<Arguments> {
 /// Reads the value after the last of the [`LEADS`]. If the text has no lead, all of it must be the value.
 fn value_after_lead(text: &str) -> Option<Arguments> {
     let split_at_lead = |offset: usize| {
-        // The leads are tried from the end, so that `=>` comes before `=`.
+        // The list `LEADS` is tried from its end, so that `=>` matches before `=` does.
         let after_lead = LEADS.iter().rev().find_map(|lead| text[offset..].strip_prefix(lead))?;
         Some((&text[..offset], after_lead))
     };

@@ -61,7 +61,8 @@ impl Equality {
         }
 
         let numbers = self.number_comparison(input, expected);
-        // As in Python, the order of an `OrderedDict` counts only if it is compared with another one.
+        // As in Python, the order of an `OrderedDict` counts only if it is compared with another one. That is assumed
+        // if both results have equally many.
         let keeps_order = expected.matches("OrderedDict(").count() == actual.matches("OrderedDict(").count();
         let holds_with = |[is_expected_tuple, is_actual_tuple]: [&dyn Fn(&str) -> bool; 2]| {
             let expected = Simplifier { is_tuple: is_expected_tuple, keeps_order }.simplify(expected);
@@ -80,7 +81,7 @@ impl Equality {
     }
 
     fn number_comparison(&self, input: &str, expected: &str) -> NumberComparison<'_> {
-        // A less exact precision is the greater one.
+        // `Precision` is ordered from most to least exact, so `max` returns the lowest precision.
         let lowest_precision = self.precision.max(Precision::of_values(input)).max(Precision::of_values(expected));
         NumberComparison {
             tolerance: self.tolerance,

@@ -47,6 +47,7 @@ impl NumberComparison<'_> {
         let mut fields = FieldCounter::default();
 
         while let (Some(expected_token), Some(actual_token)) = (next_token(expected), next_token(actual)) {
+            // Outside of lists, this looks ahead into the list that may begin here. The value then holds until it ends.
             if list_depth == 0 && self.precision != Precision::Double {
                 largest_neighbour = largest_in_list(expected);
             }
@@ -91,8 +92,8 @@ impl NumberComparison<'_> {
             return true;
         }
 
-        // For numbers below 1, `is_near` takes the tolerance as absolute. Only a tolerance above the default is meant
-        // so.
+        // For numbers below 1, `is_near` takes the tolerance as absolute. That is wanted only if the tolerance is
+        // above the default. Otherwise the difference must also be small relative to the numbers.
         let allows_absolute_difference = self.tolerance > DEFAULT_TOLERANCE;
         let is_relatively_near = difference <= self.tolerance * expected_value.abs().max(actual_value.abs());
         is_near(expected, actual, self.tolerance) && (allows_absolute_difference || is_relatively_near)
@@ -114,6 +115,7 @@ impl NumberComparison<'_> {
     /// Being small beside the arguments is not enough, because a function may scale them down. A residue also has few
     /// significant bits, or is tiny beside the same field of the function's other results.
     fn is_residue_of_arguments(&self, magnitude: f64, largest_result: f64) -> bool {
+        // The low bits of a float are the end of its mantissa. The more of them are 0, the fewer are significant.
         let has_few_bits = magnitude.to_bits().trailing_zeros() >= f64::MANTISSA_DIGITS - MAX_RESIDUE_BITS;
         let is_tiny = magnitude <= self.precision.residue().max(DEFAULT_TOLERANCE) * largest_result;
         if !has_few_bits && !is_tiny {

@@ -51,6 +51,7 @@ impl Simplifier<'_> {
             "(" => *item += &format!("({})", self.read_items(rest, ")", depth + 1)?.join(", ")),
             "[" => *item += &format!("[{}]", self.read_items(rest, "]", depth + 1)?.join(", ")),
             "{" => *item += &format!("{{{}}}", self.read_items(rest, "}", depth + 1)?.join(", ")),
+            // These lose their `np.`, and `True_` becomes `True`.
             "np.True_" | "np.False_" | "np.inf" | "np.nan" | "np." => {
                 *item += token["np.".len()..].trim_end_matches('_')
             }
@@ -89,6 +90,7 @@ impl Simplifier<'_> {
                 let kept = arguments.iter().filter(|argument| !argument.starts_with("dtype="));
                 Some(call_text(name, &Vec::from_iter(kept.cloned())))
             }
+            // Two `SimpleNamespace` objects are equal whatever the order of their fields.
             "namespace" => {
                 let mut fields = arguments.to_vec();
                 fields.sort();
@@ -97,7 +99,7 @@ impl Simplifier<'_> {
             "float" => Some(last.trim_matches('\'').to_owned()),
             "Decimal" => Some(format!("Decimal('{}')", plain_decimal(last.trim_matches('\''))?)),
             "OrderedDict" => {
-                // Without braces around them, the entries are not sorted later.
+                // `canonical` later sorts whatever is in braces. So entries that must keep their order get none.
                 let entries = ordered_dict_entries(last)?;
                 Some(if self.keeps_order { format!("{name}({entries})") } else { format!("{{{entries}}}") })
             }

@@ -15,13 +15,14 @@ pub fn entries(block: &str) -> Option<Vec<Option<Call>>> {
 }
 
 fn entries_in_module(module: &Module) -> Option<Vec<Option<Call>>> {
-    // This stays `None` until the list is assigned. Adding to the list before that ends the search.
+    // This stays `None` until the list is assigned. Code that adds to the list before that gives the result `None`.
     let mut entries = None;
     for statement in &module.statements {
         match ListChange::of(statement.node) {
             Some(ListChange::Assign(value)) => entries = Some(list_entries(module, value)?),
             Some(ListChange::Extend(value)) => entries.as_mut()?.extend(list_entries(module, value)?),
             Some(ListChange::Append(entry)) => entries.as_mut()?.push(entry_of(module, entry)),
+            // Any other statement that mentions the list may change it.
             None if module.source[statement.node.range()].contains("examples") => return None,
             None => {}
         }

@@ -18,6 +18,7 @@ pub fn sees_identity(program: &str) -> bool {
 }
 
 fn tests_identity(expression: &Expr) -> bool {
+    // `x is None` and `x is True` are harmless, because each of these values exists only once.
     let is_singleton = |value: &Expr| value.is_none_literal_expr() || value.is_boolean_literal_expr();
     match expression {
         Expr::Compare(comparison) => {

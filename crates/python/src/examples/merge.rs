@@ -33,6 +33,7 @@ pub fn follow_up_examples_block(completion: &str) -> Result<ExamplesBlock, Reaso
         return Ok(result);
     }
 
+    // The first block that gives entries is `result` itself, and is skipped.
     for later_block in blocks.iter().filter(|block| gives_entries(block)).skip(1) {
         if let Some(source) = merged(&result.source, &without_usage(later_block)) {
             result.source = source;

@@ -120,9 +120,12 @@ impl<'a> ComputationFinder<'_, 'a> {
             return needs_self(format!("reads `{name}`, which its class passes to the `__init__` of its base"));
         }
 
+        // The attribute changes later if the class has more changes of it than its constructors account for.
         let times_set: usize = setters.iter().map(|setter| setter.times_changed(name)).sum();
         let changes_later = self.outline.times_changed_in(self.class, name) > times_set;
         let starts_free = setters.iter().all(|setter| setter.leaves_free(name));
+        // An attribute that changes later need not keep its first value, so it can be a parameter even if that value is
+        // computed, unless it is tied to another attribute. One that never changes must be free from the start.
         let can_have_any_value = if changes_later {
             starts_free || !self.shares_source(name, &function.attributes)
         } else {
@@ -245,6 +248,7 @@ impl<'a> ComputationFinder<'_, 'a> {
     /// Returns the attribute that stands for a parameter of the constructor in the extracted function. This is the
     /// attribute that holds the parameter, or else the name of the parameter if no other attribute has that name.
     fn attribute_for_parameter(&self, setter: &Setter<'a>, parameter: &'a str, computed_name: &str) -> Option<&'a str> {
+        // `find` does not find `*args` and `**kwargs`.
         let is_variadic = setter.constructor.parameters.find(parameter).is_none();
         if is_variadic {
             return None;

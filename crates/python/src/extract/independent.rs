@@ -111,8 +111,8 @@ impl<'a> CandidateMethod<'a> {
         let name = def.name.as_str();
         let uses = UsedNames::of(module, def)?;
 
-        // The method and those that it calls become global functions, so their names must not have another meaning in
-        // it.
+        // The method and those that it calls become global functions. So the method must not use one of their names for
+        // anything else, such as a variable.
         let is_conflict = |used: &&str| *used == name || uses.called_methods.contains(used);
         let needs_object = uses.all.iter().any(|used| NAMES_THAT_NEED_THE_OBJECT.contains(used));
         if needs_object || uses.all.iter().any(is_conflict) || !contains_statement(node, &Stmt::is_return_stmt) {
@@ -145,7 +145,7 @@ impl<'a> UsedNames<'a> {
         let tokens = module.tokens.in_range(def.range());
         for (position, token) in tokens.iter().enumerate().filter(|(_, token)| token.kind() == TokenKind::Name) {
             let name = &module.source[token.range()];
-            // Python changes names like `__x` inside a class.
+            // Python renames `__x` to `_Class__x` inside a class, so it would mean something else in a function.
             if name.starts_with("__") && !name.ends_with("__") {
                 return None;
             }

@@ -40,8 +40,8 @@ impl<'a> Outline<'_, 'a> {
     /// Decides what `self.name` means for an object of `class`.
     pub(super) fn member(&self, class: usize, name: &str) -> Member<'a> {
         // A private name does not see the members of ancestors.
-        let searched_classes = if is_private(name) { 1 } else { usize::MAX };
-        let mut lineage = self.lineage(class).take(searched_classes);
+        let max_searched_classes = if is_private(name) { 1 } else { usize::MAX };
+        let mut lineage = self.lineage(class).take(max_searched_classes);
         let in_class_body = lineage.find_map(|home| Some((self.own_member(home, name)?, home)));
         let in_constructor = self.constructor_declaration(class, name);
 
@@ -159,8 +159,8 @@ impl<'a> Outline<'_, 'a> {
             _ => !is_placeholder(value),
         };
 
-        // In a constant of the class, a name can mean a member of the class. In `__init__` it cannot. So if this value
-        // were treated as a constant, such a name would get the wrong meaning.
+        // In `__init__`, a bare name never means a member of the class. In a constant of the class it does, if there is
+        // such a member. So a value with such a name would change its meaning if it were treated as a constant.
         let names_member = || {
             let mut names = Nodes::of_expression(value).expressions.into_iter().filter_map(variable);
             names.any(|read| self.own_member(class, read).is_some())

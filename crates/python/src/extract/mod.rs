@@ -89,7 +89,7 @@ impl<'o, 'a> Extract<'o, 'a> {
         !self.function().references.is_empty()
     }
 
-    /// Returns the line in the module of each of the [`Written::names`].
+    /// Returns for each of the [`Written::names`] the line at which the module defines it.
     pub fn lines(&self) -> Vec<u32> {
         let start = |node: &Stmt| node.as_function_def_stmt().map_or(node.start(), |def| def.name.start());
         self.pieces.iter().map(|piece| self.outline.module.line(start(piece.node))).collect()

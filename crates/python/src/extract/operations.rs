@@ -33,6 +33,7 @@ fn is_message(statement: &Stmt) -> bool {
 /// Counts the operations of the statement itself, without those of the code inside it.
 fn count_in_statement(statement: &Stmt) -> usize {
     match statement {
+        // An `if` that only raises an error checks the input, and computes nothing.
         Stmt::If(branch) if branch.body.iter().all(Stmt::is_raise_stmt) => 0,
         Stmt::If(branch) => 1 + branch.elif_else_clauses.iter().filter(|clause| clause.test.is_some()).count(),
         Stmt::Match(choice) => choice.cases.len(),
@@ -44,8 +45,10 @@ fn count_in_statement(statement: &Stmt) -> usize {
 /// Counts the operations of the expression itself, without those of its operands.
 fn count_in_expression(expression: &Expr) -> usize {
     match expression {
+        // A comparison with `None` does not count.
         Expr::Compare(comparison) if compared_with_none(expression).is_none() => comparison.ops.len(),
         Expr::BoolOp(operation) => operation.values.len() - 1,
+        // This only pastes text around a value, as in `'id' + name`.
         Expr::BinOp(operation)
             if operation.left.is_string_literal_expr() || operation.right.is_string_literal_expr() =>
         {

@@ -78,7 +78,8 @@ pub struct Outline<'m, 'a> {
     pub(super) change_counts: OnceCell<HashMap<&'a str, usize>>,
     /// The offsets at which the independent methods start (see [`Self::is_independent`]). Filled on demand.
     independent_starts: OnceCell<HashSet<TextSize>>,
-    /// Whether attributes may only get values that `__init__` can give them. Runs of 0.7.0 accept any values.
+    /// Whether attributes may only get values that `__init__` can give them. It is false for runs of release 0.7.0, in
+    /// which attributes may get any values.
     pub follows_constructors: bool,
     /// The class whose body is being visited, while the outline is built.
     visited_class: Option<usize>,
@@ -122,6 +123,7 @@ impl<'m, 'a> Outline<'m, 'a> {
 
         let outer_class = self.visited_class;
         if outer_class.is_none() {
+            // A second class of the same name makes the entry `None`.
             self.classes_by_name.entry(&def.name).and_modify(|earlier| *earlier = None).or_insert(Some(index));
         }
 

@@ -35,6 +35,7 @@ pub(super) fn scan<'a>(
     let facts = StatementFacts::of(node);
     let locals: Vec<String> = facts.local_names.iter().map(ToString::to_string).collect();
     let times_object_is_bound = locals.iter().filter(|local| Some(local.as_str()) == object).count();
+    // The parameter `self` itself is one binding.
     if times_object_is_bound > 1 {
         return needs_self("gives the name of its object another meaning");
     }
@@ -139,7 +140,8 @@ impl<'a> ReferenceScanner<'_, 'a> {
             return needs_self(format!("uses `{name}`"));
         }
 
-        // The facts leave out the name of the statement itself. But inside a method, that name means a global one.
+        // The facts do not list a function's own name as global. But in a method `f`, a bare `f` is not the method: it
+        // means a global `f`.
         let is_global = self.facts.free_names.contains_key(name) || self.facts.builtins.contains(name);
         let is_global_namesake = name == piece_name && class.is_some() && !self.is_local(name);
         if is_global || is_global_namesake {
@@ -217,12 +219,14 @@ impl<'a> ReferenceScanner<'_, 'a> {
         }
 
         match self.outline.member(class, name) {
+            // The constant of another class is taken only if all ancestors of that class are known.
             Member::Constant { node, value, home }
                 if Some(class) == self.scanned().class || self.outline.has_only_known_bases(class) =>
             {
                 let index = self.find_or_add(Piece::constant(name, node, value, home));
                 Some(access.reference_to(ReferenceTarget::Name(index)))
             }
+            // An attribute that is called, or a special one such as `__dict__`, cannot become a parameter.
             Member::Attribute if access.is_through_object && !is_called && !name.ends_with("__") => {
                 Some(access.reference_to(ReferenceTarget::Attribute(name)))
             }
@@ -245,6 +249,7 @@ impl<'a> ReferenceScanner<'_, 'a> {
             let reference = access.reference_to(ReferenceTarget::Attribute(attribute));
             match access.arguments {
                 None if is_property => return reference,
+                // The `()` is replaced too, so it must follow the name directly.
                 Some(arguments) if !is_property && arguments.is_empty() && arguments.start() == access.range.end() => {
                     return MemberReference { range: access.range.cover(arguments.range()), ..reference };
                 }

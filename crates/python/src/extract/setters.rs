@@ -209,8 +209,8 @@ impl<'a> Setter<'a> {
     }
 }
 
-/// Whether a call of `__init__` passes anything but a variable of its own for the parameter at `position`: an
-/// expression, or a variable that it passes twice.
+/// Whether a call of `__init__` decides the value of the parameter at `position`. It does if it passes something other
+/// than a variable, or a variable that it also passes for another parameter.
 fn chooses_argument(call: &ExprCall, parameter: &str, position: usize) -> bool {
     // `Base.__init__(self, a)` passes `self` as an argument, and `super().__init__(a)` does not.
     let is_through_super = container_of(&call.func).is_some_and(Expr::is_call_expr);

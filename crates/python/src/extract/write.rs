@@ -66,6 +66,7 @@ impl<'w, 'a> TopLevelWriter<'w, 'a> {
             let piece = &self.pieces[*index];
             let is_function = *index == FUNCTION;
             let is_constant = piece.value.is_some();
+            // `false` sorts before `true`.
             (is_function, !is_constant, piece.node.start())
         });
         order.into_iter().map(|index| self.piece_source(index)).collect()
@@ -172,6 +173,7 @@ impl<'w, 'a> TopLevelWriter<'w, 'a> {
             self.annotations == Annotations::All || self.reads.contains(name) || self.file.stays_in_annotations(name)
         };
 
+        // The class is not copied, so an annotation that names it cannot stay.
         let is_kept = !names_own_class && names.iter().all(can_stay);
         if is_kept {
             self.reads.extend(names);
@@ -270,6 +272,7 @@ impl<'w, 'a> TopLevelWriter<'w, 'a> {
         } else if arguments.is_empty() {
             ["", ")"]
         } else if self.outline.module.source[arguments.range()].starts_with("(\n") {
+            // A line break follows, so the comma needs no space.
             [",", ")"]
         } else {
             [", ", ")"]

@@ -65,6 +65,7 @@ pub(super) fn full_names(node: &Stmt) -> Vec<(&str, String)> {
         let full = match module {
             Some(module) => format!("{module}.{}", alias.name),
             None if alias.asname.is_some() => alias.name.to_string(),
+            // `import a.b` binds `a`, which means the package `a`.
             None => bound.to_owned(),
         };
         names.push((bound, full));

@@ -70,7 +70,8 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
             writer.current += 1;
         }
 
-        // If a helper has a dict or a class, another field name selects another value. So the names must count.
+        // Fields were written as numbers. But if a helper has a dict or a class, the name of a field decides which of
+        // its values is read. So the names are then appended to the tokens.
         let helpers = Nodes::of(writer.reached[1..].iter().copied());
         let has_class = helpers.statements.iter().any(|node| node.is_class_def_stmt());
         if has_class || helpers.expressions.iter().any(|node| node.is_dict_expr()) {
@@ -149,7 +150,7 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         };
         self.write_number(Tag::Helper, number);
 
-        // `LOW, HIGH = 0, 9` defines two names. The position tells the later ones from the first.
+        // `LOW, HIGH = 0, 9` defines two names. Both have the same helper, so a later one also gets its position.
         if let Some(position) = defined_names(helper).iter().position(|defined| *defined == name)
             && position > 0
         {
@@ -248,7 +249,7 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         }
     }
 
-    /// Returns the statement that defines a global name. The current statement goes before the others of the program.
+    /// Returns the statement that defines a global name. If the current statement defines it, that one wins.
     fn definition_of(&self, name: &str) -> Option<&'a Stmt> {
         let current = self.reached[self.current];
         if defined_names(current).contains(&name) { Some(current) } else { self.globals.definitions.get(name).copied() }
@@ -333,6 +334,7 @@ impl<'a> SourceOrderVisitor<'a> for CanonicalWriter<'_, 'a> {
         let is_in_class = self.reached[self.current].is_class_def_stmt();
         for node in body {
             let is_left_out = match node {
+                // A docstring or `...`.
                 Stmt::Expr(statement) => statement.value.is_literal_expr(),
                 // In a class, an annotation without a value declares a field.
                 Stmt::AnnAssign(declaration) => declaration.value.is_none() && !is_in_class,
@@ -390,6 +392,7 @@ impl<'a> SourceOrderVisitor<'a> for CanonicalWriter<'_, 'a> {
         }
     }
 
+    // Annotations and type parameters are left out.
     fn visit_annotation(&mut self, _: &'a Expr) {}
 
     fn visit_type_params(&mut self, _: &'a ast::TypeParams) {}

@@ -200,7 +200,7 @@ fn values_in_code(expression: &Expr) -> Vec<&Expr> {
     match expression {
         Expr::Dict(dict) => dict.iter_values().collect(),
         Expr::Call(call) => match call.func.as_attribute_expr() {
-            // The values of `pd.DataFrame(…).astype(…)` are in the first call.
+            // In `pd.DataFrame(…).astype(…)`, the data is in the first call, so that call is the only value.
             Some(method) if &method.attr == "astype" => vec![&method.value],
             _ => call.arguments.iter_source_order().map(|argument| argument.value()).collect(),
         },
