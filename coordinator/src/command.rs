@@ -42,7 +42,9 @@ impl StayArgs {
 
     /// Waits until Prometheus has the final counts, and with `--stay` also for a signal.
     pub async fn wait(self, context: &Context) {
-        let last_scrape = context.telemetry.wait_for_last_scrape(false);
+        // This does not wait for a Prometheus that has never fetched the metrics of this process.
+        let is_patient = false;
+        let last_scrape = context.telemetry.wait_for_last_scrape(is_patient);
         if self.stay {
             context.telemetry.ready_while(|| true);
             tracing::info!("everything is done; waiting for a signal to end");

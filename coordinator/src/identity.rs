@@ -64,6 +64,7 @@ impl SharedSettings {
             return Ok(identity);
         }
 
+        // A saved run without a maximum has shards of one size, and keeps them.
         let max_size = match saved {
             Some(saved) => saved.max_shard_size,
             None => Some(sharding::MAX_SIZE),
@@ -181,7 +182,8 @@ pub fn input_of(identity: &Identity) -> Option<InputIdentity> {
 
 /// Prints a note if shards of this size may give a folder too many files for the Hub.
 fn warn_of_many_shards(listing: &Listing, settings: &CollectSettings, shard_size: u64) {
-    // The estimate is rough. So the note comes at half of the limit already, and its advice aims at a third.
+    // The number of items is a rough estimate. So the note comes at half of `MAX_FILES_IN_FOLDER` already, and the
+    // shard size that it advises gives a third of that limit.
     let harmless_items = shard_size.saturating_mul(MAX_FILES_IN_FOLDER / 2);
     let Some(items) = collect::items_beyond(harmless_items, &listing.inputs, settings) else { return };
     let needed_size = items.div_ceil(MAX_FILES_IN_FOLDER / 3);

@@ -108,7 +108,8 @@ impl BenchmarkArgs {
 
         let template = QuestionTemplate::load("plain", None)?;
         let budget = self.llm.budget(Usage::default())?;
-        let connected = scoring::connect(&self.llm, template, 0, budget, context).await?;
+        let seed = 0;
+        let connected = scoring::connect(&self.llm, template, seed, budget, context).await?;
 
         let name = connected.model.name().to_owned();
         Ok(Some(ScoredModel { name, answers: AnswerSource::Model(Box::new(connected)) }))
@@ -123,7 +124,7 @@ impl BenchmarkArgs {
     ) -> Result<(), Failure> {
         let mut tasks = self.make_tasks(runner).await?;
 
-        // The title has the version of all tasks, so it does not depend on `--rules`.
+        // The version in the title is computed before `--rules` drops tasks, so that it is the same for all `--rules`.
         let name = BenchmarkShape::of(self.size).name;
         let form = if self.episodes { "episodes" } else { "prompts" };
         let title = format!("The {name} benchmark {}, {form}", version_of(&tasks));
@@ -153,8 +154,8 @@ impl BenchmarkArgs {
         let workshop = Workshop { runner, lab: &lab };
         let sequence = Sequence::new(workshop, &functions, 1..=most_rules, self.size.into(), &assembler);
 
-        // In the variants of a function, the numbers of rules take turns. So the first `count` tasks have
-        // each number of rules `repeats` times for each function.
+        // The variants of a function cycle through the numbers of rules, from 1 to `most_rules`. The first `count`
+        // tasks are `repeats` such cycles for each function.
         let count = functions.len() as u64 * u64::from(most_rules * repeats);
         let indexes = Vec::from_iter(0..count);
         let mut progress = ProgressDisplay::start("tasks made");

@@ -202,6 +202,7 @@ impl EvalArgs {
                 "--data {data}: it has no samples with the column `examples`; {advice}"
             )));
         }
+        // The samples come split by split, so the first and the last differ if there are two splits.
         if splits.first() != splits.last() {
             self.warn_of_mixed_splits(&dataset);
         }

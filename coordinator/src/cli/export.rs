@@ -59,7 +59,8 @@ impl ExportArgs {
             self.inputs.iter().map(|path| Dataset::open_finished(path)).collect::<Result<_, _>>()?;
         let (out, _lock) = self.open_folder()?;
 
-        // This folder exists already only if an earlier process was killed.
+        // A process that was killed may have left this folder. Usually there is none, so an error in removing it is
+        // ignored.
         let staging = out.join(UNFINISHED);
         let _ = fs::remove_dir_all(&staging);
         fs::create_dir(&staging)?;
@@ -206,7 +207,8 @@ fn write_each_task(
         }
 
         // A task that cannot be scored would end the training later, so it is refused now.
-        if let Err(problem) = Task::of(&sample, "").check() {
+        let no_answer = "";
+        if let Err(problem) = Task::of(&sample, no_answer).check() {
             return Err(Failure::Usage(format!("{}: {problem}", sample.id)));
         }
         write(&sample)?;
@@ -221,7 +223,8 @@ fn tools_of(sample: &Sample) -> Vec<Value> {
         return Vec::new();
     }
 
-    // Only the names of the tools are used, so it matters only whether a budget is 0.
+    // `chat_tools` takes the numbers of calls and checks that the model may make. Our caller needs only the names of
+    // the tools, so 1 can stand for any number above 0.
     let has_budget = |name: &str| sample.published.get(name).is_some_and(|count| *count != 0);
     chat_tools(u32::from(has_budget("max_calls")), u32::from(has_budget("max_checks")))
 }
@@ -246,10 +249,11 @@ fn settings_for_verl(sizes: SplitSizes, out: &Path) -> String {
     let has_validation = sizes.validation > 0;
     let quoted_path = |name: &str| json!(out.join(name)).to_string();
 
-    // verl may leave out half of the tasks for their length, and the rest must still fill a batch. The size is rounded
-    // down to a power of two, which suits the usual numbers of GPUs.
+    // verl drops tasks whose prompts are too long, and the rest must still fill a batch. So a batch has at most half of
+    // the tasks, and at most 64. The size is rounded down to a power of two, which suits the usual numbers of GPUs.
     let training_tasks = if has_train { sizes.train } else { sizes.validation };
-    let batch_size = 1_u64 << (training_tasks / 2).clamp(1, 64).ilog2();
+    let max_batch_size = (training_tasks / 2).clamp(1, 64);
+    let batch_size = 1_u64 << max_batch_size.ilog2();
 
     VERL_SETTINGS
         .replace("$BATCH", &batch_size.to_string())

@@ -163,7 +163,8 @@ impl ExecuteArgs {
         let concurrency = executor.concurrency();
         let read = worker_llm::published::read_inputs;
         let stage = Arc::new(ExecuteFilter(Arc::clone(&executor)));
-        let result = run_stage_filter(stage, &self.files, 0, read, concurrency, context.stop.clone()).await;
+        let seed = 0; // `execute` has no `--seed`
+        let result = run_stage_filter(stage, &self.files, seed, read, concurrency, context.stop.clone()).await;
         executor.shutdown().await;
         result
     }
@@ -265,8 +266,9 @@ fn is_same_file(one: &Path, other: &Path) -> bool {
     other.canonicalize().is_ok_and(|other| one == other)
 }
 
-/// The file of `--rejected`. It gives its errors another kind, because the program takes a broken pipe to mean that the
-/// reader of stdout has seen enough, and ends with success. A broken pipe here must stay an error.
+/// The file of `--rejected`. All its write errors get the kind `Other`, so that a broken pipe here stays an error.
+/// `cli::main` would take the kind `BrokenPipe` to mean that the reader of stdout has seen enough, and end with
+/// success.
 struct RejectedFile {
     file: File,
     path: PathBuf,

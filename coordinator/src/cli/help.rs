@@ -184,6 +184,7 @@ pub(super) fn commands(program: &Command) -> impl Iterator<Item = &Command> {
 
 /// Gives the program its help texts. Also adapts the flags that commands share to each command.
 pub(super) fn arrange(program: Command) -> Command {
+    // `mut_args` reaches only the global options here. They are shown by `--help`, but not by `-h`.
     let program = program
         .mut_subcommand("doctor", adapt_doctor)
         .mut_subcommand("benchmark", |benchmark| benchmark.mut_arg("max_tokens", with_room_for_answers))

@@ -49,6 +49,7 @@ pub(super) fn accept(program: Command) -> Command {
     // A global flag cannot be hidden in a single command. So such a command gets its own copy of `--metrics-addr`, which
     // takes the place of the global one.
     let metrics_flag = program.get_arguments().find(|flag| flag.get_id() == "metrics_addr").cloned();
+    // This command is never run. It only holds the declarations of idle flags, for the commands that lack them.
     let declarations = WriterSettings::augment_args(CheckArgs::augment_args(Command::new("released")))
         .arg(Arg::new("resume").long("resume").action(ArgAction::SetTrue))
         .arg(Arg::new("bootstrap").long("bootstrap").value_name("N"))

@@ -84,7 +84,7 @@ pub(super) fn warn(command: &str, given: &ArgMatches) {
 }
 
 fn warn_of_overridden(command: &str, given: &ArgMatches) {
-    // The user has been warned of idle flags already.
+    // Idle flags are those that the command never reads. `warn` has named them already, so they are skipped here.
     let idle_flags = idle::flags_of(command);
 
     for FlagOverride { flag: cause, value, overridden } in OVERRIDES {
@@ -110,6 +110,7 @@ fn warn_of_skipped_filters(given: &ArgMatches) {
 
     for rule in values_of(given, "skip-filters") {
         let is_rule_of_reference = rule == "nothing_returned" || rule == "prompt_too_long";
+        // This rule has moved from the filters of `assemble` to the screens of the collector.
         if rule == "context_too_long" {
             tracing::warn!("--skip-filters context_too_long has no effect; give it to --without-screens");
         } else if has_value(given, "profile", "reference") && !is_rule_of_reference {

@@ -19,7 +19,8 @@ use crate::command::{Context, download, print, shell_word};
 
 #[derive(Debug, Args)]
 #[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]
-// `exec` is set if a flag of its group is given. clap leaves that group empty, because the struct contains another one.
+// clap makes the field `exec` `Some` if a flag of the group `ExecSettings` is given. But it leaves the group of a
+// struct empty if that struct flattens another, as `ExecSettings` does. So the group is filled here.
 #[command(mut_group("ExecSettings", |group| group.args(sandbox_options())))]
 pub(crate) struct MakeTestArgs {
     /// File to write (JSON Lines, in the published form)
@@ -80,7 +81,8 @@ impl MakeTestArgs {
         let settings = exec.clone().with_imports(&self.imports.imports);
 
         match ProgramRunner::start_local(&settings, &context.telemetry).await {
-            // The settings file of a fleet is also used on machines that have no sandbox.
+            // The sandbox settings may come from the settings file of a fleet, which is also used on machines without a
+            // sandbox. So a missing sandbox is an error only if the user has chosen a certain one.
             Err(Failure::Unavailable(reason)) if exec.sandbox == SandboxChoice::Auto => {
                 tracing::warn!(reason, "there is no sandbox, so the samples are not run again");
                 Ok(None)

@@ -97,6 +97,7 @@ fn used_templates(command: &str, given: &ArgMatches) -> Vec<String> {
 
     let mut names = Vec::from_iter(value("prompt"));
     if matches!(command, "run" | "write-inputs") {
+        // The built-in writer asks no model, so it reads no template.
         if value("writer") == Some("builtin") {
             return Vec::new();
         }

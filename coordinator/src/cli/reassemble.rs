@@ -44,7 +44,9 @@ use crate::{
 /// The hashes of the ids of functions.
 type FunctionIds = HashSet<blake3::Hash>;
 
-/// Makes samples from the run in the `named` folder and writes them to `out`. The default `seed` is that of the run.
+/// Makes samples from a run and writes them to `out`. The default `seed` is that of the run.
+///
+/// `named` is the run's folder as the user has named it. An unfinished run is not read there, but from a snapshot.
 pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: Option<u64>) -> Result<(), Failure> {
     let status = RunStatus { started_unix_s: unix_time(), ..RunStatus::default() };
     let readable = open_run(named)?;
@@ -119,7 +121,8 @@ fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assem
 fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
     let Ok(mut saved) = AssembleSettings::from_identity(run.settings()) else { return };
 
-    // A run always stores the form of its answers. That counts as changed only if the other settings do not imply it.
+    // A run stores a value for `--answer` even if the user gave none. So the value is kept only if it differs from the
+    // default for the run's other settings, which `answer_form` returns once `answer` is taken out.
     let stored_answer = saved.answer.take();
     let implied_answer = saved.answer_form();
     saved.answer = stored_answer.filter(|answer| *answer != implied_answer);
@@ -248,7 +251,8 @@ struct ShardItems {
 fn items_of_shard(from: &Path, shard: u64, record_file: &Path) -> anyhow::Result<ShardItems> {
     let records = stages::records(record_file)?.map(|record| assembly::entry_of(record?));
     let Some(manifest) = Manifest::open(&shard_manifest::path(from, shard))? else {
-        // An older release wrote no manifests, and its records have all items.
+        // Older releases wrote no manifests. They saved the collector's rejections as records too, so nothing is
+        // missing.
         return Ok(ShardItems { entries: Box::new(records), left_out: ShardSummary::default() });
     };
 
@@ -258,6 +262,8 @@ fn items_of_shard(from: &Path, shard: u64, record_file: &Path) -> anyhow::Result
 
     let table_name = head.files.keys().find(|name| name.starts_with("rejected/") && head.has_unchanged(from, name));
     let listed_rejections = items.iter().filter(|item| !item.key.is_function).count() as u64;
+    // The table is used only if the manifest lists a place for each rejection that it counts. If not, only the counts
+    // are kept.
     let table = match table_name {
         Some(name) if listed_rejections == head.notes.of_collector.items => from.join(name),
         _ => return Ok(ShardItems { entries: Box::new(functions), left_out: head.notes.of_collector }),
@@ -279,14 +285,14 @@ fn items_of_shard(from: &Path, shard: u64, record_file: &Path) -> anyhow::Result
 fn remaining_ids(from: &Path, samples: u64) -> Result<Option<FunctionIds>, Failure> {
     let sample_files = SampleFiles::find(from)?.files;
 
-    let mut found = 0;
+    let mut remaining_samples = 0;
     for file in &sample_files {
-        for_each_function_id(&file.path, |_| found += 1)?;
+        for_each_function_id(&file.path, |_| remaining_samples += 1)?;
     }
-    if found == 0 && samples > 0 {
+    if remaining_samples == 0 && samples > 0 {
         print_note!("{} has none of its {samples} samples any more; all are made again", from.display());
     }
-    if found == 0 || found >= samples {
+    if remaining_samples == 0 || remaining_samples >= samples {
         return Ok(None);
     }
 

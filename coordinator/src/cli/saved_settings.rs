@@ -45,11 +45,13 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
         // The command itself reports files that it cannot use.
         Ok(None) | Err(_) => return Ok(Map::new()),
     };
+    // The output of `solve`, `select` or `vary` is no run, so it has no settings to pass on.
     if identity.is_solved() || identity.is_selection() || identity.is_varied() {
         return Ok(Map::new());
     }
 
     let mut settings: Map<_, _> = identity.settings().clone().into_iter().filter_map(as_setting).collect();
+    // A run stores `answer` even if the user gave none. The default must not come back as if it were a flag.
     if is_answer_implied(&settings) {
         settings.remove("answer");
     }
@@ -142,11 +144,13 @@ fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
         "answers" => "n",
         "added_inputs" => "inputs",
         "wording_file" => "wording",
+        // These entries are objects. Their field `arguments` has the values of the flag.
         "exclude" | "decontaminate" => return Some((key, value.get("arguments")?.clone())),
         // These entries have the name of a flag, but describe what the flag has named. They are not valid values of it.
         "inputs" | "python" | "wording" | "version" | "reviewer" | "reader" => return None,
         // These entries say where the run is stored.
         "part" | "parts" | "shared_index" => return None,
+        // `--writer builtin` stores this in place of the name of a model.
         "model" if value == "builtin" => return None,
         // Only the user may choose less isolation, or the folder of a socket.
         "sandbox" if value != "docker" && value != "namespace" => return None,

@@ -70,6 +70,7 @@ impl ServeArgs {
             Err(Failure::Interrupted) => return Ok(()),
             runner => runner?,
         };
+        // With its own sandboxes, the server is ready from now on. With `--run`, the runner reports that itself.
         if self.broker.run.is_none() {
             context.telemetry.ready_while(|| true);
         }

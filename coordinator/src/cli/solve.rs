@@ -157,6 +157,7 @@ impl SolveArgs {
 
         let dataset = Dataset::open_finished(&self.dataset)?;
         let (parts, sample_count) = input::parts(&dataset)?;
+        // The output inherits the dataset's messages and imports. `--format reference` cannot hold messages.
         self.chat |= dataset.identity.chat && self.format != Format::Reference;
         self.imports.imports.extend_from_slice(&dataset.identity.imports);
         if let Some(conflict) = self.conflict_of_flags(&dataset) {
@@ -265,6 +266,7 @@ impl SolveArgs {
     fn identity(&self, input: &SolveInput, answer_file: Option<&AnswerFile>) -> Result<Identity, Failure> {
         let absolute = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
         let files: Vec<PathBuf> = input.parts.iter().map(|part| absolute(&part.file.path)).collect();
+        // With a file, a missing `--attempts` means all of its answers, so the default for a model does not apply.
         let attempts = if answer_file.is_some() { self.attempts } else { Some(self.attempts_of_model()) };
 
         let mut identity = Identity::new(json!({
@@ -342,6 +344,7 @@ impl SolveArgs {
 
     /// The number of samples to work on at once. It is enough to keep both the model and the sandboxes busy.
     fn concurrency(&self, runner: &ProgramRunner, attempts: usize) -> usize {
+        // Each sample makes `attempts` requests. This gives twice as many requests as the model may have in flight.
         let for_model = 2 * self.model.llm.max_in_flight() / attempts;
         let for_sandboxes = runner.concurrency(attempts);
         for_model.max(for_sandboxes).max(MIN_CONCURRENCY)

@@ -32,6 +32,7 @@ fn warn_of_unknown_placeholders(key: &str, text: &str) {
         }
     }
 
+    // The message reads like: {foo} stays as it is; `key` takes {name}, {signature}
     for name in unknown {
         tracing::warn!("--wording: {{{name}}} stays as it is; `{key}` takes {{{}}}", known.join("}, {"));
     }

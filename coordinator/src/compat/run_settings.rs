@@ -17,5 +17,6 @@ pub fn skip_moved_filter(assemble: &AssembleSettings, collect: &mut CollectSetti
 /// Gives a new part the format of 0.7.0 if the other parts were begun by 0.6.0 or 0.7.0, because all parts need the same
 /// columns.
 pub fn with_format_of_older_parts(identity: Identity, collect: &CollectSettings) -> anyhow::Result<Identity> {
+    // A new part collects by the rules of the other parts. So older rules show that such a release began them.
     if collect.is_older() { identity.with(json!({ "first_format": 7 })) } else { Ok(identity) }
 }

@@ -46,6 +46,7 @@ impl Destination {
 
         Claim::write(remote, self.part, &self.folder, identity).await.map_err(|error| unavailable(remote, error))?;
         self.has_claimed.store(true, Ordering::Relaxed);
+        // The claim gets an identity as the run is opened, and opening converts the shards of an older release.
         if identity.is_some() {
             self.may_move_shards.store(true, Ordering::Relaxed);
         }
@@ -58,7 +59,8 @@ impl Destination {
             return self.ensure_still_claimed(remote).await;
         }
 
-        // The command `sink` claims its output only here, once it has a run, because it may be refused until then.
+        // The command `sink` gets here without a claim. It claims its output only once it has saved a run, because
+        // until then it may still be refused for its settings.
         match saved_identity(&self.folder)? {
             Some(identity) => self.claim(Some(&identity)).await,
             None => Ok(()),
@@ -102,7 +104,7 @@ impl Claim {
 
         let claim = Self {
             work_folder: std::path::absolute(folder)?,
-            start: start_of(folder).unwrap_or_else(new_start),
+            start: start_of(folder).unwrap_or_else(new_start_id),
             identity: identity.or(stored_identity).cloned(),
         };
         if stored.as_ref() != Some(&claim) {
@@ -113,7 +115,7 @@ impl Claim {
     }
 }
 
-fn new_start() -> String {
+fn new_start_id() -> String {
     let RunId(start) = derive_run_id((unix_time(), std::process::id()));
     start
 }

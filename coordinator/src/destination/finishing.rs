@@ -73,11 +73,12 @@ impl Destination {
             return;
         }
 
+        // With these failures the process ends of its own accord, so no signal limits its time.
         let is_in_no_hurry = matches!(failure, Failure::Limit(_) | Failure::Waiting(_));
         let time_limit = if is_in_no_hurry { Duration::MAX } else { ABORT_TIMEOUT };
         let is_last = true;
         let is_settled = match timeout(time_limit, self.upload(remote, is_last)).await {
-            // A usage failure means that the output no longer belongs to this process.
+            // `Failure::Usage` means that the output no longer belongs to this process, so there is nothing to warn of.
             Ok(upload) => matches!(upload, Ok(()) | Err(Failure::Usage(_))),
             Err(_elapsed) => false,
         };

@@ -29,7 +29,7 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
     }
     add_workers(run, &other);
 
-    // The run shows the last process of the part in which that process took longest.
+    // Each part records how long its last process ran. The whole run keeps the longest of these records.
     let seconds = |manifest: &RunManifest| manifest.last_process.map(|process| process.seconds);
     if seconds(&other) > seconds(run) {
         run.last_process = other.last_process;

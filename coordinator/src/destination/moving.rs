@@ -56,10 +56,12 @@ impl Destination {
         let mut backup = backup.lock().await;
         self.has_uploaded.store(true, Ordering::Relaxed);
 
-        // An error of the backup is returned only at the end. On a full disk, the backup may fail until files have moved.
+        // An error of the backup is returned only at the end. Its cause may be a full disk, and moving files frees
+        // space.
         let backup_result = backup.update(remote, is_last, async || Ok(self.hold_claim(remote).await?)).await;
 
         if self.may_move_shards.load(Ordering::Relaxed) {
+            // These are listed before the move. A shard that is written during the move may not be uploaded by it.
             let written_shards = backup.written_shards();
             let max_time = if is_last { Duration::MAX } else { MAX_TURN };
             let have_all_moved = self.move_files(remote, is_of_shard, max_time).await?;
@@ -110,6 +112,7 @@ impl Destination {
                 uploads.add(&name, bytes)?;
             }
         }
+        // If time is left, no file was skipped for lack of it.
         Ok(has_time())
     }
 }

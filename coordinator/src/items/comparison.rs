@@ -151,7 +151,7 @@ fn pair_up(
 ) {
     // After sorting, the keys that count as equal are neighbours. Each such group gives out its keys in order.
     finished.sort_by_key(|key| (key.id, key.code, key.is_function));
-    let mut taken_by_group_start: HashMap<usize, usize> = HashMap::new();
+    let mut taken_count_by_group_start: HashMap<usize, usize> = HashMap::new();
     let mut is_taken = vec![false; finished.len()];
 
     for (key, item_match) in collected.iter().zip(matches) {
@@ -161,7 +161,7 @@ fn pair_up(
 
         let wanted = strictness.compared_fields(*key);
         let group_start = finished.partition_point(|other| strictness.compared_fields(*other) < wanted);
-        let position = group_start + taken_by_group_start.get(&group_start).unwrap_or(&0);
+        let position = group_start + taken_count_by_group_start.get(&group_start).unwrap_or(&0);
         let Some(&partner) = finished.get(position) else { continue };
         if strictness.compared_fields(partner) != wanted {
             continue;
@@ -169,7 +169,8 @@ fn pair_up(
 
         *item_match = ItemMatch::Finished;
         is_taken[position] = true;
-        *taken_by_group_start.entry(group_start).or_default() += 1;
+        *taken_count_by_group_start.entry(group_start).or_default() += 1;
+        // The run has finished this item as a function, but the collector rejects it now.
         if partner.is_function && !key.is_function {
             orphaned_code.insert(partner.code);
         }

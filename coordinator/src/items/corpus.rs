@@ -37,8 +37,8 @@ pub struct Corpus {
     share: Option<Share>,
 }
 
-/// Identifies this program by its version and its size. Another program may find other items, so it must not use the
-/// checkpoints of this one.
+/// Identifies this build by its version and the size of its executable. Another build may find other items, so it must
+/// not use the checkpoints of this one.
 pub fn collector_id() -> String {
     let bytes = std::env::current_exe().and_then(std::fs::metadata).map_or(0, |program| program.len());
     format!("{VERSION} {bytes}")
@@ -110,6 +110,7 @@ impl Corpus {
 
         let items_of_part = collector.filter(move |result| match result {
             Ok(item) => numbers.has(item.index),
+            // An error belongs to no part, and must reach the caller.
             Err(_) => true,
         });
         let renumbered = items_of_part.zip(first_index..).map(|(item, index)| Ok(Item { index, ..item? }));

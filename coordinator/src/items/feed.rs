@@ -147,6 +147,7 @@ pub async fn publish_to_sink<Q: Queue>(
     body: &impl MessageBody,
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
+    // An address needs a shard and an item, so both are 0 here.
     let message = Message::new(address(run, 0, 0), body);
     publish(queue, QueueName::Outcomes, &message, stop).await
 }

@@ -28,7 +28,8 @@ pub fn of_outcome(record: &str) -> anyhow::Result<ListedItem> {
 fn of_function(function: &Function) -> ItemKey {
     let is_function = true;
     match &function.lineage {
-        // With `--derive`, a model replaces the item's code by a new function. The lineage stays the same.
+        // With `--derive`, a model replaces the item's code, but the key must not change. So it is made from the
+        // lineage, which stays the same, and not from the code.
         Some(lineage) => key(&function.id, &format!("{} {}", lineage.variant, lineage.seed), is_function),
         None => key(&function.id, &function.code, is_function),
     }

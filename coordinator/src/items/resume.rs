@@ -58,6 +58,7 @@ impl Corpus {
         let end = shards.end_index();
 
         let has_sealed_shards = state.first_shard > 0;
+        // After sealing, the numbers are no positions in the input any more, so no checkpoint can be used.
         let (start, items) = if has_sealed_shards {
             (state.first_index(), self.items_after_sealed(shards)?)
         } else {
@@ -73,6 +74,7 @@ impl Corpus {
             }
         }
 
+        // If the run has seen the end of its input, a further item means that the collector has changed.
         let has_item_after_last = state.has_last_item() && check.items.next().transpose()?.is_some();
         if has_item_after_last {
             return Ok(None);

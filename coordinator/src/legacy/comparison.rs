@@ -52,7 +52,8 @@ pub async fn keep_statement_current(watch: &SettingsWatch, monitor: &RunMonitor)
             watch.update(|statement| {
                 statement.run = Some(run);
                 statement.workers = workers;
-                // The output folder is bound to the sink's settings now, so ending the sink would not help.
+                // `refuses` makes a process end if its settings differ from the others'. With a run, the output folder
+                // is bound to the sink's settings, so starting the sink again with others would not help.
                 statement.refuses = false;
             });
             watch.publish().await;

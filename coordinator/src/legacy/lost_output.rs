@@ -33,7 +33,8 @@ pub async fn announce_run(queue: &RabbitQueue, status: &watch::Sender<RunStatus>
     let holder = claim::holder(queue).await.ok().flatten();
     let run_id = holder.map(|run| run.run_id);
 
-    // The sink also publishes `status` regularly. Without the id, that would take the announcement back.
+    // The id goes into the shared `status`, because the sink publishes that regularly. A later status without the id
+    // would replace this announcement.
     status.send_modify(|status| status.run_id = run_id);
 
     let text = serde_json::json!(*status.borrow()).to_string();

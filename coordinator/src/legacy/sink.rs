@@ -63,7 +63,7 @@ impl SinkArgs {
         let places = Places::open(&self.out, folder.clone(), part, Command::Sink).await?;
         let result = self.receive(&places, context).await;
         places.destination.finish_after(result).await?;
-        // This unlocks the work folder, because the process may stay for a long time now.
+        // Dropping `places` unlocks the work folder. With `--stay`, the process may live on for a long time.
         drop(places);
 
         let new_run = other_run::wait_until_one_follows_finished(&self.broker, &folder, &self.out);

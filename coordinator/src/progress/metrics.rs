@@ -193,7 +193,8 @@ impl CoordinatorMetrics {
             self.show_written(sum_up_shards());
         }
 
-        // A process with a new work folder knows no outcome until it has restored the run, so its totals do not count yet.
+        // A process with a new work folder has 0 outcomes until it has restored the run. Its totals get no time until
+        // then, because readers of the metrics trust the process with the latest time.
         if run_status.outcomes > 0 {
             self.note_known_items();
         }

@@ -44,7 +44,8 @@ pub struct RunStatus {
     /// When the sink was started, in seconds since 1970.
     pub started_unix_s: f64,
     /// The time at which this sink first knew the number of items, in seconds since 1970, and its number of outcomes then.
-    /// All later outcomes need the workers, so the time left is estimated from their rate.
+    /// Earlier outcomes include the collector's rejections, which need no worker. So the time left is estimated from
+    /// the rate of the later ones.
     #[serde(default)]
     pub submitted_at: Option<(f64, u64)>,
     /// Number of samples in the written shards.

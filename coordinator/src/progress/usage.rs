@@ -30,7 +30,8 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     let total = match final_usage {
         Some(usage) => usage.total,
         None if state_file(from, FILE).exists() => saved(from)?,
-        // Nothing is written, because the backup in the output may have the usage.
+        // `from` has no usage. A file with zeros is not written, because it would keep the usage in the output's backup
+        // from being restored.
         None => return Ok(()),
     };
     save_total(to, &total)
@@ -162,6 +163,7 @@ pub fn describe(total: &Usage, cost: Option<f64>) -> String {
         text += &format!(", cost {cost:.4}");
     }
     if cached_tokens > 0 {
+        // The `max` keeps the divisor above 0, and the result at 100 or below.
         let percent = 100 * cached_tokens / cached_tokens.max(prompt_tokens);
         text += &format!("; {percent}% of the prompt tokens were cached");
     }

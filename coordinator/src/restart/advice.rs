@@ -75,7 +75,8 @@ fn sample_setting_names(saved: &Identity, samples: &AssembleSettings) -> Option<
     let mut names: Vec<String> = Map::from(sample_identity).into_iter().map(|(name, _)| name).collect();
     names.push("seed".to_owned());
 
-    // The profile `reference` also changes the following settings, but it needs less than any run has stored.
+    // Going from the profile `strict` to `reference` also changes the following settings of earlier stages. They need
+    // no new run, because `reference` uses less than a strict run has stored.
     let was_strict = saved.settings().get("profile").is_some_and(|profile| profile == "strict");
     if was_strict && samples.profile == Profile::Reference {
         names.extend(["mutants", "repair", "review", "writer", "added_inputs"].map(str::to_owned));
@@ -180,7 +181,8 @@ fn run_and_merge_commands(out: &Path, excluded: &[PathBuf], max_functions: Optio
 
     let mut run = repeated_command(number, max_functions);
 
-    // A flag hides the `exclude` of a settings file. So the new flag repeats those paths, unless a flag has named them.
+    // The new command gets an `--exclude` flag, which overrides the `exclude` of a settings file. So if `excluded` did
+    // not come from a flag, the new flag must repeat those paths.
     let mut paths_to_exclude = Vec::new();
     let has_exclude_flag = run.iter().any(|word| word.starts_with("--exclude"));
     if !has_exclude_flag {

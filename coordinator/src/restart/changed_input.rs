@@ -28,7 +28,8 @@ const MAX_NAMED: usize = 10;
 
 /// Saves the digests of the listed files in `folder`, unless they are saved already.
 ///
-/// The hash of a large file covers only a sample of it. So this warns if such a file has the same hash but another time.
+/// The hash of a large file covers only a sample of it, and can miss a change. So this warns if such a file has the
+/// same hash as before, but another modification time.
 pub fn remember(folder: &Path, listing: &Listing) -> anyhow::Result<()> {
     let mut current_digests = listing.digests.iter();
     let mut has_changed = false;
@@ -165,7 +166,7 @@ struct FileHashes {
 
 impl FileHashes {
     fn of(file: &FileDigest) -> Self {
-        // The key of an item is borrowed here only because it has hashes of two strings.
+        // A file is no item. `item_keys::key` only serves to hash two strings, and its last argument does not matter.
         let key = item_keys::key(&file.name, &format!("{} {}", file.bytes, file.hash), false);
         Self { name: key.id, content: key.code }
     }

@@ -107,6 +107,7 @@ impl StoredState {
         match &self.output.claim {
             None if self.has_foreign_files() => RestartDecision::Refuse(RestartRefusal::ForeignFiles),
             None => RestartDecision::StartAnew,
+            // Without shards, there is nothing in the output that a new work folder would have to know.
             Some(_) if !has_shards || self.can_rebuild() => RestartDecision::Rebuild,
             Some(claim) => RestartDecision::Refuse(RestartRefusal::NeedsWorkFolder(claim.work_folder.clone())),
         }
@@ -182,6 +183,8 @@ impl StoredState {
             return self.output.files.contains_key(&status_name(self.part.number));
         }
 
+        // If the folder has uploaded, the output must still have its shards. If it has not, the output must have
+        // nothing that another run has written.
         let has_uploaded = self.work.is_marked;
         if has_uploaded { self.has_shards() } else { !self.has_foreign_files() }
     }
@@ -228,7 +231,7 @@ impl StoredState {
             return false;
         }
 
-        // A report together with `run.json` belongs to a run that is finished.
+        // The last part writes the report just before `run.json`. With both there, they belong to a finished run.
         if name == "report.html" {
             return !self.output.files.contains_key("run.json");
         }

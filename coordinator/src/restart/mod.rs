@@ -78,7 +78,7 @@ impl Places {
         let remote = Remote::new(out)?;
 
         // A sink that was started without `--parts` by mistake has begun to use the output as its own folder. If it never
-        // got a run, what it has written there does not count.
+        // got a run, what it has written there does not count. That includes its `README.md`.
         let had_unopened_sink = is_unfinished(out) && OutputFolder::discard_if_unopened(out)?;
         let mut stored = inspection::read(&remote, &folder, part, command).await?;
         if had_unopened_sink {
@@ -89,6 +89,7 @@ impl Places {
         match stored.decide() {
             RestartDecision::Continue => {}
             RestartDecision::StartAnew => work_folder::start_anew(&folder)?,
+            // The finished output belongs to a run of another name, so this sink must not take it for its own.
             RestartDecision::Recall if command == Command::Sink && is_claimed_under_other_name(&stored, &folder) => {
                 return Err(explain(RestartRefusal::ForeignFiles, out, &folder));
             }

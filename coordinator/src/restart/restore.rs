@@ -43,7 +43,7 @@ pub async fn restore(shards: &mut Shards, remote: &Remote, part: Part, backup: &
     // The output is listed again, because an earlier process may have gone on until this one claimed it.
     let files = remote.sizes().await?;
 
-    // These two files say that the run or the part is finished, which is no longer true.
+    // These two files would say that the run or the part is finished. But a part that gets here has work left.
     for name in ["run.json".to_owned(), manifest_name(part.number)] {
         if files.contains_key(&name) {
             remote.delete(&name).await?;
@@ -106,6 +106,7 @@ struct Restorer<'a> {
 
 impl Restorer<'_> {
     async fn restore_shard(&mut self, shard: &StoredShard) -> anyhow::Result<()> {
+        // Without its records, nothing of a shard can be restored.
         let Some(records_name) = shard.files.keys().find(|name| is_of_records(name)) else { return Ok(()) };
 
         let mut listed_items = None;
@@ -205,6 +206,7 @@ impl Restorer<'_> {
     /// An old table stays in the output until an upload replaces it, or else until the end of the run. If the shard is
     /// written again already, the files that have come out the same are not uploaded a second time.
     fn replace_tables(&mut self, shard: &StoredShard) -> anyhow::Result<()> {
+        // A shard stops taking outcomes when it is written.
         let is_written_again = !self.shards.state().takes(shard.number);
 
         for (name, &stored_bytes) in shard.files.iter().filter(|(name, _)| !is_of_stages(name)) {

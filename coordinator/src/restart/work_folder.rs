@@ -107,6 +107,7 @@ pub async fn recall(folder: &Path, remote: &Remote, stored: &StoredState) -> Res
 /// If the work folder that has claimed the output can be found, its answers and its usage of the model are carried over.
 pub fn take_over(folder: &Path, stored: &StoredState) -> Result<(), Failure> {
     let Some(claim) = &stored.output.claim else { return Ok(()) };
+    // A folder that has made the claim is only renamed, so that the search below finds it and takes its answers.
     if has_made_claim(folder, claim) {
         set_aside(folder)?;
     } else {

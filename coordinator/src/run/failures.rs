@@ -39,7 +39,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// Says which outcomes count against a run.
 #[derive(Clone, Copy, Debug)]
 pub struct FailureRules {
-    /// This many functions have failed in the runs of `--exclude`. They may well fail again, so as many failures are not held.
+    /// The number of functions that have failed in the runs of `--exclude`. They are tried again and may well fail
+    /// again, so the first `expected_failures` failures go straight to the sink.
     pub expected_failures: u64,
     /// Whether a function has failed if its review gives no usable verdict.
     pub needs_verdicts: bool,
@@ -110,7 +111,10 @@ impl<C: Consumer> FailureGuard<C> {
         let held_at_last_stop: usize = saved_state::read_json(&held_count_file)?.unwrap_or_default();
         let (resumed_functions, _) = shards.functions();
 
-        let tally = FailureTally::new(2 * held_at_last_stop, resumed_functions);
+        // After a stop, twice as many failures are tolerated, so that repeated starts get past a bad part of the
+        // corpus.
+        let patience = 2 * held_at_last_stop;
+        let tally = FailureTally::new(patience, resumed_functions);
         Ok(Self { outcomes, admission, monitor, rules, tally, held_count_file, alarm })
     }
 
@@ -256,6 +260,8 @@ impl<T> FailureTally<T> {
 
     /// Whether most functions have failed in one of the streaks that contain `position`.
     fn is_in_bad_streak(&self, position: usize, begun: usize) -> bool {
+        // A streak is the `STREAK` positions before `end`, or all of them if there are fewer. It contains `position` if
+        // `end` is from `position + 1` to `position + STREAK`, and cannot reach beyond the begun functions.
         let first_end = MIN_STREAK.max(position + 1);
         let last_end = begun.min(position + STREAK);
 

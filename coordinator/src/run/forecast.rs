@@ -169,6 +169,7 @@ impl Forecast {
         let shards = self.sharding.count((factor * self.items as f64) as u64);
         let rejection_files = shards;
 
+        // The counted shards say nothing about a larger input, so there every shard is assumed to have a function.
         let shards_with_functions = if factor > 1.0 { shards } else { self.shards_with_functions };
         let splits = if has_validation { 2 } else { 1 };
         let sample_files = shards_with_functions * splits;

@@ -106,7 +106,9 @@ impl RunArgs {
             tracing::info!(reason = %failure, "the run ends");
         }
 
-        let last_scrape = telemetry.wait_for_last_scrape(self.fleet.fleet);
+        // Only a run on a fleet also waits for a Prometheus that has not found the process yet.
+        let is_patient = self.fleet.fleet;
+        let last_scrape = telemetry.wait_for_last_scrape(is_patient);
         if !stop.is_cancelled() {
             stop.run_until_cancelled(last_scrape).await;
         } else if telemetry.was_scraped() {

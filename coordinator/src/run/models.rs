@@ -37,7 +37,7 @@ pub struct RunModels {
     /// What the run has used, and its limits.
     pub budget: Budget,
     /// The budget that decides whether a function may begin. It shares its usage with `budget`. In a run with batches it has
-    /// no limits, because the sizes of the batches keep them.
+    /// no limits, because each batch is made only as large as the limits allow.
     pub admission_budget: Budget,
     /// False if earlier processes have spent the whole budget. The run can then be finished only without a model.
     pub has_budget: bool,
@@ -67,7 +67,8 @@ impl RunModels {
             return Err(budget.failure().unwrap_or(Failure::Interrupted));
         }
 
-        // With batches, the clients keep the limits by the sizes of their batches. Without batches, admission keeps them.
+        // Only one of the two enforces the limits. With batches, the clients do, by sending no more requests than the
+        // limits allow. Without batches, admission does, by beginning no more functions.
         let has_batches = has_batches(&settings);
         let client_budget = if has_batches { budget.clone() } else { budget.without_limits() };
         let admission_budget = if has_batches { budget.without_limits() } else { budget.clone() };

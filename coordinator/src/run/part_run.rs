@@ -97,7 +97,8 @@ impl PartRun<'_> {
             identity::list_inputs(paths, &mut collect, &args.shared, earlier.clone(), &context.stop).await?;
         let items_identity = job.identity(input_identity)?;
 
-        // All parts need the same columns. Another part that is still collecting has not fixed its columns yet.
+        // All parts need the same columns, so this part continues the format of the `earlier` identity. But another
+        // part that is still collecting has no `first_format` yet, and so has no format to continue.
         let has_fixed_columns = |run: &Identity| saved.is_some() || run.settings().contains_key("first_format");
         let continued = earlier.filter(has_fixed_columns);
         let mut identity = self.with_later_stages(&items_identity)?.continuing(continued.as_ref())?;

@@ -95,10 +95,13 @@ impl<'a> LocalPipeline<'a> {
         let metrics = StageMetrics::register(&context.telemetry.registry).map_err(anyhow::Error::from)?;
         context.telemetry.ready_while(|| true);
 
+        // A budget that was spent before the start must not stop the run, which then only has shards left to write.
         let stop = &if models.has_budget { budget.stops(&context.stop) } else { context.stop.child_token() };
         let queue = &self.start_workers(metrics, stop);
         let rounds = models.rounds();
-        let admission = &Arc::new(Admission::new(models.admission_budget.clone(), 0).finishing_last());
+        // Queues in memory hold no function of an earlier process.
+        let begun_below = 0;
+        let admission = &Arc::new(Admission::new(models.admission_budget.clone(), begun_below).finishing_last());
         let alarm = Arc::default();
         let flow = ItemFlow { queue, run, admission, monitor, failure_rules, alarm, on_published: None, stop };
 
@@ -154,6 +157,7 @@ impl<'a> LocalPipeline<'a> {
             Route::WRITE_INPUTS,
             llm_concurrency,
             metrics.clone(),
+            // Shares divide a worker among several runs. Here there is only one, so it needs no name.
             Shares::default().add(""),
             Ending { finish: stop.clone(), hurry: self.context.stop.clone() },
         ));

@@ -22,7 +22,7 @@ use records::{
 use runtime::error::Failure;
 use worker_llm::{Writer, task::LlmWorker};
 
-/// The steps with which a function begins.
+/// The steps with which a function begins. A batch takes their requests last, so that begun functions finish first.
 const FIRST_STEPS: [&str; 2] = ["inputs", "derive"];
 
 /// The type, shard, index and attempt of a deferred message.

@@ -9,6 +9,7 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
     text += &describe_parent(executed);
     text += &describe_models(executed);
 
+    // For a function with switches, only its code and its generator are shown.
     if let Some(variants) = &executed.variants {
         let count = variants.all.len();
         text += &format!("--- function with switches: {count} variants\n{}\n\n", variants.switched_code.trim_end());

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use crate::{destination::names::shard_of, items::item_keys, sink::manifest::Manifest};
 
 /// If a run has more rejections than this, they are searched for a name or a file only if no sample matches.
-const MAX_UNASKED_REJECTIONS: u64 = 200_000;
+const MAX_REJECTIONS_ALWAYS_SEARCHED: u64 = 200_000;
 
 /// What a row has in common with the query, the best kind first. Only the rows of the best kind that occurs are shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -67,7 +67,7 @@ fn find_name_or_file(out: &Path, sample_files: &[PathBuf], rejection_files: &[Pa
     let mut found = scan(sample_files, |file| in_columns(file, &["id", "function_name", "meta", "provenance"], query))?;
 
     let rejected = read_manifest::<RunCounts>(out).map_or(0, |run| run.counts.rejected);
-    if !found.is_empty() && rejected > MAX_UNASKED_REJECTIONS {
+    if !found.is_empty() && rejected > MAX_REJECTIONS_ALWAYS_SEARCHED {
         print_note!(
             "the {rejected} rejections were not searched, because a sample matches; `case2code view` searches them"
         );

@@ -1,10 +1,10 @@
 //! Copies the paid work from the state of a work folder to the output, so that a lost work folder costs next to nothing.
 //!
-//! The backup has two kinds of files:
+//! A *journal* is the state file with the outcomes of an unwritten shard. The backup has two kinds of files:
 //!
 //! - The new lines of a journal become a small file, called a [piece](pieces). The pieces of a shard are deleted once the shard
 //!   is in the output.
-//! - Other state files are copied whole: batches whenever they change, and the usage and the cursor twice a minute.
+//! - Other state files are copied whole: batches whenever they change, the usage and the cursor at longer intervals.
 //!
 //! All of it is in `parts/K.backup/`, which is deleted when the part is finished.
 
@@ -125,8 +125,10 @@ impl Backup {
         self.pieces.iter().flat_map(|(shard, names)| names.iter().map(|name| (*shard, name.clone()))).collect()
     }
 
-    /// Notes that the journals have all outcomes of the pieces. Only from now on are the journals copied, each from its first
-    /// line. So it does not matter if the pieces of another work folder have their lines in another order.
+    /// Notes that the journals have all outcomes of the pieces. Only from now on are the journals copied.
+    ///
+    /// The counts of copied bytes begin empty, so each journal is copied from its first line. The sizes of earlier
+    /// pieces would not say where to go on, because another work folder may have had the lines in another order.
     pub fn note_restored(&self) -> anyhow::Result<()> {
         let path = state_file(&self.work_folder, COPIED_BYTES_FILE);
         if !path.exists() {
@@ -161,6 +163,7 @@ impl Backup {
             }
         }
 
+        // Forgetting when the busy files were copied makes them due at once.
         if is_last {
             self.busy_files_copied_at.clear();
         }

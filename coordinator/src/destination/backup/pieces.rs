@@ -55,8 +55,8 @@ pub fn unpack_pieces(out: &Path, part: Part, folder: &Path, is_wanted: impl Fn(u
         let entry = entry?;
         let Some(shard) = shard_of_piece(&entry.file_name().to_string_lossy()) else { continue };
 
-        // The run may be working meanwhile. A piece may have been deleted or emptied, and one that is still being uploaded has
-        // another extension.
+        // The run may be working meanwhile. It deletes old pieces, or empties them if it may not delete. A piece that
+        // is still being uploaded has a temporary name, which does not end in `.zst`.
         let path = entry.path();
         let Some(piece) = open_if_exists(&path)? else { continue };
         let is_complete = path.extension().is_some_and(|extension| extension == "zst");

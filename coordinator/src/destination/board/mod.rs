@@ -78,6 +78,7 @@ impl PartBoard {
 
         let mut status = PartStatus::new(stage, identity.clone());
         status.shared_index.clone_from(&self.shared_index);
+        // An earlier process of this part may have left a status. That is no other part, and its counts carry over.
         if let Some(previous) = other_parts.remove(&self.file.part.number) {
             status.outcomes = previous.outcomes;
             status.failed = previous.failed;
@@ -116,8 +117,9 @@ impl PartBoard {
             return Ok(own.clone());
         }
 
-        // The index of a part matters only while the part is unfinished. This file does not show that, but the part's status
-        // file does. So once there are other status files, the index is compared only with those.
+        // Parts must agree on `--shared-index` only while they are unfinished. A status file drops its index when the
+        // part finishes, but `first-*.json` keeps it for ever. So the index in `first` is ignored once there are other
+        // status files, which `join` has compared already.
         if !is_alone {
             first.shared_index = None;
         }

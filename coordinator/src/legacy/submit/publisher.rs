@@ -64,7 +64,7 @@ impl ItemPublisher<'_> {
         let Submission { state, settings, context, .. } = self.submission;
         let stop = &context.stop;
 
-        // The run itself is the first message. It makes the sink open the run.
+        // The first message makes the sink open the run. `self.run` gives both its address and its body.
         feed::publish_to_sink(self.queue, self.run, self.run, stop).await?;
 
         let finding_items = remaining::items(self.queue, self.run, corpus, &mut cursor, state, settings.again);

@@ -44,7 +44,7 @@ impl Submission<'_> {
         };
         let watch = SettingsWatch::new(queue.clone(), &self.broker, statement, &self.context.telemetry)?;
 
-        // A complete submission publishes nothing, because its name may belong to another run by now.
+        // A complete submission does not publish its settings, because its name may belong to another run by now.
         if !cursor.complete
             && let Some(problem) = watch.start().await
         {
@@ -73,6 +73,7 @@ impl Submission<'_> {
     /// Whether earlier processes have submitted all items. Fails if the broker has lost a run that is not finished.
     pub(super) async fn is_all_submitted(&self, queue: &RabbitQueue, cursor: &SubmitCursor) -> Result<bool, Failure> {
         let starts_at_first_item = cursor.next == 0 || self.settings.again;
+        // Everything will be published, so it does not matter whether the broker still knows the run.
         if starts_at_first_item && !cursor.complete {
             return Ok(false);
         }

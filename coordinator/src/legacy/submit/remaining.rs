@@ -39,8 +39,8 @@ pub async fn items(
 
         // The collector has changed, so the shards must be sealed. A sealed shard drops late outcomes, whose items would
         // be paid for twice. So this first waits for the outcomes of all published items, unless those may be lost.
-        let published = if again { 0 } else { sealed_count + cursor.next - start };
-        if wait_until_sink_can_seal(queue, run, published).await.is_finished() {
+        let outcomes_to_await = if again { 0 } else { sealed_count + cursor.next - start };
+        if wait_until_sink_can_seal(queue, run, outcomes_to_await).await.is_finished() {
             return Ok(None);
         }
 

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A function leaves the window once this many windows of later functions have finished. Without this, stuck functions would
-/// fill the window.
+/// A function leaves the window once `OVERTAKING_WINDOWS * window` later functions have finished. Without this, stuck
+/// functions would fill the window.
 pub const OVERTAKING_WINDOWS: usize = 4;
 /// The *backlog* is all functions under way, the overtaken ones included. It may be this many windows large.
 const BACKLOG_WINDOWS: usize = 5;
@@ -51,6 +51,7 @@ impl BegunFunctions {
     /// How many functions the window allows to be under way. `None` without a window.
     pub fn allowed_by_window(&self) -> Option<usize> {
         let window = self.window?;
+        // A window of 0 lets nothing begin. Without this case, every function would count as overtaken and make room.
         let overtaken = if window == 0 { 0 } else { self.overtaken_by(OVERTAKING_WINDOWS * window).count() };
         Some((window + overtaken).min(max_backlog(window)))
     }

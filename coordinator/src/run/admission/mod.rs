@@ -16,7 +16,8 @@ use tokio::{sync::Notify, time::timeout};
 use self::begun::{BegunFunctions, max_backlog};
 use crate::progress::run_status::AdmissionState;
 
-// Until functions have finished, a function is assumed to use these tokens. A reviewed function needs about half as many.
+// Until functions have finished, a function is assumed to use these tokens. They are set high: a real function needs
+// about half as many, even with its review.
 const ASSUMED_PROMPT_TOKENS: u64 = 8_500;
 const ASSUMED_COMPLETION_TOKENS: u64 = 1_500;
 /// The mean cost of a function is multiplied by `1 + DOUBT / (4 + finished functions)`, because the first functions may be
@@ -229,8 +230,10 @@ impl Admission {
         AdmissionState::Collecting
     }
 
-    /// The item numbers of the functions under way that many later functions have overtaken: `backlogs` times as many as may
-    /// be under way at once. After a restart, more than that may be under way, and their number counts instead.
+    /// The item numbers of the functions under way that at least `backlogs * backlog` later functions have overtaken.
+    ///
+    /// `backlog` is the most functions that may be under way at once. After a restart, more may really be under way,
+    /// and `backlog` is then their number. Without a window, or with one of 0, no function is returned.
     pub fn overtaken_by(&self, backlogs: usize) -> Vec<u64> {
         let functions = self.functions.lock();
         let window = functions.window.unwrap_or(0);

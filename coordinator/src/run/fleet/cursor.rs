@@ -39,7 +39,8 @@ pub struct Cursor {
     /// The first shard that is not sealed. Sealing gives all remaining items new numbers, so it makes a cursor useless.
     #[serde(default)]
     first_shard: u64,
-    /// A cursor of 0.8.0 has no digests. It needs none, because later releases collect the items of its run by its rules.
+    /// `None` in a cursor of 0.8.0, which is trusted without a check. Later releases collect such a run by the rules of
+    /// 0.8.0, so they find the same items.
     #[serde(default)]
     digests: Option<ShardDigests>,
     /// The first shard that needs a digest. The functions of earlier shards all have outcomes.
@@ -81,6 +82,7 @@ impl Cursor {
         {
             let digests = cursor.digests_below(saved.next, remaining)?;
             if saved.agrees_with(&digests, shards) {
+                // The finished functions below `saved.next` are in `digests` now, so only the later ones are kept.
                 cursor.finished = cursor.finished.split_off(&saved.next);
                 cursor.plan_id = saved.plan_id;
                 cursor.next = saved.next;

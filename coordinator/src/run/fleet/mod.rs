@@ -263,6 +263,7 @@ impl FleetCoordinator<'_> {
         if have_most_failed {
             self.context.stop.run_until_cancelled(link.wait_for_last_requests()).await;
         }
+        // The queues are empty after a success, and at a limit that has let all begun functions finish.
         self.may_have_queued_functions.set(result.is_err() && !is_idle_at_limit && !have_most_failed);
         result
     }

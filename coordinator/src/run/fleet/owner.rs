@@ -103,6 +103,7 @@ async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Dur
 
     loop {
         let is_owner = timeout(CHECK_INTERVAL, ownership.held()).await.is_ok();
+        // The lock "sink" is held by a `case2code sink` of the old fleet, which would take the outcomes of this run.
         let has_rival = match queue.is_locked("sink").await {
             Ok(false) if is_owner => return Ok(()),
             Ok(false) => ownership.has_rival(),

@@ -81,6 +81,7 @@ pub async fn fix(
 
 /// Fills all gaps of a draft: from the plan in the output if there is one, and then by asking the workers.
 async fn propose(link: &FleetLink<'_>, mut plan: RunPlan, has_begun: bool) -> Result<RunPlan, Failure> {
+    // A run without parts that has not begun is not bound by the plan of an earlier attempt.
     let follows_stored_plan = has_begun || link.destination.part.count > 1;
     if follows_stored_plan && let Some(stored) = link.destination.read_note(PLAN_NOTE).await? {
         fill_from_plan(&mut plan, &stored);

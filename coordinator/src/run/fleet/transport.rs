@@ -26,11 +26,12 @@ use crate::{progress::run_status::OldestFunction, run::admission::Admission, sin
 
 /// The functions under way count as lost if no queue and no worker has had any of them for this long.
 const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
-/// A busy run is never idle, but all later shards with reviews would wait for one lost function. So a *straggler* counts as
-/// lost too: a function that has been under way for this long, and that many later functions have overtaken. Each further
-/// attempt gets twice the time.
+/// A busy run never reaches `MIN_IDLE_TIME`. Yet one lost function holds up its shard, and in a run with reviews all
+/// later shards too. So a *straggler* also counts as lost: a function that has been under way for this long, while a
+/// large number of later functions have finished. Each further attempt gets twice the time.
 const MIN_STRAGGLER_TIME: Duration = Duration::from_secs(30 * 60);
-/// How many later functions must have overtaken a straggler. See [`Admission::overtaken_by`].
+/// How many later functions must have overtaken a straggler, as a multiple of the most functions that may be under way
+/// at once. See [`Admission::overtaken_by`].
 const STRAGGLER_BACKLOGS: usize = 3;
 /// A run in which nothing finishes declares its queues again at least this often.
 const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
@@ -106,8 +107,8 @@ impl FleetTransport {
 
     /// Publishes functions again that the broker has lost, or that have become dead letters.
     pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> Infallible {
-        let mut idle_timer = BackoffTimer::start();
-        let mut declare_timer = BackoffTimer::start();
+        let mut idle_timer = BackoffTimer::with_shortest_wait();
+        let mut declare_timer = BackoffTimer::with_shortest_wait();
         let mut tokens_before = 0;
 
         loop {
@@ -119,11 +120,11 @@ impl FleetTransport {
             tokens_before = tokens;
 
             if are_workers_active || self.admission.is_idle() || !self.are_queues_empty().await {
-                idle_timer.restart();
+                idle_timer.repeat_wait();
             }
             if have_some_finished {
-                idle_timer = BackoffTimer::start();
-                declare_timer = BackoffTimer::start();
+                idle_timer = BackoffTimer::with_shortest_wait();
+                declare_timer = BackoffTimer::with_shortest_wait();
             }
 
             // Standing workers declare nothing, so they would wait for ever for a queue or a binding that was deleted.
@@ -131,7 +132,7 @@ impl FleetTransport {
                 // The consumers log an outage, so the error is not logged here.
                 let _ = self.broker.declare().await;
                 declare_timer.wait = MAX_DECLARE_INTERVAL.min(2 * declare_timer.wait);
-                declare_timer.restart();
+                declare_timer.repeat_wait();
             }
 
             if idle_timer.has_expired() {
@@ -139,7 +140,7 @@ impl FleetTransport {
                 self.publish_again(all_under_way).await;
                 // The same fault may lose the functions again, and each attempt costs tokens.
                 idle_timer.wait *= 2;
-                idle_timer.restart();
+                idle_timer.repeat_wait();
             }
 
             self.publish_again(self.take_stragglers()).await;
@@ -202,12 +203,12 @@ struct BackoffTimer {
 
 impl BackoffTimer {
     /// Starts a timer with the shortest wait.
-    fn start() -> Self {
+    fn with_shortest_wait() -> Self {
         Self { started_at: Instant::now(), wait: MIN_IDLE_TIME }
     }
 
     /// Lets the current wait begin again.
-    fn restart(&mut self) {
+    fn repeat_wait(&mut self) {
         self.started_at = Instant::now();
     }
 
@@ -238,6 +239,7 @@ impl Queue for FleetTransport {
         message.address.run_id = self.plan_id.clone();
 
         let was_published_before = item < self.published_below;
+        // An admitted function is not under way if its outcome has come already. It is then not published.
         if !was_published_before && self.admission.is_under_way(item) {
             self.broker.publish_with_retry(to, &message, stop).await?;
         }

@@ -14,8 +14,9 @@ use crate::run::{
     fleet::roster::{Roster, SERVER_MEMORY},
 };
 
-/// A run that has this many tokens left gives no allowances. No fleet spends so much on one part before it hears the next
-/// announcement, or notices that none comes. So a large run need not send each worker a list of all workers.
+/// A run that has this many tokens left gives no allowances. That keeps its announcements small, because allowances
+/// list all workers. It is safe: no fleet spends so much on one part before it hears the next announcement, or notices
+/// that none comes.
 const AMPLE_TOKENS: u64 = 1_000_000_000;
 
 /// The allowance of each worker-llm, by its assignment.
@@ -76,6 +77,7 @@ impl FleetLink<'_> {
     /// The server groups that may answer a request. `None` while the first workers may have yet to name their servers.
     fn servers(&self) -> Option<ServersByRole> {
         let roster = self.roster();
+        // A starting worker gets as long as the servers of a restarting worker are waited for.
         let time_to_answer = if roster.has_starting_worker() { SERVER_MEMORY } else { ANSWER_TIME };
         if self.announced_at.get().elapsed() < time_to_answer {
             return None;

@@ -84,6 +84,7 @@ impl FleetLink<'_> {
             self.ownership.held().await;
             let has_changed = self.ledger != self.saved_ledger;
             match self.save_usage().await {
+                // The interval begins only if something was written. An unchanged ledger is not.
                 Ok(()) if has_changed => next_upload = Instant::now() + UPLOAD_INTERVAL,
                 Err(error) if log_throttle.allows("usage") => {
                     tracing::warn!(%error, "cannot save the usage; trying again");
