@@ -130,8 +130,8 @@ impl ProgramRunner {
         &self.environment
     }
 
-    /// How many items to evaluate at once to keep all sandboxes busy, if each has this many answers. With more items
-    /// than that, none would be finished for a long time.
+    /// How many items to evaluate at once to keep all sandboxes busy, if each item has `answers` answers. More items
+    /// would only share the same sandboxes, so that none would be finished for a long time.
     pub fn concurrency(&self, answers: usize) -> usize {
         match &self.backend {
             RunnerBackend::Local(executor) => executor.concurrency(),
@@ -190,7 +190,8 @@ impl ProgramRunner {
     /// Runs a generator of inputs after `code`, once for each seed. No answer of a model runs in the same process.
     ///
     /// Returns `None` if the sandboxes failed, which is not the generator's fault. The inner error says why the generator
-    /// does not run at all. With `is_checked`, it may also say that some seeds give other calls in another process.
+    /// does not run at all. With `is_checked`, it may also say that the generator is not repeatable: a seed gave
+    /// different calls in two processes.
     pub async fn draw(
         &self,
         code: &str,
@@ -207,7 +208,8 @@ impl ProgramRunner {
         }
     }
 
-    /// Executes a function as a run does, on the examples that the code `inputs` builds. `None` if it cannot be called.
+    /// Executes a function in the same way as a run that makes samples, on the examples that the code `inputs` builds.
+    /// `None` if it cannot be called.
     pub async fn measure(&self, function: &Function, inputs: &str) -> Result<Option<ExecutedFunction>, Failure> {
         let work = Work::Measure { examples: inputs.to_owned() };
         match self.run(EvaluationRequest { function: function.clone(), work, cpu_limit_ms: None }).await? {
@@ -337,6 +339,7 @@ async fn run_locally(executor: &Executor, request: &EvaluationRequest) -> Result
                 tracing::warn!(id = request.function.id, reason, "an attempt to run a program failed");
                 failed_attempts += 1;
             }
+            // No sandbox is available. That is an outage, so it does not use up an attempt.
             Err(error) => {
                 let reason = error.to_string();
                 if outage_start.get_or_insert_with(Instant::now).elapsed() > OUTAGE_TIMEOUT {

@@ -72,10 +72,13 @@ pub fn pass_at_k(items: &[(&str, Vec<bool>)], k: usize) -> Score {
 
 /// The estimate for one item with `n` answers of which `c` are right: 1 - C(n-c, k) / C(n, k).
 fn unbiased(n: usize, c: usize, k: usize) -> f64 {
+    // With fewer than k wrong answers, every choice of k answers has a right one, if there is any.
     if n.saturating_sub(c) < k {
         return if c > 0 { 1.0 } else { 0.0 };
     }
-    1.0 - (n - c + 1..=n).map(|i| 1.0 - k as f64 / i as f64).product::<f64>()
+    // The product equals C(n-c, k) / C(n, k), but needs no huge binomial coefficients.
+    let chance_that_all_fail = (n - c + 1..=n).map(|i| 1.0 - k as f64 / i as f64).product::<f64>();
+    1.0 - chance_that_all_fail
 }
 
 #[cfg(test)]

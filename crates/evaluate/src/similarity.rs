@@ -1,4 +1,5 @@
-//! Finds functions with similar code. A test item that is almost in the training data would measure memory.
+//! Finds functions with similar code. A test item that is almost in the training data would measure
+//! what the model has memorised.
 
 use std::collections::{HashMap, HashSet};
 
@@ -93,5 +94,7 @@ fn shingles(sample: &Sample) -> HashSet<u64> {
         let digest = blake3::hash(shingle.join("\0").as_bytes());
         digest.as_bytes().iter().take(8).fold(0, |hash, byte| hash << 8 | u64::from(*byte))
     };
-    tokens.windows(SHINGLE_TOKENS.min(tokens.len().max(1))).map(hash).collect()
+    // Code that is shorter than a shingle gives one shingle with all its tokens. `windows` panics on a length of 0.
+    let shingle_length = SHINGLE_TOKENS.min(tokens.len().max(1));
+    tokens.windows(shingle_length).map(hash).collect()
 }

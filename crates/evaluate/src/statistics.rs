@@ -75,9 +75,11 @@ pub fn p_value(differences: &[f64]) -> f64 {
         return 1.0;
     }
 
+    // `size` is the size of these equal differences. `more` and `fewer` are their numbers on the two sides.
     let size = sum_of_squares(differences) / (gains + losses);
     let more = gains.max(losses) / size;
     let fewer = gains.min(losses) / size;
+    // `beta_reg` gives the chance of at most `fewer` heads in `more + fewer` tosses of a fair coin.
     (2.0 * beta_reg(more, fewer + 1.0, 0.5)).min(1.0)
 }
 

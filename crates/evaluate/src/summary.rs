@@ -205,7 +205,7 @@ impl fmt::Display for Summary {
 
 /// Lists counts by their names in `summary.json`.
 fn counts(counts: &BTreeMap<impl Serialize, usize>) -> String {
-    let counts = json!(counts);
-    let counts = counts.as_object().into_iter().flatten().map(|(name, count)| format!("{count} {name}"));
-    counts.collect::<Vec<_>>().join(", ")
+    let by_name = json!(counts);
+    let entries = by_name.as_object().into_iter().flatten().map(|(name, count)| format!("{count} {name}"));
+    entries.collect::<Vec<_>>().join(", ")
 }

@@ -93,7 +93,7 @@ pub fn rows<T: DeserializeOwned>(
     Ok((rows, hash))
 }
 
-/// Opens a file and hashes it. What comes from a pipe is copied first.
+/// Opens a file and hashes it. The file is read twice, so what comes from a pipe is first copied to a temporary file.
 fn hashed(path: &Path) -> io::Result<(File, String)> {
     let copy = |from: &mut dyn Read| {
         let mut file = tempfile::tempfile()?;

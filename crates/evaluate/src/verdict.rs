@@ -159,7 +159,8 @@ impl AnswerPrograms {
         let clean = if answer.len() > MAX_ANSWER_BYTES {
             None
         } else if let Some(start) = answer.trim_end().strip_suffix(TRUNCATED_MARK) {
-            // `$` is no Python, so a function that was cut off does not compile.
+            // The mark is replaced by `$`, which is a syntax error in Python. So a function that was cut off does not
+            // compile, even if its lines up to the cut would.
             read(&format!("{start}$"))
         } else {
             read(answer)
@@ -204,6 +205,7 @@ impl ItemJudge<'_> {
             && programs.are_same()
             && reference.scoreable().all(|index| is_settled(&raw_run, index, passes));
         let mut clean_run = if can_reuse_raw_run { raw_run.clone() } else { self.run_clean(programs, None).await? };
+        // A truncated answer is judged further only if it has a complete function that could be called.
         if is_truncated && (programs.clean.is_none() || clean_run.calls.is_empty()) {
             return Ok(self.bare_verdict(RawVerdict::Truncated, |_| false));
         }
@@ -322,6 +324,7 @@ fn is_settled(raw_run: &SingleRun, example: usize, passes: impl Fn(&SingleRun, u
         Some(Outcome::Error(error)) if error.class == "TypeError" => false,
         Some(Outcome::Limit(_)) => true,
         Some(_) => passes(raw_run, example),
+        // If other calls were made, the process ended before this example, as it would in a second run.
         None => !raw_run.calls.is_empty(),
     }
 }
@@ -356,7 +359,8 @@ fn call_gives_line(run: &SingleRun, example: usize, line: &str) -> bool {
     }
 }
 
-/// The outcome without memory addresses, which differ between runs.
+/// The outcome without memory addresses, which differ between runs. On a scoreable input, a returned value is changed
+/// only if parsing it finds an address.
 fn reproducible_outcome(outcome: &Outcome, input: Option<&Input>) -> Outcome {
     match outcome {
         Outcome::Return(repr)

@@ -68,7 +68,8 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
             all.insert((verdict.gen_answer_id, verdict.index), kinds);
         } else if row["player"] == *model {
             let id = row["id"].as_str().ok_or_else(|| invalid(&"a row has no `id`"))?;
-            // Rows of 0.5.0 have no index, but are in its order.
+            // Rows that version 0.5.0 wrote have no index. The rows of a task are always in the order of their indices,
+            // so the index is the number of the task's rows that were read before.
             let index = all.range((id.to_owned(), 0)..=(id.to_owned(), usize::MAX)).count();
             all.insert((id.to_owned(), index), vec![(REWARD, row["reward"].as_f64().map(|reward| reward == 1.0))]);
         }
@@ -78,7 +79,7 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
 
 /// Returns all kinds of verdicts in a row about an item of a test set. `verdict` was read from the same row.
 fn verdicts_on_test_item(row: &Value, verdict: &Verdict) -> Verdicts {
-    // Rows of 0.6.0 have no outcome.
+    // Rows that version 0.6.0 wrote have no outcome, so it is derived from the verdict.
     let outcome = Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| outcome_of(verdict));
     // If the item has scoreable inputs, only a failure of the sandboxes makes an answer not scoreable.
     let is_void = outcome == Outcome::NotScoreable && verdict.clean.is_correct().is_some();

@@ -1,5 +1,5 @@
-//! The budget of work for the calls in a review. Mutants do not run on a slow call. Such a call cannot
-//! become an example, so it is dropped.
+//! The budget of work for the calls in a review. Mutants, which are slightly changed copies of the function, are not
+//! run on a slow call. So such a call cannot become an example, and it is dropped.
 //!
 //! Work is counted in steps, which are calls and turns of loops. So the result does not depend on the machine's load.
 

@@ -18,9 +18,10 @@ use crate::{
 const INPUTS: usize = 96;
 /// The steps of one call.
 const MAX_STEPS: u64 = 3_000;
-/// A fixed input with more values is left out. Their number grows exponentially with the depth of a type.
+/// A fixed input is left out if an argument has more scalars. Their number grows exponentially with a type's depth.
 const MAX_VALUES: usize = 3_000;
-/// Larger numbers count as no result, as a call that takes too long does. Recursion and a loop then agree.
+/// A number with more digits counts as no result, like a call that takes too long. So a recursive function that runs
+/// out of steps on a large input gets the same fingerprint as a loop that computes the huge result.
 const MAX_DIGITS: usize = 19;
 /// Results say too little unless this many differ from the most frequent one.
 const MIN_OTHER_RESULTS: usize = 2;
@@ -129,6 +130,7 @@ impl ProbedType {
 
 /// The length of all lists in the input with this number. Inner lists are as long as outer ones, so they make matrices.
 fn length(number: usize) -> usize {
+    // The lengths go from 0 to 6. Each is used twice in a row: for an even number and for an odd one.
     number / 2 % 7
 }
 

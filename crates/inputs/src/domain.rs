@@ -20,7 +20,7 @@ pub use self::{
 };
 use crate::{Input, Parameter, Type, facts::ProgramFacts, input::number, values::ValueWriter};
 
-/// A place that holds this many digits and no other number is meant for digits.
+/// If the first inputs have this many values in one place, and all are from 0 to 9, then the place is meant for digits.
 const MIN_DIGITS: usize = 30;
 
 /// Pairs of words in the names of parameters that are a lower and an upper bound.
@@ -100,8 +100,8 @@ fn shapes_of_arguments(
     shapes
 }
 
-/// Returns the pairs of arguments whose lengths never differ. That takes three inputs to show, unless the function
-/// pairs their elements.
+/// Returns the pairs of arguments whose lengths never differ. At least three inputs must show that, unless the function
+/// passes both arguments to `zip`.
 fn pairs_of_same_length(
     shapes: &BTreeMap<String, ValueShape>,
     inputs: &[Input],
@@ -156,7 +156,8 @@ impl ValueShape {
 
         let values = &shape.values;
         shape.properties = evident_properties(values, facts);
-        // A checksum of digits needs numbers up to 11. A program with larger numbers may also expect larger ones.
+        // Code that works on digits has constants up to 11, such as the modulus of a checksum. Code with larger
+        // constants may also expect larger inputs, so it is not limited to digits.
         let has_only_small_numbers = facts.numbers.iter().all(|number| number.abs() <= 11.0);
         shape.holds_digits = all_values.len() >= MIN_DIGITS && values.iter().all(is_digit) && has_only_small_numbers;
         shape.length = if facts.checks_lengths { None } else { fixed_length(values) };
@@ -178,6 +179,7 @@ impl ValueShape {
             self.types.push(discriminant(&Literal::None));
         }
         for kind in &parameter.named_kinds {
+            // `types` holds variants of `Literal`, so a value of the kind is made just to learn its variant.
             let example = ValueWriter::new(&mut Random::of("")).value(kind);
             self.types.push(discriminant(&example));
         }
@@ -216,6 +218,7 @@ impl ValueShape {
     }
 
     fn admits(&self, value: &Literal) -> bool {
+        // Infinity and NaN are written as code, such as `float('inf')`. They are exempt from the check of the type.
         let is_special_float = matches!(value, Literal::Code { pieces, .. } if pieces[0] == "float(");
         if !is_special_float && !self.types.contains(&discriminant(value)) {
             return false;

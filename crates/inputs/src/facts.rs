@@ -62,6 +62,7 @@ impl ProgramFacts {
             return;
         }
 
+        // A comparison such as `x < 0` or `x >= -1` checks a sign.
         let is_order = compare.ops.iter().any(|operator| matches!(operator.as_str(), "<" | "<=" | ">" | ">="));
         let mut numbers = operands().filter_map(|operand| number(&Literal::of(operand)?));
         self.checks_signs |= is_order && numbers.any(|number| number <= 0.0);

@@ -57,6 +57,7 @@ impl Types {
 
     /// Whether an element, a key or a value in an argument has a type that is not known there.
     pub fn has_new_part(&self, call: &Call) -> bool {
+        // The place of a part ends like `rows[]` or `ages.keys()`. That of a whole argument is a plain name.
         let is_part = |placed: &PlacedType| placed.place.ends_with([']', ')']);
         types_in(call).iter().any(|placed| is_part(placed) && self.is_new(placed))
     }
@@ -88,7 +89,8 @@ impl Types {
         rests.any(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
     }
 
-    /// Allows a further type. A place of which nothing is known allows all of them anyway.
+    /// Allows a further type at a place. A place without known types is left alone: it allows every type, and adding
+    /// one would forbid the others.
     fn allow(&mut self, place: &str, name: &'static str) {
         if self.knows(place) {
             self.known.insert(PlacedType { place: place.to_owned(), name });

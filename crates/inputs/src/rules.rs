@@ -118,7 +118,8 @@ fn take_values_from_hint(input: &mut Input, parameters: &[Parameter], hints: &[I
             continue;
         }
 
-        // Rules cannot guess the form of a code, such as an account number. So a code is always copied.
+        // Rules cannot guess the form of a text that is mostly digits, such as an account number. So such a text is
+        // always copied.
         if is_mostly_digits(value) == Some(true) || random.chance(percent_copied) {
             input.set(name, value.clone(), parameters);
         }

@@ -32,9 +32,10 @@ const WANTED_KILLS_OF_SURVIVORS: u32 = 2;
 const ENOUGH_KILLS: u32 = 6;
 /// The maximum number of rounds that explore changed inputs.
 const MAX_SEARCH_ROUNDS: usize = 6;
-/// Below this mutation score, the search goes on after one round without a find.
+/// Exploring ends after one round that kills no new mutant. If less than this share of the mutants is killed, it ends
+/// only after two such rounds in a row.
 const GOOD_SCORE_PERCENT: usize = 85;
-/// Beyond this number, an input is only added if it is the first to kill a mutant.
+/// Once the search has this many finds, an input is only added if it is the first to kill a mutant.
 const MAX_ADDED: usize = 48;
 const MAX_SHRINK_ROUNDS: usize = 4;
 /// Number of simpler inputs that a round tries for each find.
@@ -244,6 +245,7 @@ impl<'a> Search<'a> {
             return false;
         }
 
+        // Each kill lowers a mutant's wanted kills. So those below the starting value have been killed.
         let killed = self.wanted_kills.iter().filter(|wanted| **wanted < self.extent.wanted_kills()).count();
         let has_low_score = killed * 100 < self.wanted_kills.len() * GOOD_SCORE_PERCENT;
         let max_idle_rounds = if has_low_score { 2 } else { 1 };
@@ -296,7 +298,8 @@ impl<'a> Search<'a> {
 
         let mut candidates = Vec::new();
         for (group, find) in self.finds.iter_mut().enumerate() {
-            // The find gets its required mutants back only if a simpler input replaces it. Otherwise it stops shrinking.
+            // This empties `required`, which marks the find as fully shrunk. If a simpler input replaces the find,
+            // `take_observation` fills it again, and the next round goes on shrinking.
             let required = std::mem::take(&mut find.required);
             if required.is_empty() || find.input.size() < MIN_SIZE_TO_SHRINK {
                 continue;
@@ -352,6 +355,7 @@ impl<'a> Search<'a> {
         };
         match round.goal {
             Goal::Explore => self.add_find(input, observation),
+            // A simpler input replaces the find only if its call ends in the same way, such as by returning.
             Goal::Shrink if observation.status == self.finds[group].observation.status => {
                 self.finds[group] = Find { input, origin: Origin::Search, observation, required };
             }
@@ -433,7 +437,7 @@ impl<'a> Search<'a> {
         let copies = if is_first_kill { 4 } else { usize::from(!wanted_mutants.is_empty()) };
         self.variations.parents.extend(std::iter::repeat_n(input.clone(), copies));
 
-        // A guess requires no mutants, so it is never shrunk.
+        // A guess is not to be shrunk. An empty `required` makes `shrink_candidates` skip it.
         let is_guess = observation.index < self.guesses;
         let origin = if is_guess { Origin::Rules } else { Origin::Search };
         let required = if is_guess { Vec::new() } else { wanted_mutants };
@@ -441,7 +445,8 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Gives each parameter one of its less likely types. Keeping the type is twice as likely as each of those.
+/// Gives each parameter one of its less likely types. Keeping the type is twice as likely as each of those, because
+/// two of the drawn indices are beyond the list.
 fn try_other_types(parameters: &mut [Parameter], random: &mut Random) {
     for parameter in parameters {
         if let Some(other) = parameter.other_kinds.get(random.below(parameter.other_kinds.len() + 2)) {

@@ -80,7 +80,8 @@ fn simpler_lists(items: &[Literal]) -> Vec<Vec<Literal>> {
     lists
 }
 
-/// Returns copies of the items, each of which lacks one run of consecutive items. Those without long runs come first.
+/// Returns copies of the items, each of which lacks one run of consecutive items. The copies that lack the longest
+/// runs come first.
 fn without_runs<T: Clone>(items: &[T]) -> Vec<Vec<T>> {
     let run_lengths = [16, 8, 4, 2, 1].into_iter().filter(|length| *length < items.len());
     let without_run_of = |length: usize| {

@@ -174,6 +174,7 @@ impl TextType {
     fn plain(&self, wholes: &[&Fragment], random: &mut Random) -> String {
         let special_topic = self.topic.filter(|topic| *topic != Topic::general());
 
+        // A number replaces no text of a topic that allows only its own texts, or whose texts have digits already.
         let topic_suffices =
             |topic: &Topic| topic.is_closed || topic.texts[0].contains(|character: char| character.is_ascii_digit());
         let percent_of_numbers = if special_topic.is_some() { 35 } else { 75 };

@@ -12,8 +12,8 @@ use crate::{
 
 const FUNCTIONS: [&str; 5] = ["lambda x: x * 2", "lambda x: x % 2 == 0", "lambda x: x > 3", "str", "max"];
 
-/// Nested lists multiply: `x[39][39][39][39]` would need millions of values. After this many, lists get
-/// one element.
+/// Once an input has more values than this, each further list gets just one element. Nested lists multiply: a function
+/// that reads `x[39][39][39][39]` would otherwise need millions of values.
 const MAX_VALUES: usize = 2_000;
 
 /// Returns the type itself if its values can be in a set or be keys, and otherwise the type of a text.

@@ -88,8 +88,9 @@ impl Variations {
         })
     }
 
-    /// Makes up to `count` new inputs by adding a number of the program to an argument, or subtracting it. They are often
-    /// of the same case as their parent, so they show whether an answer has only learned the parent by heart.
+    /// Makes up to `count` new inputs by adding a number of the program to an argument, or subtracting it. The function
+    /// often treats such an input like its parent, as a check of `n % 7` treats `n + 7`. So these inputs show whether
+    /// an answer has learned the rule, or only the parent by heart.
     pub(crate) fn take_shifted(&mut self, count: usize) -> Vec<Input> {
         let numbers = self.facts.numbers.iter().filter(|number| (2.0..1e9).contains(&number.abs()));
         let shifts: Vec<i64> = numbers.map(|number| *number as i64).flat_map(|shift| [shift, -shift]).collect();
@@ -175,7 +176,8 @@ impl Variations {
 
     /// Chooses a parameter, and sometimes removes its argument or gives it a wholly new value. Returns whether it has.
     ///
-    /// A default shows only if an input leaves the argument out, and an option only if an input sets it.
+    /// Both changes are needed: the effect of a default shows only if an input leaves the argument out, and that of any
+    /// other value only if an input sets it.
     fn try_to_remove_or_set_argument(&mut self, input: &mut Input) -> bool {
         let Self { parameters, domain, random, .. } = self;
         let Some(parameter) = pick_if_any(parameters, random) else { return false };

@@ -41,6 +41,7 @@ impl Answer {
 
         let mut blocks = vec![separate_thoughts.trim(), text_parts.thoughts.trim()];
         blocks.retain(|block| !block.is_empty());
+        // Thoughts that are both in `reasoning` and in the text appear only once.
         blocks.dedup();
         let thoughts = blocks.join("\n");
 

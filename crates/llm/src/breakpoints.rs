@@ -5,7 +5,8 @@ use serde_json::{Map, Value, json};
 
 use crate::protocol::Request;
 
-/// The field that switches OpenAI's implicit breakpoint off. A request that has to omit it gets no breakpoint at all.
+/// The field that switches OpenAI's implicit breakpoint off. If the server refuses this field, or the user
+/// removes it, requests get no breakpoint at all.
 pub(crate) const FIELD: &str = "prompt_cache_options";
 
 /// The first version of GPT that needs breakpoints, as its major and minor number.

@@ -25,7 +25,7 @@ use crate::{
 /// The format that this program writes.
 const FORMAT: u64 = 3;
 const FORMAT_FILE: &str = "format.json";
-/// A folder without that file counts as having this format.
+/// A folder without `format.json` counts as having this format.
 const LAST_FORMAT_WITHOUT_FILE: u64 = 2;
 
 #[derive(Serialize, Deserialize)]

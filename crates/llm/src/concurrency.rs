@@ -111,6 +111,7 @@ impl ConcurrencyLimit {
         let has_few_requests = self.current <= INITIAL_LIMIT;
         self.best_latency = if has_few_requests { latency } else { self.best_latency.min(latency) };
 
+        // This factor is above 1 while answers take less than twice the best time, and below 1 beyond that.
         let growth = 2.0 * self.best_latency.as_secs_f64() / latency.as_secs_f64();
         let max_growth = if is_fully_used { 1.5 } else { 1.0 };
         let next = self.current as f64 * growth.clamp(0.5, max_growth);

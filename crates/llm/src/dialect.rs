@@ -10,8 +10,8 @@ use crate::{
     schema,
 };
 
-/// The fields that a run can do without. If a server takes only one of two, it gets the one that is earlier in this
-/// list.
+/// The fields that a run can do without. If a server accepts two of them only separately, it gets the one that is
+/// earlier in this list.
 pub(crate) const OPTIONAL_FIELDS: [&str; 6] = ["temperature", "top_p", "seed", "stop", "n", breakpoints::FIELD];
 
 /// How the requests to one server differ from the usual ones.

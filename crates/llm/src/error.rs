@@ -12,7 +12,8 @@ use serde_json::Value;
 
 use crate::settings::KEY_VARIABLE;
 
-/// Maximum pause that a server can ask for. Some ask for days when a quota is used up, but a new key may help earlier.
+/// Maximum pause that a server can ask for. Some ask for days when a quota is used up. The client tries again
+/// sooner, because the user may have provided a new key by then.
 pub(crate) const MAX_RETRY_AFTER: Duration = Duration::from_secs(300);
 
 /// Codes and types of errors that say that an account has no money left.

@@ -42,7 +42,8 @@ impl Judgement {
         if self.is_void { Err(NotRun::SandboxFailed.into()) } else { Ok(self) }
     }
 
-    /// The indices of the examples that are known to fail. After the first unfinished one, the answer was not called.
+    /// The indices of the examples that are known to fail: the wrong ones and the first unfinished one. The answer was
+    /// not called on the other unfinished ones, so it might pass them.
     pub fn failed(&self) -> impl Iterator<Item = usize> {
         self.wrong.iter().chain(self.unfinished.first()).copied()
     }

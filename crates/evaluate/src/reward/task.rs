@@ -29,8 +29,8 @@ pub struct Task {
     pub function_name: String,
     /// Inputs with their expected results.
     pub examples: Vec<TestCase>,
-    /// Indices of the examples that the prompt showed. The others are the tests. If there are no others, all are. A shown
-    /// example counts as a test only if the answer fails it.
+    /// Indices of the examples that the prompt showed. The other examples are the tests, and a shown one is added to
+    /// them only if the answer fails it. If the prompt showed every example, all of them are tests.
     #[serde(default, deserialize_with = "null_as_default")]
     pub shown: Vec<usize>,
     /// The sample's own code. An abduction runs it. Inputs such as `datetime.date(2024, 2, 29)` use its imports.
@@ -128,6 +128,7 @@ impl Task {
             return Ok(None);
         }
 
+        // Only the imports matter. The runner needs a function to call, so the program gets an empty one.
         let program = imports.lines().filter(|line| !line.contains("__future__")).collect::<Vec<_>>().join("\n");
         let run =
             runner.run_tests("f", &format!("{program}\ndef f(): pass\n"), "examples = [{}]\n", MAX_IMPORT_MS).await?;

@@ -93,7 +93,8 @@ impl<'a> Scorecard<'a> {
     pub async fn write(&self, folder: &OutputFolder) -> Result<Summary, Failure> {
         let mut identity = self.identity();
         format::begin_generation(folder.path(), &identity)?;
-        // Stored answers may be scored again with another tolerance.
+        // The tolerance is added only after the folder's identity was checked, so that stored answers may be scored
+        // again with another one.
         identity["float_tolerance"] = self.referee.float_tolerance.into();
 
         let store = AnswerStore::open(&folder.state_file("answers.jsonl"))?;
@@ -122,6 +123,7 @@ impl<'a> Scorecard<'a> {
     /// Returns the rows of all tasks, in their order.
     async fn score_all(&self, store: &AnswerStore) -> Result<Vec<ScorecardRow<'a>>, Failure> {
         let asked = self.model.and_then(|(_, source)| source.model());
+        // Each task makes `attempts` requests. So these tasks make twice the requests that may be in flight.
         let concurrency = 2 * asked.map_or(0, |model| model.max_in_flight) / self.attempts as usize;
         let work = self.tasks.iter().zip(&self.splits).map(|(task, split)| self.score(task, split, store));
         let mut results = stream::iter(work).buffered(concurrency.max(MIN_CONCURRENCY));
@@ -162,6 +164,7 @@ impl<'a> Scorecard<'a> {
                     (0..self.attempts).map(|_| Err(Outcome::NotScoreable)).collect()
                 }
             };
+            // A file may have fewer answers than there are attempts.
             attempts.resize_with(self.attempts as usize, || Err(Outcome::Unanswered));
             scored.extend(
                 attempts.into_iter().enumerate().map(|(index, attempt)| row(task, split, name, index, attempt)),

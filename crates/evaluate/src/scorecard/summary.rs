@@ -93,6 +93,7 @@ impl fmt::Display for Summary {
         for Player { name, all, by_rules, finish_reasons } in &self.players {
             let role = if self.settings["model"] == *name { "model" } else { "baseline" };
             writeln!(f, "\n{role}: {name}\n  score       {all}")?;
+            // Without any right answer, the scores by rules would all be 0.
             if all.score > Some(0.0) {
                 for (rules, score) in by_rules {
                     writeln!(f, "  rules on: {rules} {score}")?;

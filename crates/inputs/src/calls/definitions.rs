@@ -45,8 +45,8 @@ impl<'a> StatementVisitor<'a> for DefinitionCollector<'a> {
 }
 
 impl Scanner {
-    /// Reads the definitions of a scope. They come after its other statements, because they see names that are bound
-    /// later. `class` is the name of the class if the scope is its body.
+    /// Reads the definitions of a scope. They are read after its other statements, because a function also sees names
+    /// that are bound below it. `class` is the name of the class if the scope is its body.
     fn read_definitions<'a>(&mut self, module: &Module, body: impl Iterator<Item = &'a Stmt>, class: Option<&str>) {
         let mut definitions = DefinitionCollector::default();
         body.for_each(|statement| definitions.visit_stmt(statement));

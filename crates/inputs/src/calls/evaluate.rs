@@ -204,6 +204,7 @@ impl Environment {
     fn is_closed(&self, lambda: &ast::ExprLambda) -> bool {
         let parameters = lambda.parameters.as_deref();
         let mut declared = parameters.into_iter().flat_map(|parameters| parameters.iter_non_variadic_params());
+        // Only the body is searched below, and a default might use other variables.
         if declared.any(|parameter| parameter.default.is_some()) {
             return false;
         }
@@ -221,6 +222,7 @@ impl Environment {
             && matches!(method.attr.as_str(), "items" | "split")
             && call.arguments.is_empty()
         {
+            // The owner's value tells the two methods apart: `items()` belongs to a dict, and `split()` to a text.
             return Some(StaticValue::List(match self.value(&method.value) {
                 StaticValue::Dict(entries) => {
                     entries.iter().cloned().map(|(key, value)| StaticValue::Tuple([key, value].into())).collect()
@@ -231,7 +233,8 @@ impl Environment {
 
         match self.value(&call.func) {
             StaticValue::Code(builtin) => builtin_result(&builtin, &self.arguments(call)?),
-            // The callee is in this file, or comes from a relative import. So it is no library that is known here.
+            // A module that starts with `/` is a path in the project: the callee is in this file, or comes from a
+            // relative import. So it is no library that is known here.
             StaticValue::Global(callee) if callee.module.starts_with('/') => Some(StaticValue::Instance(callee)),
             StaticValue::Global(callee) => result_of_imported(callee, self.arguments(call)?),
             _ => None,

@@ -30,7 +30,7 @@ pub fn may_lack_tests(function: &Function) -> bool {
     is_full && function.calls.iter().any(|call| call.origin.is_test())
 }
 
-/// The complete calls in the function's own docstring.
+/// The complete calls in the function's own docstring. A function that takes attributes of `self` gets none.
 pub fn doctest_calls(function: &Function) -> Vec<KnownCall> {
     if !function.code.contains(">>>") || !function.attributes().is_empty() {
         return Vec::new();

@@ -93,8 +93,9 @@ pub(super) fn range(arguments: &[StaticValue]) -> Option<Vec<StaticValue>> {
         _ => return None,
     };
 
-    // This divides the distance by the step, and rounds up.
-    let length = stop.checked_sub(start)?.checked_add(step - step.signum())?.checked_div(step)?;
+    // The length is the distance divided by the step, rounded up. Adding almost one step before dividing rounds up.
+    let distance = stop.checked_sub(start)?;
+    let length = distance.checked_add(step - step.signum())?.checked_div(step)?;
     if length > MAX_RANGE_LEN {
         return None;
     }
@@ -113,6 +114,7 @@ pub(super) fn builtin_result(name: &str, arguments: &StaticArguments) -> Option<
     }
 
     match (name, &positional[..]) {
+        // A range is kept as code and has no known items. So `list(range(5))` stays code too.
         ("list" | "tuple" | "set" | "iter", [StaticValue::Code(code)]) if code.starts_with("range(") => {
             call_as_code(name, arguments)
         }
@@ -188,6 +190,7 @@ fn is_duration(StaticArguments { positional, keywords }: &StaticArguments) -> bo
         return false;
     }
 
+    // The positional arguments have set the first units, so a keyword must not name these again.
     let remaining_units = &UNITS[positional.len()..];
     let mut amounts = positional.iter().chain(keywords.iter().map(|(_, amount)| amount));
     keywords.iter().all(|(unit, _)| remaining_units.contains(&unit.as_str()))

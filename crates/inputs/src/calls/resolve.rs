@@ -38,7 +38,8 @@ impl<'a> ProjectModules<'a> {
         let candidates = roots.flat_map(|root| ["/", "/src/", "/lib/"].map(|layout| [root, layout, module].concat()));
         let existing = candidates.filter_map(|path| self.paths.get(&*path).copied());
 
-        // As in Python, a folder without `__init__.py` comes last.
+        // As in Python, a folder without `__init__.py` is taken only if no real module is found. Such a folder is not
+        // in `by_module`, so its key is `true`, which sorts last.
         existing.min_by_key(|path| !self.by_module.contains_key(path))
     }
 }
@@ -67,6 +68,7 @@ impl<'p, 'a> Resolver<'p, 'a> {
         let signature = callee.file.functions.get(callee.name.as_str())?;
 
         let is_in_same_file = callee.file.module == file.module;
+        // A doctest has its own function as the caller, but it is no recursion.
         let is_recursive = is_in_same_file && call.origin != Origin::Doctest && *call.caller == *callee.name;
         if is_recursive {
             return None;
@@ -86,7 +88,8 @@ impl<'p, 'a> Resolver<'p, 'a> {
     fn callee_of(&mut self, file: &'a FileCalls, call: &UnboundCall) -> Option<ResolvedName<'a>> {
         let mut callee = self.resolve_global(file, &call.callee).or_else(|| documented_function(file, call))?;
 
-        // The call of a class counts for its constructor, because the name of a parameter there may reveal a secret.
+        // The call of a class counts as a call of its `__init__`. That gives its arguments the names of parameters, and
+        // a name such as `password` reveals that the text passed to it is a secret.
         if !callee.file.functions.contains_key(callee.name.as_str()) {
             callee.name = joined(&callee.name, "__init__");
         }

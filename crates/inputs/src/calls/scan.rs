@@ -136,7 +136,8 @@ impl Scanner {
         let has_room = self.file.calls.len() < self.max_calls;
         let recorded = if has_room && !call.arguments.is_empty() { self.evaluate_call(call) } else { None };
 
-        // If this reading of the place records nothing, an expectation must not reach the call of an earlier reading.
+        // A call in a loop is read several times. If this reading records nothing, the entry of the earlier reading is
+        // removed. Otherwise that earlier call would get the result that is expected of this one.
         if self.origin.is_test() {
             match recorded {
                 Some(_) => self.tested_calls.insert(call.range(), self.file.calls.len()),
@@ -189,6 +190,7 @@ impl Scanner {
         }
 
         match (last_name(&call.func), call.arguments.args.first()) {
+            // These functions change their first argument. Any other call may change the object whose method it is.
             ("fill_diagonal" | "shuffle" | "copyto", Some(array)) => self.forget_object(array),
             _ => self.forget_object(&call.func),
         }
@@ -290,6 +292,7 @@ impl Scanner {
         // A relative import starts in the file's folder, and each further dot goes one folder up.
         let mut path = Vec::new();
         if import.level > 0 {
+            // Above the top folder, the path becomes `/..`, which matches no file of the project.
             path.push((1..import.level).fold(&*self.file.folder, |folder, _| parent(folder).unwrap_or("/..")));
         }
         path.extend(import.module.iter().flat_map(|module| module.split('.')));

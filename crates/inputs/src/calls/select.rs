@@ -71,6 +71,7 @@ impl ModuleCalls {
         let name = self.by_line.get(&line)?;
         let CalledFunction { signature, calls } = &self.functions[name];
         let globals = globals_of(function);
+        // `known_call` turns an incomplete call into a hint, and hints have the origin `Rules`.
         let (mut partial, mut complete): (Vec<_>, Vec<_>) = calls
             .iter()
             .map(|call| known_call(call, signature, &globals))
@@ -231,6 +232,7 @@ struct ProgramGlobals {
 
 fn globals_of(function: &Function) -> ProgramGlobals {
     let globals = python::with_module(&function.context, |module| {
+        // A name that is bound inside an `if` or a `try` may stay undefined.
         let unconditional =
             module.statements.iter().filter(|statement| !statement.node.is_if_stmt() && !statement.node.is_try_stmt());
         let names =

@@ -7,7 +7,7 @@ use python::literals::Literal;
 use super::collections::{elements, order};
 use crate::{facts::ProgramFacts, input::number, texts::tokens};
 
-/// No word occurs more often in a text, unless it does in a first input.
+/// How often one word may occur in a text. The limit does not apply if one of the first inputs exceeds it.
 const MAX_REPEATS: usize = 3;
 
 /// A property of values.

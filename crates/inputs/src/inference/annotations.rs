@@ -98,7 +98,7 @@ impl Evaluator<'_> {
             return;
         }
 
-        // Short names are type variables.
+        // A short name, such as `T` or `KT`, is taken for a type variable. The length also covers `Any`.
         let allows_any_value = name.len() <= 3 || matches!(name.as_str(), "object" | "hashable");
         if !allows_any_value {
             self.graph.add_trait(value, Trait::UnknownClass);

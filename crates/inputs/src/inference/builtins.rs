@@ -91,6 +91,7 @@ impl<'a> Evaluator<'a> {
             }
             "abs" | "pow" | "round" => {
                 self.graph.vote(first, NUMBER, 2);
+                // The later arguments are, for example, an exponent or a number of digits.
                 arguments.iter().skip(1).for_each(|argument| self.require_small_int(*argument));
                 self.graph.new_value_of(ValueKind::Int)
             }
@@ -167,6 +168,7 @@ impl<'a> Evaluator<'a> {
     fn result_of_map_or_filter(&mut self, name: &str, arguments: &[ValueId], sources: &'a [Expr]) -> ValueId {
         let elements: Vec<ValueId> = arguments[1..].iter().map(|collection| self.element_of(*collection)).collect();
         let returned = match sources.first() {
+            // The function is a builtin, as in `map(int, words)`.
             Some(function @ Expr::Name(builtin)) if self.is_unbound(function) => {
                 self.result_of_builtin(&builtin.id, elements[0], &elements, &[])
             }

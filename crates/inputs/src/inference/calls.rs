@@ -17,12 +17,14 @@ impl<'a> Evaluator<'a> {
         let (root, rest) = path.split_at(path.find('.').unwrap_or(path.len()));
 
         match &*call.func {
+            // The root is imported, so it is replaced by its full name: `np` becomes `numpy`.
             callee if self.is_unbound(callee) && self.imports.contains_key(root) => {
                 if let Some(argument) = sources.first() {
                     self.vote_operands_of_reduction(rest.trim_start_matches('.'), argument);
                 }
                 self.result_of_module_call(&[&self.imports[root], rest].concat(), &arguments)
             }
+            // The root is neither a variable nor an import, as in `str.lower(text)`. It is treated like a module.
             Expr::Attribute(function) if self.is_unbound(&function.value) => {
                 self.result_of_module_call(path, &arguments)
             }

@@ -22,7 +22,8 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// Adds the evidence that a value has the program's type `name`. Returns false if rules cannot build that type.
+    /// Adds the evidence that a value has the program's type `name`. Returns false if the program has no such
+    /// type, or if no input of that type can be generated.
     pub fn add_defined_type(&mut self, value: ValueId, name: &str, weight: u32) -> bool {
         // The definition is taken out of the map while it is read, because a type may contain itself.
         let Some((name, statement)) = self.defined_types.remove_entry(name) else { return false };
@@ -59,7 +60,7 @@ impl<'a> Evaluator<'a> {
         let mut fields = Vec::new();
         for field in class.body.iter().filter_map(Stmt::as_ann_assign_stmt) {
             let Some(name) = variable(&field.target) else { continue };
-            // A field with a default such as `field(init=False)` keeps that default.
+            // A field whose default is no literal, such as `field(init=False)`, gets no argument and keeps its default.
             if field.value.as_deref().is_some_and(|default| !default.is_literal_expr()) {
                 continue;
             }

@@ -51,6 +51,7 @@ impl<'a> Visitor<'a> for Evaluator<'a> {
                 self.visit_body(&for_loop.body);
                 self.visit_body(&for_loop.orelse);
             }
+            // A returned literal, as in `return None`, is not merged with the other results.
             Stmt::Return(ast::StmtReturn { value: Some(value), .. }) if !value.is_literal_expr() => {
                 let value = self.value_of(value);
                 let returned = self.graph.part(self.function, ValuePart::Returned);
@@ -141,6 +142,7 @@ impl<'a> Evaluator<'a> {
             self.names.insert(parameter.name(), value);
             if let Some(default) = parameter.default() {
                 let default = self.value_of(default);
+                // A default of `True` or `False` is strong evidence that the parameter is a flag.
                 if self.graph.may_be(default, ValueKind::Bool) {
                     self.graph.vote(value, &[ValueKind::Bool], 20);
                 }
@@ -179,6 +181,7 @@ impl<'a> Evaluator<'a> {
                 let collection = self.value_of(&subscript.value);
                 let item = self.item(collection, &subscript.slice);
                 self.graph.unify(item, value);
+                // A text cannot be changed in place, so the assignment is a vote for a list.
                 if !self.graph.may_be(collection, ValueKind::Dict) {
                     self.graph.vote(collection, &[ValueKind::List], 1);
                 }

@@ -16,16 +16,18 @@ use python::literals::Literal;
 const MAX_CONSTANTS: usize = 24;
 const MAX_FRAGMENTS: usize = 80;
 
-/// The pieces of a text have elements, which have characters.
+/// How many levels of parts are collected below a value. A text needs three: the list from splitting it, the elements
+/// of that list, and their characters.
 const MAX_TEXT_LEVELS: usize = 3;
 
 /// The weight of an annotation. It outweighs how the function uses the parameter.
 pub(super) const ANNOTATION_WEIGHT: u32 = 1000;
 
-/// The weight of the name `df`. It outweighs one member that arrays have as well.
+/// The weight with which the name `df` votes for a data frame. It is above the weight 30 with which a member such as
+/// `shape` votes for an array, because data frames have such members too.
 pub(super) const FRAME_NAME_WEIGHT: u32 = 35;
 
-/// How deep a value is searched for another one.
+/// How many levels of parts `contains` searches.
 const MAX_DEPTH: usize = 5;
 
 /// A part of a value.
@@ -84,7 +86,8 @@ pub(super) struct ValueId(usize);
 /// What is known about a value.
 #[derive(Debug, Default)]
 pub(super) struct ValueFacts {
-    /// The kinds that the value may have, with the weight of the evidence: 1 is weak, 3 is strong.
+    /// The kinds that the value may have, each with the summed weight of its evidence. For one ordinary use, 1 is weak
+    /// and 3 is strong. Larger weights are meant to outweigh several such uses.
     pub votes: BTreeMap<ValueKind, u32>,
     /// What its name tells about its kind: see [`usual_kind`].
     pub usual_kind: Option<UsualKind>,

@@ -68,6 +68,7 @@ impl Evaluator<'_> {
                 self.add_element(object, last_argument)
             }
             Some(ValueKind::Set) => {
+                // `add` and `discard` take one member. The other methods, such as `union`, take a collection.
                 let member =
                     if matches!(name, "add" | "discard") { last_argument } else { self.element_of(last_argument) };
                 self.add_element(object, member);
@@ -95,6 +96,7 @@ impl Evaluator<'_> {
         if !has_word("drop drop_duplicates dropna fillna groupby reset_index set_index sort_values", name) {
             return self.graph.new_value();
         }
+        // The argument of `fillna` is the value to fill in, not the name of a column.
         if name != "fillna" {
             arguments.iter().for_each(|column_names| self.add_columns(frame, *column_names));
         }

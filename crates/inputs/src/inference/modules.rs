@@ -78,6 +78,7 @@ impl Evaluator<'_> {
                 let pattern = self.new_pattern(first);
                 self.result_of_pattern_method(pattern, name, &arguments[1..])
             }
+            // The caller handles `strptime`, whatever its module is.
             (_, "strptime") => return None,
             ("unicodedata", "normalize") if arguments.len() > 1 => {
                 self.graph.add_fragments(arguments[1], FragmentPosition::Inside, ["café", "Zürich", "señor"]);
@@ -85,6 +86,7 @@ impl Evaluator<'_> {
             }
             ("os" | "ntpath" | "posixpath", _) => {
                 arguments.iter().for_each(|argument| self.require_path(*argument));
+                // `split` and `splitext` return a tuple. Any other result counts as the path itself.
                 if name.starts_with("split") { self.graph.new_value() } else { first }
             }
             ("numpy", "array" | "asanyarray" | "asarray" | "atleast_1d") => self.vote_array(first),
@@ -147,6 +149,7 @@ impl Evaluator<'_> {
                 &[]
             }
             ("urllib", "urlparse" | "urlsplit" | "urljoin") | ("json", "loads") | ("base64", "b64decode") => {
+                // The topics for `json` and `base64` have the names of these modules.
                 self.graph.facts(first).topic = Topic::named(if module == "urllib" { "url" } else { module });
                 &[ValueKind::Str]
             }

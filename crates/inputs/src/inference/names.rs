@@ -104,7 +104,8 @@ pub(super) fn text_name(name: &str) -> Option<TextName> {
     let ending = || ["name", "path", "text", "str", "dir", "line"].into_iter().find(|ending| word.ends_with(ending));
     let mut topic = Topic::named(word).or_else(|| Topic::named(ending()?))?;
 
-    // In `version_string`, the last word is general, and an earlier one tells more. Before `name`, only a few words do.
+    // In `version_string`, the last word is general, so an earlier word gives the topic. If the last word is `name`,
+    // that holds only for a few first words, as in `file_name`. All others keep the topic of `name`.
     let is_plain_name = word == "name" && !has_word("file dir host module package user", &words(name)[0]);
     if has_word(GENERAL, word) && !is_plain_name {
         topic = special_topic(name).unwrap_or(topic);

@@ -24,6 +24,7 @@ impl<'a> Evaluator<'a> {
                 self.graph.unify(left_value, right_value);
                 return left_value;
             }
+            // `text % values` formats a text.
             Operator::Mod if self.graph.may_be(left_value, ValueKind::Str) => {
                 return self.graph.new_value_of(ValueKind::Str);
             }
@@ -45,6 +46,7 @@ impl<'a> Evaluator<'a> {
             _ => {}
         }
 
+        // All cases that have not returned above count as arithmetic on numbers.
         self.vote_as_number(right_value, left);
         self.vote_as_number(left_value, right);
         self.graph.new_value_of(ValueKind::Int)

@@ -14,7 +14,7 @@ const CHARACTERS: [&str; 2] = ["abcdenost0123456789ABCKT", " \n\t.,:;-_+*/=<>()[
 
 /// Some texts that match `pattern`. There are none if it has a feature that the parser lacks.
 pub fn matching_texts(pattern: &str) -> Vec<String> {
-    // A pattern of several lines is nearly always compiled with `re.VERBOSE`.
+    // A pattern with indented lines is nearly always compiled with `re.VERBOSE`, which ignores whitespace in it.
     let mut parser = regex_syntax::ParserBuilder::new().ignore_whitespace(pattern.contains("\n  ")).build();
     let Ok(parsed) = parser.parse(&translated(pattern)) else { return Vec::new() };
 
@@ -28,7 +28,7 @@ pub fn matching_texts(pattern: &str) -> Vec<String> {
 }
 
 /// Writes a pattern of Python in the syntax of the parser, which has no look-around. A positive look-around becomes an
-/// ordinary group. A negative one becomes a group that is repeated zero times.
+/// ordinary group. A negative one becomes a group that is repeated zero times, so that its text is never written.
 fn translated(pattern: &str) -> String {
     let mut text = String::new();
     let mut rest = pattern;

@@ -48,7 +48,8 @@ impl Graph {
         let is_number = self.may_be(value, ValueKind::Int) && self.facts(value).parts.is_empty();
         let mut votes = self.facts(value).votes.clone();
         votes.retain(|kind, count| match kind {
-            // Only the name `df` suggests a data frame. In statistics, that is a number: the degrees of freedom.
+            // With exactly this count, the only vote for a data frame is from the name `df`. If the value is used as a
+            // number, `df` rather means the degrees of freedom in statistics.
             ValueKind::Frame if is_number && *count == FRAME_NAME_WEIGHT => false,
             ValueKind::Array => self.numpy.is_some(),
             ValueKind::Frame | ValueKind::Series => self.pandas.is_some(),

@@ -66,7 +66,8 @@ fn add_annotation(evaluator: &mut Evaluator, value: ValueId, parameter: AnyParam
     }
 }
 
-/// Gives a parameter the topic that the function's name suggests, as in `parse_url(text)`. A closed topic stays.
+/// Gives a parameter the topic that the function's name suggests, as in `parse_url(text)`. A closed topic, which
+/// allows only its own texts, is not replaced.
 fn add_topic_of_function(graph: &mut Graph, value: ValueId, function_name: &str, parameter_name: &str) {
     let Some(topic) = names::topic_by_function(function_name, parameter_name) else { return };
     let facts = graph.facts(value);
@@ -75,7 +76,8 @@ fn add_topic_of_function(graph: &mut Graph, value: ValueId, function_name: &str,
     }
 }
 
-/// A value that is used like a list is probably bytes if a name says so. In `int_to_bytes`, the word describes the result.
+/// A value that is used like a list is probably bytes if a name says so. Words after `to` do not count,
+/// because they describe the result, as in `int_to_bytes`.
 fn vote_for_named_bytes(graph: &mut Graph, value: ValueId, function_name: &str, parameter_name: &str) {
     let names_bytes =
         |name: &str| names::words(name).iter().take_while(|word| *word != "to").any(|word| word == "bytes");

@@ -87,7 +87,7 @@ impl Graph {
 
         let most_likely = kinds.remove(0);
         kinds.retain(|kind| *kind != ValueKind::None);
-        // Bytes would pass for any list of numbers.
+        // A function for a list of numbers would also work on bytes, which nobody passes. So they are not tried.
         if most_likely == ValueKind::List {
             kinds.retain(|kind| *kind != ValueKind::Bytes);
         }
@@ -278,6 +278,7 @@ impl Graph {
     /// The length that a sequence needs for the constant indices in the function.
     fn item_count(&mut self, value: ValueId) -> usize {
         let count = |part: &ValuePart| match part {
+            // Both `x[2]` and `x[-3]` need three items.
             ValuePart::Item(at) => usize::try_from(if *at < 0 { -at } else { at + 1 }).ok(),
             _ => None,
         };

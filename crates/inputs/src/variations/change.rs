@@ -81,6 +81,7 @@ impl ValueChanger<'_> {
 
     /// Changes one of the literals in code such as `date(2024, 1, 3)`. `pieces` are the texts around these `values`.
     fn code(&mut self, code: &Literal, pieces: &[String], values: &[Literal], shape: Option<&ValueShape>) -> Literal {
+        // Code without literals, special floats such as `float('inf')`, and lambdas stay as they are.
         if values.is_empty() || pieces[0] == "float(" || pieces[0].starts_with("lambda") {
             return code.clone();
         }
@@ -99,7 +100,8 @@ impl ValueChanger<'_> {
         let mut items = items.to_vec();
         let at = self.random.below(items.len());
 
-        // Elements of different types keep their number and their order, so only the first five choices apply to them.
+        // Elements of different types keep their number and their order. So only the choices 0 to 4, which change
+        // elements in place, apply to them.
         let is_uniform = items.iter().all(|item| item.has_same_type(&items[0]));
         match self.random.below(if is_uniform { 10 } else { 5 }) {
             _ if items.is_empty() => {
@@ -169,6 +171,7 @@ impl ValueChanger<'_> {
 
         let changed = match (self.random.below(12), known) {
             (0..=3, Some(known)) => known + self.random.between(-1, 1),
+            // Rounds to a multiple of the known number.
             (4, Some(unit @ 2..)) => value - value % unit,
             // Units such as 1024 and 3600 matter only for numbers that are larger than they are.
             (5 | 6, Some(unit @ 10..)) if matches!(kind, Some(Type::Int { is_small: false, .. })) => {

@@ -4,7 +4,8 @@
 //! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
 //! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
 //!
-//! No prompt shows a wide call. Wide calls need no mutants: a test is fair if it runs only code that the examples run too.
+//! No prompt shows a wide call. A wide call is a fair test if it runs only code that the examples run too. That can be
+//! checked without mutants, so none are run on wide calls.
 
 mod named;
 mod names;

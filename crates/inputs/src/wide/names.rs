@@ -1,4 +1,5 @@
 //! Adds wide calls with longer names. Generators take names from short lists, so a prompt often shows the longest one.
+//! Without longer names in the tests, an answer that works only up to that length would pass.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,8 @@ use super::{
 };
 
 const CALLS_PER_PLACE: usize = 3;
-/// At most one call is added for so many generated ones. So crashes on added calls alone cannot get a generator refused.
+/// At most one call is added for this many generated ones. A generator is refused if too many of its calls crash, and
+/// the added calls are too few to cause that on their own.
 const GENERATED_PER_CALL: usize = 15;
 
 /// Returns copies of some `wide` calls with longer names. They are made for each place at which no wide call has a longer
@@ -47,6 +49,7 @@ pub fn with_longer_names(ordinary: &[&Call], wide: &[&Call], program: &str, inpu
     calls
 }
 
+/// Whether a word has at least three letters, of which only the first may be a capital. `nan` and `inf` are numbers.
 fn is_name(word: &str) -> bool {
     word.len() > 2 && word.chars().skip(1).all(char::is_lowercase) && !["nan", "inf"].contains(&word)
 }

@@ -66,7 +66,7 @@ struct NarrowPlaceFinder {
 impl NarrowPlaceFinder {
     /// Describes the first narrow place in these values. `place` is the Python expression for them.
     fn describe_first(&self, place: &str, values: &[&Literal]) -> Option<String> {
-        // Lists inside an argument are often short in real data too.
+        // Few lengths count only for a whole argument, because lists inside one are often short in real data too.
         let is_whole_argument = !place.contains(['[', '.']);
         let do_lengths_matter = is_whole_argument && !self.names_with_fixed_entries.contains(place);
         if let Some(few_values) = self.describe_values(values, do_lengths_matter) {
@@ -74,7 +74,7 @@ impl NarrowPlaceFinder {
         }
 
         let mut parts = self.parts_by_place(place, values);
-        // A place that few calls have cannot have many values.
+        // A place that occurs in few calls cannot have many values. That does not make it narrow, so it is skipped.
         parts.retain(|_, values| values.len() > 2 * self.few);
         parts.iter().find_map(|(place, values)| self.describe_first(place, values))
     }

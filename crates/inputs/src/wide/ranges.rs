@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use python::literals::Literal;
 use records::Call;
 
-/// If fewer calls go beyond the ordinary ones in some direction, the nearest ones count too. A prompt shows only some of
-/// the ordinary calls.
+/// If fewer wide calls than this go beyond the ordinary ones in some direction, those that come closest are taken too.
+/// A prompt shows only some of the ordinary calls, so these wide calls may still go beyond the shown ones.
 const MIN_CALLS_BEYOND: usize = 3;
 
 /// A parameter, and the way from it to a value, such as `[*][0]` for the first field of each entry.

@@ -29,7 +29,7 @@ pub fn stretched(generator: &str, calls: &[&Call], program: &str, wanted: impl F
     let named = NamedValues::in_program(program);
     let takes_size = parameter_count(generator, "generate") == Some(2);
 
-    // The first three sets have names of parameters.
+    // The first three sets hold names of parameters. The last one holds the words that may be replaced.
     let mut with_free_numbers = BTreeSet::new();
     let mut with_number_codes = BTreeSet::new();
     let mut to_lengthen = BTreeSet::new();

@@ -29,7 +29,8 @@ pub(super) fn read_names(program: &str) -> BTreeSet<String> {
 /// compare their length with a number. A longer list would show nothing more.
 pub(super) fn names_with_fixed_entries(program: &str) -> BTreeSet<String> {
     let names = with_module(program, |module| {
-        // Each list has the name of a variable once for each such use.
+        // These lists hold the name of a variable once for each use of their kind. A use in the second or third list is
+        // also in the first, because the variable inside `args[2]` is visited as an expression of its own.
         let mut all_uses = Vec::new();
         let mut entry_reads = Vec::new();
         let mut length_checks = Vec::new();

@@ -104,7 +104,8 @@ impl DeferredRequests {
     }
 
     /// Returns up to `max_count` requests for which `try_to_pay` succeeds, and forgets the others. Requests of the
-    /// `first_steps` of a function are considered last.
+    /// `first_steps`, which begin the work on a function, are considered last. So functions that are under way are paid
+    /// for before new ones.
     pub fn choose(
         &mut self,
         first_steps: &[&str],

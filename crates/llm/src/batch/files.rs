@@ -39,6 +39,7 @@ pub(super) fn results_of_other_runs(batch: &Batch) -> Vec<ResultFile> {
 
         let is_of_this_run = batch.folder.join(format!("{batch_name}.json")).exists();
         if !is_of_this_run && batch.has_answer_in(&entry.path()) {
+            // The number of requests in another run's batch is unknown. 0 will do, because its file is only read.
             files.push(ResultFile::new(folder, batch_name, 0));
         }
     }
@@ -64,6 +65,7 @@ pub(super) async fn wait_for_results(
     loop {
         let bytes = results.bytes();
         if bytes > 0 {
+            // A run that does not wait cannot watch the file grow, so it takes the file as it is.
             if !waits || watch.is_ready(&results, bytes) {
                 return Ok(Some(results));
             }

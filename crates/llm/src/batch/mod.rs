@@ -50,8 +50,9 @@ pub(crate) const FOLDER_PREFIX: &str = "batches-";
 /// The step of requests that test a model.
 pub const TEST_STEP: &str = "exam";
 
-/// A request is given up after it was refused, or has failed, in this many batches in which others were answered.
+/// A request is given up after it was refused in this many batches. Only batches in which others were answered count.
 const MAX_REFUSALS: u32 = 2;
+/// The same for a request whose last error is no refusal, such as an error of the server.
 const MAX_FAILURES: u32 = 3;
 
 /// The batches of one model in one run.
@@ -165,12 +166,13 @@ impl BatchLedger {
                 continue;
             };
             ledger.record_outcome(outcome);
-            // The process may have been killed before it saved its usage.
+            // The usage of a batch is booked on an account with the batch's name. If there is no such account, the
+            // earlier process was killed before it saved its usage, so the batch is counted now.
             if !counted_accounts.contains_key(&batch.name) {
                 budget.spend(&outcome.usage);
             }
-            // With `--no-wait`, a script starts one process for each round. It too must stop after several empty
-            // rounds.
+            // With `--no-wait`, a script starts one process for each round. Such a run must also stop after several
+            // empty rounds, so those of earlier processes are counted.
             if settings.leaves_batches {
                 ledger.count_round(outcome.has_progress());
             }

@@ -49,6 +49,7 @@ impl Batch {
     ) -> anyhow::Result<BatchOutcome> {
         let exchanged_file = self.exchange_folder.as_ref().map(|folder| self.result_file(folder));
         let unfinished_file = exchanged_file.filter(|file| !file.is_complete());
+        // `problem` says why requests have no answer. This text stays unless a result has an error.
         let mut taken = TakenResults {
             outcome: BatchOutcome { problem: "the results lack them".into(), unfinished_file, ..Default::default() },
             packed_answers: NewFile::in_folder(&self.folder)?,
@@ -149,6 +150,7 @@ fn record_error(hash: &str, result: &Value, outcome: &mut BatchOutcome) {
     outcome.problem = message.chars().filter(|letter| !letter.is_control()).take(MAX_PROBLEM_CHARS).collect();
 
     let stated_status = response["status_code"].as_u64().and_then(|status| u16::try_from(status).ok());
+    // A result without an answer whose status is missing or is no error counts as a failure of the server.
     let status = stated_status.filter(|status| *status >= 400).unwrap_or(500);
     let error = RequestError::of_response(status, &message, None);
 
@@ -160,6 +162,7 @@ fn record_error(hash: &str, result: &Value, outcome: &mut BatchOutcome) {
     }
 
     let has_not_run = error_field["code"] == "batch_expired" || error_field["code"] == "batch_cancelled";
+    // These errors are not the request's fault, so they do not count against it.
     if has_not_run || error.is_rate_limit() || error.is_out_of_quota {
         return;
     }

@@ -58,6 +58,7 @@ impl Batches {
             print_note!("the limits allow {} of {waiting} requests in this round", chosen.len());
         }
 
+        // Each batch leaves room for one more request, the canary.
         for mut lines in split_into_batches(chosen, MAX_REQUESTS - 1, MAX_BYTES - CANARY_BYTES) {
             ledger.batch_count += 1;
             if ledger.needs_canary {

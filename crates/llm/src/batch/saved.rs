@@ -90,8 +90,9 @@ pub(super) struct BatchOutcome {
 }
 
 impl BatchOutcome {
-    /// Whether the next round can get further than this one. The answer to a request without a step does not count,
-    /// because such a request only tests the provider.
+    /// Whether the next round can get further than this one: a request was answered, or is closer to being given up, or
+    /// a field was found that must be left out. The answer to a request without a step does not count, because such a
+    /// request only tests the provider.
     pub fn has_progress(&self) -> bool {
         !self.usage.steps.is_empty() || !self.failed.is_empty() || !self.unsupported_fields.is_empty()
     }

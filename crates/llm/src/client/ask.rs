@@ -38,6 +38,7 @@ impl Client {
             Some(easy_request) => self.ask_with_rising_limit(request, easy_request, check, deadline).await?,
             None => self.ask_servers(request, check, deadline).await?,
         };
+        // A reply with nothing but thoughts goes to the caller without being stored.
         if self.lacks_answer(&reply) {
             return Ok(reply);
         }
@@ -67,7 +68,8 @@ impl Client {
     ) -> Result<Option<Reply>, CallError> {
         let mut entry = cache.get(request).await;
 
-        // Earlier releases mistook thoughts without an opening tag for an answer, and stored them.
+        // Earlier releases mistook thoughts without an opening tag for an answer, and stored them. Once they are
+        // tagged, the filter below drops such an entry, so that it counts as a miss.
         if let Some(reply) = &mut entry
             && self.may_raise_limit()
         {

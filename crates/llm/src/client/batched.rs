@@ -99,6 +99,7 @@ impl Client {
             self.takes_only_batches.store(true, Ordering::Relaxed);
             return Ok(());
         }
+        // A provider that only fails for now passes the check, as a busy server does.
         if is_temporary(&error) { Ok(()) } else { Err(error) }
     }
 

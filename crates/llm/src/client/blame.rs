@@ -70,10 +70,12 @@ fn decide_blame(error: &RequestError, evidence: BlameEvidence) -> Blame {
     }
 
     let failures = evidence.earlier_failures + 1;
-    // For these two errors, `answers_others` has already shown that the server will never answer this request.
+    // The server has room for other prompts but not for this one, or its rate limit keeps hitting only this request.
+    // Repeating the request on this server would help in neither case.
     let is_certain = error.is_too_long || error.is_rate_limit();
     let falls_back = evidence.has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
-    // Little time may be left only because the request has waited for a free server. So the try must be slow itself.
+    // Another try that takes as long would miss the deadline. But time may also be short just because the request has
+    // waited for a free server. So the request is blamed only if the try itself took at least `SLOW_FAILURE`.
     let is_too_slow = !error.is_refusal() && evidence.took >= SLOW_FAILURE && evidence.took >= evidence.time_left;
 
     if is_certain || falls_back || is_too_slow || failures >= MAX_FAILURES {
@@ -217,7 +219,7 @@ impl Client {
         let mut canary = self.canary.clone();
 
         // The seed is random, because a gateway with a cache would answer a repeated canary even while the server
-        // behind it fails. Servers read it as a signed 32-bit number.
+        // behind it fails. Servers read the seed as a signed 32-bit number, so the shift keeps only 31 bits.
         let seed = RandomState::new().hash_one(0) >> 33;
         canary.body.insert("seed".into(), seed.into());
 

@@ -81,6 +81,8 @@ impl Client {
 
         wait_while_loading(&endpoints, settings, || servers.doubt(settings)).await;
         let model = choose_model(&servers, &endpoints, settings).await?;
+        // Some servers answer under any name, so a test request would prove nothing. A model that only the run's plan
+        // names must therefore be in the server's list.
         if let Some(role) = settings.planned_for
             && !model.listed_instead.is_empty()
         {
@@ -250,6 +252,7 @@ fn choose_from_list(models: Vec<ListedModel>, wanted: Option<String>) -> Result<
     let listed = names.join(", ");
 
     if let Some(name) = wanted {
+        // An empty list says nothing against the name.
         if names.is_empty() || names.contains(&name) {
             return Ok(ChosenModel::without_doubt(name));
         }

@@ -51,7 +51,8 @@ impl ContextObservations {
     fn suggests_cut_prompt(&self, request: &Request, reported_tokens: u64) -> bool {
         let counts = self.counts.lock();
 
-        // Some servers always report the same number, which means nothing.
+        // Some servers always report the same number, which means nothing. So a count is trusted only if a lower one
+        // has been seen.
         let is_real_count = counts.lowest.is_some_and(|lowest| lowest < reported_tokens);
         let looks_like_context_size =
             reported_tokens.is_multiple_of(CONTEXT_SIZE_STEP) && reported_tokens >= counts.highest;
@@ -122,7 +123,8 @@ impl Client {
         request: &Request,
         error: &RequestError,
     ) -> Result<bool, CallError> {
-        // Only the raised limit may be too high. The caller then goes on with a lower one.
+        // The limit of this request was raised above `--max-tokens`, and that alone may be what does not fit. So the
+        // server is not tested, and the caller goes on with a lower limit.
         if self.has_raised_limit(request) {
             return Ok(true);
         }

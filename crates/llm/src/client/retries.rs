@@ -83,7 +83,7 @@ impl Client {
     }
 
     async fn try_until_answered<'a>(&'a self, mut pending: PendingRequest<'a>) -> Result<Reply, CallError> {
-        // The jitter can double a pause.
+        // The jitter can double a pause. So the limit here is half of `MAX_PAUSE`.
         let mut pauses = PAUSES.with_max_delay(MAX_PAUSE / 2).without_max_times().build();
         let mut waiting_since = Instant::now();
 
@@ -125,7 +125,9 @@ impl Client {
         match end {
             EndOfWaiting::NoServerLeft => Err(cause.unwrap_or_else(|| unavailable(String::new()))),
             EndOfWaiting::Unavailable(reason) => match cause {
-                // The caller's next attempt would begin with the same servers, so this attempt must count as failed.
+                // A server has failed on the request, and the deadline has passed before another one answered.
+                // `Unavailable` would not count as a failed attempt, so the caller would start again with the same
+                // servers, perhaps forever. So the failure is returned instead.
                 Some(failure @ CallError::Failed { .. }) if Instant::now() >= pending.deadline => Err(failure),
                 _ => Err(unavailable(reason)),
             },
@@ -160,6 +162,8 @@ impl Client {
         EndOfWaiting::NoServerLeft
     }
 
+    /// Halts the run if no server works and waiting for one is useless.
+    ///
     /// A worker of a fleet never halts, because its servers may get a new key or model, and others may serve the run.
     fn halt_run_after_lasting_outage(&self) {
         if let Some(outage) = self.pool.lasting_outage()
@@ -244,6 +248,7 @@ impl Client {
         let PendingRequest { request, check, deadline, .. } = *pending;
         let server = lease.server;
 
+        // An empty reply counts as the model's answer only if the server gives real answers to other requests.
         if reply.is_empty(request) && !self.answers_others(server, request, sent_at, deadline).await {
             pending.last_error = Some("the LLM server gives empty answers".into());
             self.count_retry(server);

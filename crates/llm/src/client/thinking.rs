@@ -101,7 +101,8 @@ impl Client {
             return Ok(true);
         }
 
-        // This process may have seen no answer only because all other answers were stored or cached.
+        // This process has seen no answer yet. That proves nothing, because all answers so far may have come from
+        // storage or the cache. So the easy request decides.
         let ask_easy_request = async || {
             let raised = self.raise_limit(easy_request, None, deadline).await?;
             Ok(!raised.reply.has_only_thoughts())
@@ -120,6 +121,7 @@ impl Client {
         let mut max_factor = if request.limit().is_some() { MAX_FACTOR } else { 1 };
         let mut so_far = RaisedReply::default();
 
+        // The loop ends when `max_factor` allows no factor above one that was too low already.
         while factor > so_far.too_low_factor {
             let raised_request = request.with_limit_times(factor);
             match self.reuse_cut_reply_or_ask(&raised_request, check, deadline).await {

@@ -34,6 +34,7 @@ impl Client {
 
         let has_chat_template = self.canary.api == Api::Chat;
         let has_reasoning_parser = !reply.reasoning.is_empty();
+        // Only a chat template opens thoughts without a tag, and a reasoning parser would keep them out of the text.
         if !has_chat_template || has_reasoning_parser {
             return Ok(());
         }
