@@ -1,4 +1,7 @@
 //! Reads the code cells of a Jupyter notebook, or the fenced code blocks of a Markdown text, as one module.
+//!
+//! A *rejection* is the record of a piece of input that is left out, with the reason. A *row* is one entry of an input
+//! table. The *prose* of a notebook is its text outside the code cells.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 
@@ -89,8 +92,9 @@ fn code_of_notebook(
     [code].into_iter().chain(rejections).collect()
 }
 
-/// If the code of a row is a notebook or Markdown, replaces it by the Python in it. A rejection for each invalid cell
-/// follows. Other code is returned as it is. Returns `None` for a notebook in another language.
+/// If the code of a row is a notebook or Markdown, returns the row with only the Python code of its cells or blocks,
+/// followed by a rejection for each invalid cell. Other code is returned as it is. Returns `None` for a notebook in
+/// another language.
 pub(super) fn unwrapped(
     mut raw: RawCode,
     location: &SourceLocation,

@@ -1,4 +1,6 @@
 //! Lists the inputs at a URL. An *object* is a file in a store such as S3, or on the Hugging Face Hub.
+//!
+//! An *input* is a file from which the run reads code. The *card* of a dataset on the Hub is its README.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -41,7 +43,7 @@ pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skip
     Ok(inputs)
 }
 
-/// Works out the URL of a folder from that of its first object.
+/// Derives the URL of a folder from the URL of the first object in the folder.
 fn url_of_folder(found: &Found) -> String {
     let first_object = &found.objects[0];
     let url_of_store = first_object.url.strip_suffix(&first_object.key).unwrap_or_default();
@@ -126,14 +128,16 @@ fn choose_among_matches(
         _ => matches!(input.kind, InputKind::Data | InputKind::Other) && !probe::has_code(input, settings),
     };
     for input in inputs.extract_if(.., has_no_code) {
-        // The probe may have found no code only because the store failed. That is an error, and no reason to skip.
+        // `probe::has_code` may have returned false only because the store could not be read. Report such a failure as
+        // an error instead of skipping the file.
         input.check()?;
         skipped.add(SkipReason::of_other(&input.name), input.display_path());
     }
     Ok(inputs)
 }
 
-/// Removes the objects in the folder `url` that are hidden or part of an environment. A skipped subfolder is noted once.
+/// Removes the objects in the folder `url` that are hidden or part of a Python environment. A skipped subfolder is
+/// added to `skipped` once, not once for each of its objects.
 fn without_hidden(inputs: Vec<Input>, url: &str, files: Files, skipped: &mut Skipped) -> Vec<Input> {
     let mut visible = Vec::new();
     let mut left_out = BTreeSet::new();

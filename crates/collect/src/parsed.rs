@@ -1,4 +1,8 @@
 //! A function that the parser has found, with its source and with the hashes by which its duplicates are recognised.
+//!
+//! A *rejection* is the record of code that is left out, with the reason. An *item* is a function or a rejection that
+//! the run processes. The *context* of a function is the other code that it needs. A *project* is the folder in which
+//! calls of the function are searched for.
 
 use std::sync::Arc;
 
@@ -37,7 +41,7 @@ pub(super) struct ParsedFunction {
 pub(super) struct EnclosingSource {
     pub raw: RawCode,
     pub location: SourceLocation,
-    /// The secrets, such as passwords, that the code names or repeats.
+    /// The secrets, such as passwords, that are defined or repeated in the code.
     pub secrets: Vec<String>,
     /// Whether these secrets are masked as soon as a rejection is made, and not only at the end. The items of a run of
     /// 0.9.0 or older depend on that.
@@ -162,7 +166,7 @@ impl ParsedFunction {
         Box::new(Self { function, hashes, source: Arc::clone(source), line, path_in_project: None })
     }
 
-    /// Adds the calls of the function that its project contains, if it still waits for them.
+    /// Adds the calls of this function that were found in its project, unless they have been added already.
     pub fn add_calls_in_project(&mut self, project: &ProjectIndex) {
         if let Some(path) = self.path_in_project.take() {
             self.add_calls(project.calls.calls_of(&self.function, &path, self.line));
@@ -181,7 +185,8 @@ impl ParsedFunction {
         self.function.calls.extend(calls);
     }
 
-    /// Adds those secrets of other files to its source that the function repeats. Returns whether any of them is new.
+    /// Finds the secrets of other files that also occur in this function, and adds them to the secrets of the
+    /// function's source. Returns whether any of those secrets is new.
     pub fn add_secrets(&mut self, known: &KnownSecrets) -> bool {
         let mut repeated = known.in_function(&self.function, self.source.code_for(&self.function));
         repeated.retain(|value| !self.source.secrets.contains(value));

@@ -1,4 +1,6 @@
-//! Parses raw code on all cores, and returns its candidates in input order. A *candidate* is a function or a rejection.
+//! Parses raw code on all cores, and returns its candidates in input order. A *candidate* is a function or a
+//! *rejection*, which is the record of code that is left out. A *secret* is a password, key or e-mail address that must
+//! stay out of the output.
 //!
 //! There are two passes over batches of rows:
 //!
@@ -56,7 +58,8 @@ pub(super) enum ParserEvent {
     /// A candidate, with the secrets that it may repeat. They are already masked in a rejection. The collector needs them
     /// if it rejects the function later.
     Candidate(Candidate, KnownSecrets),
-    /// A function that an earlier run in `--exclude` has finished. It is no item, but its copies must be found.
+    /// A function that an earlier run in `--exclude` has finished. The function is not processed again, but it is
+    /// needed to detect its duplicates.
     Finished(Box<ParsedFunction>),
     Skipped(SkippedRows),
     /// All candidates before this position have been returned.
@@ -73,8 +76,8 @@ struct ParsedBatch {
     bytes: usize,
     /// The outermost folder around each of its files. The batch waits until the first pass has left these.
     folders: Vec<RepositoryFolder>,
-    /// Where the first pass is after this batch. `None` if no row of the batch shows that. The place after the batch
-    /// before it then still holds.
+    /// Where the first pass is after this batch. `None` if no row of the batch shows that. In that case, the location
+    /// after the previous batch is still valid.
     last_code: Option<LastCode>,
 }
 
@@ -255,8 +258,8 @@ impl ParsedBatch {
         self.events.push(WaitingEvent { event, surroundings: None });
     }
 
-    /// Notes that the first pass has reached a row or file, and returns the folders around it. These learn what is already
-    /// known about the file, so that they need not read it again.
+    /// Notes that the first pass has reached a row or file, and returns the folders around it. What is already known
+    /// about the file is stored in those folders, so that the file need not be read again.
     fn enter_file(&mut self, row: &RowEntries, secrets: &[String], settings: &CollectSettings) -> Option<Surroundings> {
         let RowEntry::Code(first) = row.first()? else { return None };
         let Some(file) = &first.repository else {
@@ -296,8 +299,8 @@ impl ParsedBatch {
     }
 }
 
-/// Whether the entries of a row name the same secrets that a folder would find by reading the file itself. Only then may
-/// the folder take them from the first pass. Otherwise the output would depend on timing.
+/// Whether the entries of a row contain the same secrets that would be found by reading the whole file. Only then may
+/// the secrets from the first pass be stored in the file's folder. Otherwise the output would depend on timing.
 fn has_secrets_of_whole_file(first: &LocatedCode, entry_count: usize, settings: &CollectSettings) -> bool {
     let is_cut_off = first.code.as_ref().is_err_and(|rejection| rejection.reason == Reason::TooLarge);
     let may_lack_cells = settings.sample.is_some();

@@ -1,4 +1,7 @@
 //! Looks into the input files, so that a wrong column or an unreadable input is reported before the run starts.
+//!
+//! To *probe* a table is to read its header or its first rows and look for source code. The *Hub* is the Hugging Face
+//! Hub.
 
 use std::{
     io::{self, ErrorKind},
@@ -17,7 +20,7 @@ use super::{
     source_file,
 };
 
-/// A table has no source code if this many rows at its start have none.
+/// If this many rows at the start of a table have no source code, the table is assumed to have none.
 const PROBED_ROWS: usize = 10_000;
 
 /// A JSON or CSV file on the Hub that is larger than this is taken for a table with code, without a look into it. A
@@ -67,7 +70,7 @@ pub(super) fn check(inputs: &Inputs, settings: &CollectSettings, skipped: &mut S
     if has_unopened_files && !is_wrong_usage { Ok(()) } else { Err(failure) }
 }
 
-/// Stdin cannot be read twice, and any text is a list of subjects. So these are not probed.
+/// Stdin cannot be read twice, and any text is valid as a list of subjects. So these two kinds of input are not probed.
 fn is_taken_as_readable(input: &Input) -> bool {
     input.is_stdin() || input.kind == InputKind::Subjects
 }
@@ -99,7 +102,8 @@ impl ProbeFindings {
         )
     }
 
-    /// Notes the result for one table. Fails if its problem ends the run even beside readable files.
+    /// Notes the result for one table. Fails if the table has a problem that must stop the run even if other files are
+    /// readable.
     fn note_table(
         &mut self,
         input: &Input,
@@ -264,9 +268,9 @@ fn missing_column(content: &str, names: &[String]) -> String {
     )
 }
 
-/// Whether a file is a table with source code, or a pointer of Git LFS in place of a table. This is for files whose names
-/// do not tell. If reading fails, the file counts as such a table, so that [`check`] reports the failure. The exception
-/// is a file that is missing or may not be opened.
+/// Whether a file is a table with source code, or a pointer of Git LFS in place of a table. This is used for files
+/// whose names do not show what they contain. If reading fails, the file counts as such a table, so that [`check`]
+/// reports the failure. The exception is a file that is missing or may not be opened.
 pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
     if input.is_on_hub() {
         let extension = input.name.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();

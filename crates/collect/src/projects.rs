@@ -18,7 +18,7 @@ use super::{
 /// The maximum size of a project's Python files. A larger folder is divided into its subfolders.
 pub(super) const MAX_PROJECT_BYTES: u64 = 48 << 20;
 
-/// Starting a thread pays off for this many files.
+/// One thread is started for this many files. For fewer files, a thread is not worth its cost.
 const FILES_PER_THREAD: usize = 32;
 
 /// What all files of a project contain.
@@ -52,8 +52,8 @@ impl Projects {
 
     /// Returns the folder of the project to which a file belongs. See [`folders_in_repository`] for `depth`.
     ///
-    /// The search goes upwards from the file. It ends at a folder that looks like the top of a project, or before one that
-    /// is too large. Of folders with the same files, the innermost one is chosen.
+    /// The search goes upwards from the file. It ends at a folder that looks like the top of a project, or before one
+    /// that is too large. If several nested folders contain the same Python files, the innermost one is chosen.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
         let mut root = None;
         let mut root_bytes = 0;

@@ -41,7 +41,7 @@ pub(super) fn repository_of(inputs: &Inputs, settings: &CollectSettings) -> Opti
 
 /// Reads the rows after the position `from`. `inputs` must begin with the file of that position.
 ///
-/// Nothing comes after an error. It is [`Failure::Unavailable`] if a file cannot be read or has changed.
+/// The iterator ends after an error. The error is [`Failure::Unavailable`] if a file cannot be read or has changed.
 pub(super) fn read_rows<I: Iterator<Item = Input> + Send>(
     repository: Option<Arc<Repository>>,
     inputs: I,
@@ -81,7 +81,8 @@ fn groups_of(
 
     let is_start_of_corpus = start.file == 0 && start.rows == 0;
     let rows = TableRows::open(input, Arc::clone(settings), start.rows_before_group, is_start_of_corpus)?;
-    // `repository` has only source files. For a table, it merely shows that functions may use code from other files.
+    // `repository` has only source files. For a table, it only matters whether `repository` is `Some`, which means that
+    // functions may use code from other files.
     let uses_other_files = repository.is_some();
     Ok(if uses_other_files { Box::new(RowGroups::new(rows, Arc::clone(settings))) } else { each_row_alone(rows) })
 }
@@ -107,7 +108,8 @@ fn read_source_file(
     Ok(source_file::read(input, settings)?.into_iter().map(entry_of).collect())
 }
 
-/// Gives each row of a file its position. The first group may begin before `start`. Those of its rows are left out.
+/// Gives each row of a file its position. The first group may begin before `start`. In that case, the rows before
+/// `start` are skipped.
 fn rows_after(start: Position, groups: GroupsOfFile) -> impl Iterator<Item = Result<PositionedRow, Failure>> + Send {
     let mut rows_so_far = start.rows_before_group;
     let all_rows = groups.flat_map(move |group| {

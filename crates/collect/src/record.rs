@@ -1,8 +1,8 @@
 //! Writes and reads the *record* of a function: the line of JSON that `case2code collect` prints for it.
 //!
 //! Table libraries guess the type of a nested column from its first rows, and then drop or refuse what does not fit.
-//! But all of them keep a text unchanged. So the column `packed` has the exact nested values as one text of JSON. The
-//! nested columns repeat these values in a simpler form, for the user's filters to read and edit.
+//! But all of these libraries keep a string unchanged. So the column `packed` has the exact nested values as one JSON
+//! string. The nested columns repeat these values in a simpler form, for the user's filters to read and edit.
 
 use std::io::{self, Write};
 
@@ -122,8 +122,8 @@ impl Packed {
         if is_too_deep { None } else { Some(packed) }
     }
 
-    /// Gives a function the packed values. `edited_meta` and `edited_calls` are the columns `meta` and `calls` as they
-    /// were read. What the user has changed in them wins over the packed values.
+    /// Copies the packed values into `function`. `edited_meta` and `edited_calls` are the columns `meta` and `calls` as
+    /// they were read. What the user has changed in them wins over the packed values.
     pub fn restore(self, function: &mut Function, edited_meta: Meta, edited_calls: Option<Vec<KnownCall>>) {
         let printed_meta = meta_column(&self.meta);
         function.meta = self.meta;
@@ -143,8 +143,8 @@ impl Packed {
     }
 }
 
-/// The column `calls` has only the origin and the arguments of a call. Returns the packed call that has the same ones,
-/// or else the call itself.
+/// The column `calls` has only the origin and the arguments of a call. Returns the packed call with the same origin and
+/// arguments as `call`, or `call` itself if there is none.
 fn completed(call: KnownCall, packed_calls: &[KnownCall]) -> KnownCall {
     let is_same = |packed: &&KnownCall| packed.origin == call.origin && packed.arguments == call.arguments;
     packed_calls.iter().find(is_same).cloned().unwrap_or(call)

@@ -1,4 +1,7 @@
 //! Reads other files of a repository when a function needs code from them.
+//!
+//! The *reader* is the step that reads files and table rows before they are parsed. The *context* of a function is the
+//! other code that it needs in order to run.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -22,13 +25,14 @@ use super::{
 /// Parsed files stay in memory until their sources have this size in total. Then all of them are dropped.
 const MAX_PARSED_BYTES: usize = 64 << 20;
 
-/// Files that can find each other by their paths. These are either all source files of the input, or the rows of a table
-/// that are from one repository.
+/// A set of files that may import each other, and that are looked up by path. These are either all source files of the
+/// input, or the rows of a table that are from one repository.
 #[derive(Debug)]
 pub(super) struct Repository {
     /// The Python files.
     pub modules: Arc<FileSet>,
-    /// The notebooks. They give no code to other files, but may name secrets.
+    /// The notebooks. Other files cannot import code from a notebook, but a notebook may contain secrets, such as
+    /// passwords.
     pub notebooks: Arc<FileSet>,
     pub settings: Arc<CollectSettings>,
     /// The calls in its folders. The module `repository_folder` searches for them.
@@ -181,8 +185,8 @@ impl RepositoryPath {
         module.context_from_repository(definition, &self.path, &|path| self.load(path))
     }
 
-    /// Returns the names in another file, if this file may copy code from it. A sample names one repository and one
-    /// licence, so both files must agree in these.
+    /// Returns the names that another file defines, if code may be copied from that file into this one. A sample states
+    /// only one repository and one licence, so both files must have the same repository and licence.
     ///
     /// # Errors
     /// A file cannot be read.

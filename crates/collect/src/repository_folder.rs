@@ -103,7 +103,7 @@ impl RepositoryFolder {
         self.repository.secrets.add(&self.root, path, secrets);
     }
 
-    /// Returns the secrets that its files name.
+    /// Returns the secrets that are found in the files of this folder.
     ///
     /// # Errors
     /// A file cannot be read.
@@ -122,7 +122,7 @@ impl PartialEq for RepositoryFolder {
     }
 }
 
-/// Reads the secrets that a file names, whether the file is accepted or not.
+/// Finds the secrets in a file, whether the file is accepted or not.
 fn secrets_of_file(repository: &Repository, path: &str) -> Result<Vec<String>, Failure> {
     let Some(position) = repository.position(path) else { return Ok(Vec::new()) };
     let inputs = match &repository.modules.storage {
@@ -131,7 +131,7 @@ fn secrets_of_file(repository: &Repository, path: &str) -> Result<Vec<String>, F
     };
     let Some(input) = inputs.get(position) else { return Ok(Vec::new()) };
 
-    // A file that is too large to be collected may still name secrets. So it is read with the size limit of a whole
+    // A file that is too large to be collected may still contain secrets. So it is read with the size limit of a whole
     // project, and not with that of `--max-line-bytes`.
     let mut settings = CollectSettings::clone(&repository.settings);
     if settings.has_current_rules() {

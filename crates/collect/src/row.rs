@@ -1,4 +1,7 @@
 //! Converts a Python file or the row of a table to raw code, or rejects it.
+//!
+//! *Raw code* is source code with its id and metadata, before it is split into functions. A *sample* is a row of a
+//! dataset that this program has written.
 
 use records::{Meta, RawCode, Rejection, reason::Reason};
 use serde_json::{Value, json};
@@ -204,8 +207,9 @@ fn add_sample_columns(raw: &mut RawCode, row: &Columns, location: &SourceLocatio
         raw.meta.extend(sample_meta.into_iter().filter(|(_, value)| !is_too_deep(value)));
     }
 
-    // All variants of a function have the same `switched_code`. It replaces their own code, so that they give one
-    // seed, and all but the first count as duplicates. The name is cleared, which makes `seeds_of` take the last
+    // Samples that are variants of one function have the same value in the column `switched_code`. That value replaces
+    // the code of each variant, so that all variants give the same seed (a function from which a model derives new
+    // ones), and all but the first count as duplicates. The name is cleared, which makes `seeds_of` take the last
     // function of that code.
     if let Some(switched_code) = row.get("switched_code").and_then(Value::as_str)
         && !switched_code.is_empty()

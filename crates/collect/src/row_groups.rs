@@ -81,7 +81,8 @@ impl RowGroups {
         }
     }
 
-    /// The next repository may begin with rejected rows, which [`Self::fill`] has taken. Moves them to the next group.
+    /// The next repository may begin with rejected rows, which [`Self::fill`] has already added to this group. Moves
+    /// those rows to the next group.
     fn hold_back_start_of_next_group(&mut self, group: &mut RowGroup, repository: &str) {
         let Some(next_file) = self.rows.peek().and_then(|row| file_of(row, &self.settings)) else { return };
         if next_file.repository == repository {
@@ -98,8 +99,8 @@ impl RowGroups {
     }
 }
 
-/// Connects the rows of the group's main repository. The group may also have rejected rows of other repositories. Those
-/// are connected among themselves, if there are several.
+/// Connects the rows of the group's main repository, which means that they can use each other's code. The group may
+/// also have rejected rows of other repositories. Those are connected among themselves, if there are several.
 fn connect_by_repository(group: &mut RowGroup, main_repository: &str, settings: &Arc<CollectSettings>) {
     let mut rows_by_repository = HashMap::<String, Vec<_>>::new();
     for row in group {
@@ -164,7 +165,8 @@ fn facts_of(rows: &[&mut RowOrFailure], settings: &CollectSettings) -> RowFacts 
 fn file_of<'a>(row: &'a RowOrFailure, settings: &CollectSettings) -> Option<RowFile<'a>> {
     let (meta, source) = match code_of(row)? {
         Ok(raw) => (&raw.meta, raw.content.as_str()),
-        // A rejected row counts too, because it may name a secret. Runs of 0.9.0 and older leave it out.
+        // A rejected row counts too, because it may contain a secret, such as a password. Runs of 0.9.0 and older leave
+        // it out.
         Err(rejection) if settings.has_current_rules() => {
             (rejection.record["meta"].as_object()?, rejection.record["content"].as_str()?)
         }

@@ -43,7 +43,8 @@ pub(super) fn is_active(settings: &CollectSettings) -> bool {
     settings.collect != CollectProfile::Reference && !is_switched_off
 }
 
-/// Returns the secrets of a file. They are needed because its other code may repeat them without a telling name.
+/// Returns the secrets of a file. The values are needed because other code in the file may repeat a secret without a
+/// name, such as `password`, that reveals it.
 pub(super) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String> {
     if !is_active(settings) {
         return Vec::new();
@@ -100,7 +101,8 @@ pub(super) fn clean_hints(function: &mut Function, file_secrets: &[String], sett
     drop_secrets_of_calls(function, file_secrets);
 
     if let Some(extraction) = &mut function.extraction {
-        // First the secrets that the notes reveal themselves are masked, and then those that they repeat from the file.
+        // First mask the secrets that can be recognised from the notes alone. Then mask the secrets of the file that
+        // also occur in the notes.
         mask_text(&mut extraction.notes, &mut Vec::new());
         extraction.notes = without_repeats(&extraction.notes, file_secrets);
     }

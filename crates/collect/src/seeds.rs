@@ -21,7 +21,8 @@ use super::{
 /// The model sees at most this much of a seed.
 const MAX_SEED_BYTES: usize = 4_000;
 
-/// Returns one candidate for each function and method. Of a sample, only its own function is a seed, and no helper.
+/// Returns one candidate for each function and method. A *candidate* is a function or a rejection. If the code is a
+/// sample of a finished dataset, only its main function becomes a seed, and its helper functions do not.
 pub(super) fn seeds_of(
     source: &Arc<EnclosingSource>,
     benchmarks: &Benchmarks,
@@ -98,7 +99,8 @@ fn check(
     python::with_module(&seed.code, hash_function).map_err(|_| unreadable())?
 }
 
-/// Makes the function that stands for a seed. Its lineage is that of the functions which will be derived from it.
+/// Makes the function that stands for a seed. Its *lineage*, which records where a function comes from, is the one that
+/// the derived functions will have.
 fn function_of(id: String, seed: SeedSource, raw: &RawCode) -> Function {
     let SeedSource { name, code, .. } = seed;
     let Ancestor { level, family, validation, .. } = raw.ancestor.clone().unwrap_or_default();
@@ -121,8 +123,8 @@ fn function_of(id: String, seed: SeedSource, raw: &RawCode) -> Function {
     }
 }
 
-/// Returns `count` numbered copies of a seed, one for each function that is derived from it. A rejection is returned
-/// once, and so is any candidate if `count` is 0.
+/// Returns `count` numbered copies of a seed, one for each function that is derived from it. If the candidate is a
+/// rejection, or if `count` is 0, the candidate is returned once.
 pub(super) fn variants(candidate: Candidate, count: u32) -> Vec<Candidate> {
     let seed = match candidate {
         Ok(seed) if count > 0 => seed,

@@ -1,4 +1,7 @@
-//! The flags of collecting, and what follows from them.
+//! The command-line flags for collecting functions, and the settings that are derived from the flags.
+//!
+//! An *item* is a function or a rejection that a run processes. The *identity* of a run is the settings that it saves,
+//! so that it can be resumed. The *Hub* is the Hugging Face Hub.
 
 use std::path::PathBuf;
 

@@ -23,7 +23,8 @@ use super::{
 
 /// This many blobs are fetched at once at the start of a table. They are few, in case the run needs only a few rows.
 const FIRST_BLOBS_AT_ONCE: usize = 16;
-/// The number of blobs at once grows by one for this many rows, up to [`MAX_BLOBS_AT_ONCE`].
+/// Each time this many rows have been read, the number of concurrent downloads grows by one, up to
+/// [`MAX_BLOBS_AT_ONCE`].
 const ROWS_PER_FURTHER_BLOB: usize = 4;
 const MAX_BLOBS_AT_ONCE: usize = 128;
 
@@ -136,7 +137,7 @@ impl TableRows {
         }
     }
 
-    /// Rejects the rest of a damaged table. An error that is no damage ends the run.
+    /// Rejects the rest of a damaged table. Any error other than damaged content ends the run.
     fn reject_rest(&mut self, error: &io::Error) -> Result<RowAhead, Failure> {
         self.input.check()?;
         if !tables::is_damage(error) {

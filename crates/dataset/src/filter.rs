@@ -31,8 +31,9 @@ struct AssembledChunk {
     rejections: Vec<u8>,
 }
 
-/// Writes samples to `output` in the order of the input. `rejected` receives new rejections, and those in the input.
-/// `source` is the name of the input in messages.
+/// Writes samples to `output` in the order of the input. A *rejection* is the record of a function that was left out.
+/// `rejected` receives both the new rejections and the rejections that were already in the input. `source` is the name
+/// of the input in messages.
 ///
 /// The result counts functions, not samples. If reading fails, everything written so far consists of complete lines.
 pub fn run_filter(
@@ -118,7 +119,8 @@ fn split_lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     })
 }
 
-/// Reads a line from the stage `execute`. It may also be a rejection of an earlier stage, or a published row.
+/// Reads a line from the stage `execute`. It may also be a rejection of an earlier stage, or a row of the published
+/// Case2Code dataset.
 fn read_executed(source: &str, number: u64, text: &[u8]) -> Result<ExecutedFunction, Box<Rejection>> {
     let outcome = std::str::from_utf8(text).ok().and_then(|text| ItemOutcome::read(text).ok());
     match outcome {

@@ -1,5 +1,5 @@
-//! Reads the intermediate files that the authors of the paper have published, as executed functions. `--keep-raw` writes
-//! rows of the same form.
+//! Reads the intermediate files that the authors of the Case2Code paper have published, and converts each row to an
+//! executed function. `--keep-raw` writes rows of the same form.
 
 use assemble::published::{raised, unpack};
 use python::literals::{is_literal, repr};
@@ -81,8 +81,8 @@ fn executed_function(row: Value, location: &str) -> Result<ExecutedFunction, Str
     Ok(ExecutedFunction { executions, ..ExecutedFunction::without_calls(function, generation, sandbox) })
 }
 
-/// Returns the `meta` of a row, which counts its outputs without an input. The published files lack the inputs of later
-/// `examples += […]` statements. Fails if there are more inputs than outputs.
+/// Returns a `meta` for the row that records how many of its outputs have no input. The published files lack the inputs
+/// of later `examples += […]` statements. Fails if there are more inputs than outputs.
 fn note_missing_inputs(row: &PublishedRow) -> Result<Meta, String> {
     let inputs = row.example_inputs.len();
     let outputs = row.example_outputs.len();

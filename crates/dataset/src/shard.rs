@@ -1,7 +1,8 @@
 //! Makes samples from all outcomes of a shard and writes the shard's files. An *outcome* is what has become of an item: an
 //! executed function, or a rejection. Only a few outcomes are in memory at a time, so a shard may be larger than the memory.
 //!
-//! Each outcome takes three steps:
+//! A *shard* is a batch of items whose results are written together. An *item* is a function or a rejection that comes
+//! from the *collector*, the stage that finds functions in the input. Each outcome goes through three steps:
 //!
 //! 1. `assembly` makes its samples, on several threads.
 //! 2. The caller's [`Screen`] sees it, and may reject it after all.
@@ -53,7 +54,7 @@ pub trait Screen {
     /// Returns the reason and the detail of a rejection if an executed function is to be rejected after all.
     fn objection(&mut self, function: Screened) -> anyhow::Result<Option<(Reason, String)>>;
 
-    /// Is told the samples of a function or its rejection, and the folder to which these rows go.
+    /// Is called with the samples or the rejection of a function, and with the folder to which these rows are written.
     fn written(&mut self, folder: &'static str, rows: Result<&[Sample], &Rejection>) -> anyhow::Result<()>;
 }
 
@@ -67,8 +68,8 @@ pub struct Screened {
     pub is_accepted: bool,
     /// Whether a model has reviewed the function.
     pub is_reviewed: bool,
-    /// Whether a model has made this function by fixing a bug in a collected one. An objection then brings back the
-    /// collected function, and rejects nothing.
+    /// Whether a model has made this function by fixing a bug in a collected one. If the screen objects to such a
+    /// function, the collected function takes its place, and no rejection is written.
     pub is_mended: bool,
 }
 

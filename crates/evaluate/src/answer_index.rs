@@ -20,7 +20,8 @@ use crate::answer_file::{AnswerRow, AnswerTableReader};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct AnswerLocation {
     id_hash: u64,
-    /// Puts the answers to one sample in order. The output of a batch may list them in any order.
+    /// The number of the attempt, by which the answers to one sample are sorted. The output of a batch may list them in
+    /// any order.
     attempt: u32,
     start: u64,
     length: u32,
@@ -87,7 +88,7 @@ impl IndexBuilder<'_> {
 }
 
 impl AnswerFile {
-    /// Reads a table, and finds out which answers are to one of the `tasks`.
+    /// Reads a table, and finds out which answers belong to one of the `tasks`.
     ///
     /// # Errors
     /// [`Failure::Usage`] if a row lacks the id or the completion, or if no answer has a sample.
@@ -165,8 +166,8 @@ fn hash_samples(tasks: impl IntoIterator<Item = anyhow::Result<Sample>>) -> anyh
     Ok(samples)
 }
 
-/// Returns the id of a request in a batch. It names the sample by a hash of its id, because Anthropic takes only up to 64
-/// letters, digits, `_` and `-`.
+/// Returns the id of a request in a batch. The request id contains a hash in place of the sample's id, because
+/// Anthropic's API accepts only up to 64 letters, digits, `_` and `-`.
 pub fn custom_id(id: &str, attempt: u32) -> String {
     format!("sample-{:016x}-attempt-{attempt}", hash_of(id))
 }

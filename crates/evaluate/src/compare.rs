@@ -1,4 +1,7 @@
 //! Compares two evaluations of the same tasks, answer by answer.
+//!
+//! A *completion* is one answer of a model. A *verdict* says whether an answer is right, and an evaluation may have
+//! several kinds of verdict. The *conditions* of an evaluation are the settings that its verdicts depend on.
 
 use std::{collections::BTreeMap, fmt, path::Path};
 
@@ -139,8 +142,8 @@ fn pairs<'a>(first: &'a Answers, second: &Answers, position: usize) -> Vec<Pair<
     pairs
 }
 
-/// Returns the conditions that have different values. Those that only one evaluation has are left out, because a file of
-/// answers does not say how they were drawn.
+/// Returns the conditions that have different values. A condition that only one evaluation has is left out, because a
+/// file of answers does not record the settings with which the answers were generated.
 fn differing_conditions(first: Map<String, Value>, second: &Map<String, Value>) -> BTreeMap<String, [Value; 2]> {
     let mut differing = BTreeMap::new();
     for (name, value) in first {

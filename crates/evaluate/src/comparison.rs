@@ -30,8 +30,8 @@ impl Referee<'_> {
         task.judge(self.runner, self.float_tolerance).await
     }
 
-    /// Scores the answer of `task` on its examples, and then compares it on the `fresh` calls. These are `None` if the
-    /// sandboxes have failed to make them.
+    /// Scores the answer of `task` on its examples, and then compares it on the `fresh` calls. The calls are `None` if
+    /// the sandboxes have failed to make them.
     ///
     /// An answer that fails an example is compared on fresh calls only if it fits the prompt and `wants_fresh` agrees.
     pub async fn compare<'f>(
@@ -115,7 +115,8 @@ impl Referee<'_> {
     /// Says what the answer of `task` does on one input, in words for the model that wrote it.
     pub async fn failure_on(self, task: &Task, example: &Example) -> Result<String, Failure> {
         let failure = self.judge(&task.with_examples([example])).await?.reward.failure;
-        // Callers pass an input on which the answer has failed among others. If it passes alone, those others mattered.
+        // Callers pass an input on which the answer failed when it ran together with other inputs. If the answer passes
+        // on this input alone, the other calls must have caused the failure.
         Ok(failure.unwrap_or_else(|| "the result depends on earlier calls".into()))
     }
 }

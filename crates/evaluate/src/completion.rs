@@ -1,4 +1,5 @@
-//! A model's answers, and the programs in them.
+//! Reads a model's answers, and extracts the programs from them. An *item* is one task of a test set, and a
+//! *completion* is one answer to an item.
 
 use std::{collections::HashMap, path::Path};
 
@@ -89,7 +90,8 @@ pub fn extract_program(answer: &str) -> String {
     python_strip(block.split_once("```").map_or(block, |(block, _)| block)).to_owned()
 }
 
-/// Puts the code that the prompt gives before a program, which may define the same names again.
+/// Prepends `given`, which is the code that the prompt provides, to a program. The program may define the same names
+/// again.
 pub(super) fn with_given(given: &str, program: &str) -> String {
     if given.is_empty() {
         program.to_owned()

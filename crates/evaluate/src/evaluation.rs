@@ -1,4 +1,7 @@
 //! Evaluates all answers to a test set and writes the results.
+//!
+//! An *item* is one task of the test set, and a *completion* is one answer to an item. A *verdict* says whether an
+//! answer is right. The *identity* of an evaluation is everything that its verdicts depend on.
 
 use std::{
     borrow::Cow,
@@ -142,7 +145,8 @@ impl Evaluation {
         }))
     }
 
-    /// Judges the items that `judged` lacks, and adds them to it and to the journal.
+    /// Judges the items that are not in `judged` yet. Adds the results to `judged` and to the journal, from which a
+    /// stopped evaluation continues.
     async fn judge_remaining(
         &self,
         judged: &mut HashMap<String, JudgedItem>,
@@ -218,7 +222,8 @@ impl Evaluation {
             return Outcome::NotScoreable;
         }
 
-        // An answer that is null or unfinished has its outcome whatever the tests say.
+        // An answer that is null or unfinished already has an outcome, which takes precedence over the result of the
+        // tests.
         self.completions.get(position).and_then(|completion| completion.outcome).unwrap_or(by_tests)
     }
 

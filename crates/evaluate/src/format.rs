@@ -50,11 +50,12 @@ pub(super) fn read(out: &Path, file: &str) -> Result<Option<Value>, Failure> {
     }
 }
 
-/// Saves an identity in today's format. Fails if one of its values differs from `before`.
+/// Saves an identity in the current format. Fails if one of its values differs from `before`.
 pub(super) fn save(out: &Path, file: &str, before: Option<Value>, identity: &Value) -> Result<(), Failure> {
     let mut identity = identity.clone();
     if let Some(before) = before {
-        // Only today's settings are compared. A setting that was not saved before counts as unchanged.
+        // Only the settings that the current format has are compared. A setting that was not saved before counts as
+        // unchanged.
         let values = identity.as_object().into_iter().flatten();
         let before: Value = values.map(|(key, now)| (key.clone(), before.get(key).unwrap_or(now).clone())).collect();
         saved_state::ensure_same_identity(&before, &identity, format_args!("--out {}", out.display()))
@@ -73,7 +74,7 @@ pub fn begin_generation(out: &Path, identity: &Value) -> Result<(), Failure> {
     save(out, GENERATION_FILE, read_generation(out)?, identity)
 }
 
-/// Reads [`GENERATION_FILE`] and converts it to today's format.
+/// Reads [`GENERATION_FILE`] and converts it to the current format.
 pub(super) fn read_generation(out: &Path) -> Result<Option<Value>, Failure> {
     let Some(mut saved) = read(out, GENERATION_FILE)? else { return Ok(None) };
     compat::upgrade_generation(&mut saved)?;

@@ -1,4 +1,4 @@
-//! Asks a model for answers to a test set.
+//! Asks a model for answers to a test set. An *item* is one task of the test set.
 
 use std::{cell::RefCell, collections::BTreeSet, path::Path};
 
@@ -23,8 +23,8 @@ use super::{
 /// Asks a model for `n` answers to each item and writes them to `out/completions.jsonl`. Saves each answer as soon as it
 /// arrives, so that the same command later asks only for the missing ones.
 ///
-/// Removes the items whose prompts the server refuses or cuts, because their answers say nothing about the model. Returns
-/// their ids too.
+/// Removes the items whose prompts the server refuses or truncates, because their answers say nothing about the model.
+/// The ids of the removed items are returned too.
 pub async fn generate(
     items: &mut Vec<Item>,
     data_hash: &str,
@@ -40,7 +40,8 @@ pub async fn generate(
     format::begin_generation(out, &identity)?;
 
     let store = AnswerStore::open(&out.join(".state/completions.jsonl"))?;
-    // Format 1 did not record the requests that got no answer. They are recorded now, so that they are not sent again.
+    // Version 1 of the folder's format did not record the requests that got no answer. They are recorded now, so that
+    // they are not sent again.
     let asked_before = format::items_asked_in_format_1(out)?.saturating_mul(n as usize);
     for (_, key) in attempts(items, n).take(asked_before) {
         if store.get(&key)?.is_none() {

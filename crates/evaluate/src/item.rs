@@ -1,4 +1,5 @@
-//! Reads a test set in its published form. Each row is an *item*: a prompt, a reference solution and examples.
+//! Reads a test set in the form of the published Case2Code test set. Each row is an *item*: a prompt, a reference
+//! solution and examples.
 
 use std::{collections::HashSet, path::Path};
 
@@ -34,7 +35,7 @@ pub struct Item {
     pub id: String,
     #[serde(default, deserialize_with = "deserialize_optional_id")]
     gen_answer_id: Option<String>,
-    /// The task as the test set words it.
+    /// The text of the task, as it stands in the test set.
     #[serde(default)]
     pub prompt: String,
     /// The function that an answer must define.

@@ -1,5 +1,8 @@
 //! Decides whether answers to a sample are right: by the sample's tests, and optionally by *fresh calls*, which are new
 //! inputs with the results of the true function.
+//!
+//! A *finding* is the result of judging one answer. An example is *shown* if it is in the prompt, and *held out*
+//! otherwise.
 
 use dataset::output::answers::AnswerQuality;
 use futures_util::future::try_join_all;
@@ -36,7 +39,7 @@ impl Finding {
         Self { verdict, failure, failed_tests: failed, differences: fresh }
     }
 
-    /// Returns the finding on a wrong answer with this failure, or on a right answer for `None`.
+    /// Returns the finding for a wrong answer if `failure` is `Some`, and for a right answer if it is `None`.
     pub(crate) fn of_failure(failure: Option<String>) -> Self {
         let verdict = if failure.is_none() { AnswerQuality::Right } else { AnswerQuality::Wrong };
         Self::of(verdict, Difference { failure: failure.unwrap_or_default(), ..Difference::default() })

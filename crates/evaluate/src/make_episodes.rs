@@ -1,4 +1,6 @@
-//! Makes the rows that begin episodes from the samples of a dataset.
+//! Converts the samples of a dataset to rows from which episodes can begin. In an *episode*, a model tries to work out
+//! a hidden function. The model can call the function, and can ask for *checks* of a draft answer. The *budget* is the
+//! number of calls and checks that are allowed.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -196,7 +198,7 @@ fn row_of(sample: Sample, examples: Option<usize>, calls: u32, checks: Option<u3
     let mut sample = Sample { prompt, ..sample };
     sample.published.extend(columns.map(|(name, value)| (name.to_owned(), value)));
 
-    // Reading the row back checks it in the way that `serve` does.
+    // Validate the row by parsing it again, as the command `serve` would.
     let row = episode_row(&sample);
     match Row::read(row.clone()) {
         Ok(_) => Ok(row),

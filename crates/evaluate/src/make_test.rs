@@ -1,4 +1,5 @@
-//! Builds a test set from samples that resemble no other, evenly over code length.
+//! Builds a test set from samples that do not resemble any other sample. The chosen samples are spread evenly over the
+//! lengths of their code. An *item* is one task of the test set, and a *candidate* is a sample that may become an item.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -191,7 +192,8 @@ fn without_similar<'a>(
     Ok(unique)
 }
 
-/// Runs the candidates that would be chosen and removes those that fail, until all that would be chosen have passed.
+/// Runs the candidates that are currently chosen, and removes those that fail. Other candidates take their places, so
+/// this is repeated until all chosen candidates have passed.
 async fn drop_unstable(
     candidates: &mut Vec<(usize, &Sample)>,
     items: usize,
@@ -232,7 +234,7 @@ fn functions<'a>(
     mut see: impl FnMut(&Sample, bool) + 'a,
 ) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + 'a {
     let mut seen = HashSet::new();
-    // An error passes through. Of the inductions, only the first with each key does.
+    // Errors are kept. Of the induction samples, which ask for the function, only the first with each key is kept.
     dataset.samples().filter(move |sample| {
         let Ok((sample, is_for_validation)) = sample else { return true };
         see(sample, *is_for_validation);

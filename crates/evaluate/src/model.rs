@@ -1,4 +1,5 @@
-//! Asks a model about the items of a test set, samples and episodes.
+//! Sends questions to a model. A question is a task of a test set, a sample of a dataset, or a turn of an *episode*,
+//! which is a conversation with tools. The model's *thoughts* are its reasoning before an answer.
 
 use std::cell::Cell;
 
@@ -21,13 +22,14 @@ use crate::{
 pub struct Model {
     /// Gives the answers.
     pub model: store::ModelDescription,
-    /// Words the questions.
+    /// The template from which the text of a question is made.
     pub template: QuestionTemplate,
     /// All settings that the model's answers depend on.
     pub identity: Value,
     /// The highest number of requests that its servers get at once.
     pub max_in_flight: usize,
-    /// Whether a server has refused a conversation until it got the thoughts of the earlier turns back.
+    /// Whether a server has refused a conversation without the thoughts of the earlier turns, and then accepted it with
+    /// them.
     wants_thoughts: Cell<bool>,
 }
 

@@ -1,7 +1,7 @@
 //! Makes *fresh calls*: inputs that are not among a sample's examples, with the results of its true function.
 //!
-//! The inputs come from the sample's generator. If there is none, or if it gives too few, they are changed copies of the
-//! examples.
+//! The inputs come from the sample's *generator*, which is code that draws random inputs. If there is no generator, or
+//! if it gives too few inputs, the inputs are changed copies of the examples.
 
 use std::collections::HashSet;
 
@@ -17,7 +17,7 @@ use sandbox::Executor;
 
 use crate::runner::ProgramRunner;
 
-/// A generator is asked for so many calls at once.
+/// The number of calls that are requested from a generator at once.
 const DRAWS: u64 = 300;
 
 /// Python code that builds one input. If that fails, as for the 30th of February, it gives an argument that the function
@@ -143,7 +143,8 @@ impl KnownCalls {
     fn changed_copies(&mut self, sample: &Sample, seed: u32) -> Vec<Call> {
         let Some(function) = function_of(sample) else { return Vec::new() };
         let mut calls = changed_copies(&function, &code_of(&sample.examples), seed);
-        // A whole argument may have a new type. But its elements, keys and values must have types that are known there.
+        // An argument itself is allowed to have a new type. But its elements, keys and values must have types that are
+        // already known for that place in the argument.
         calls.retain(|call| !self.types.has_new_part(call));
         self.keep_new(calls)
     }

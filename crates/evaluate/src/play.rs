@@ -1,4 +1,7 @@
 //! Lets a model play an episode through an API with tools.
+//!
+//! In an *episode*, the model tries to work out a hidden function by using tools, and then gives an answer. A *row*
+//! holds that function and its tests. The *budget* is the number of tool calls that are allowed.
 
 use std::sync::Arc;
 
@@ -90,7 +93,8 @@ impl<'a> Game<'a> {
         self.end(Episode::numbered(Arc::clone(&self.row), 0), ending, answer, Vec::new()).await
     }
 
-    /// Plays one episode. Each turn is stored, so a second process repeats it without the model.
+    /// Plays one episode. Each turn is stored, so a later process can replay the episode without asking the model
+    /// again.
     pub async fn play(&self, model: &Model, attempt: u32, store: &AnswerStore) -> Result<Attempt, Failure> {
         let mut episode = Episode::numbered(Arc::clone(&self.row), attempt);
         let mut mistakes = Mistakes::default();
@@ -184,7 +188,8 @@ impl Mistakes {
 }
 
 struct ToolCall {
-    /// The call as the server has sent it. Some providers need their own fields back.
+    /// The call as the server has sent it. Some providers require their own fields of the call to be sent back in later
+    /// requests.
     sent: Value,
     name: String,
     /// The arguments, or `None` if they are no JSON object.

@@ -1,5 +1,6 @@
-//! Runs the reference solution of an item to find its *scoreable* inputs: those on which it gives the output of the
-//! test set every time.
+//! Runs the reference solution of an item to find its *scoreable* inputs: the inputs on which the solution gives the
+//! expected output every time. An *item* is one task of a test set. The *published script* is the evaluation script of
+//! the original Case2Code release.
 
 use std::collections::BTreeMap;
 
@@ -155,7 +156,8 @@ fn expected_outcome(
         return Err(Exclusion::Unstable);
     }
 
-    // The observed outcome is returned, because only it says whether the value has builtin types only.
+    // The observed outcome is returned, because the published outcome does not say whether the value consists of
+    // builtin types.
     if observed.is_same(&published, tolerance) { Ok(observed) } else { Err(Exclusion::NotReproduced) }
 }
 

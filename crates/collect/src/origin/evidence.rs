@@ -1,6 +1,7 @@
 //! Reads what the licence files and the package metadata of one folder say.
 //!
-//! In this file, `is_older` says that the run has the rules of release 0.7.0.
+//! A *claim* is what one text says about the licence: an exact SPDX expression, something vague such as "BSD", or
+//! unclear terms. In this file, `is_older` says that the run has the rules of release 0.7.0.
 
 use std::{fs, path::Path};
 
@@ -26,7 +27,7 @@ const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_
 /// Each file in a folder with this name is a licence file.
 const LICENSES_FOLDER: &str = "LICENSES";
 
-/// Returns what the files with these names say about their folder.
+/// Returns the claims of the licence files and metadata files among `names`, which are entries of `folder`.
 pub(super) fn claims_in(folder: &Path, names: &[String], is_older: bool) -> Vec<Claim> {
     let mut claims: Vec<Claim> = names.iter().filter_map(|name| of_license_file(folder, name, is_older)).collect();
     if !is_older {
@@ -111,7 +112,8 @@ fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Claim> {
     }
 }
 
-/// A file such as `LICENSE.fonts` covers only a part of its folder, and does not say which.
+/// Whether a licence file with this name applies to everything in its folder. A file such as `LICENSE.fonts` covers
+/// only a part of its folder, and does not say which.
 fn covers_whole_folder(name: &str, is_older: bool) -> bool {
     // A file such as `LICENSE_HEADER` has the notice for all source files.
     if !is_older && name.to_lowercase().contains("header") {
@@ -145,7 +147,7 @@ fn may_have_further_terms(name: &str) -> bool {
     FURTHER_TERMS.contains(&stem)
 }
 
-/// How the name of a file shows that it has a licence.
+/// The two kinds of file name that mark a file as a licence file.
 enum LicenseName {
     /// A name such as `LICENSE` or `COPYING.txt`.
     General,

@@ -3,6 +3,9 @@
 //! - `REUSE.toml` gives a licence to the files that match a pattern. See <https://reuse.software>.
 //! - `.reuse/dep5` does the same in another format.
 //! - The metadata of an installed package lists the files of that package.
+//!
+//! A *claim* is what a text says about a licence. A *rule* is one pattern of a list with its claim. A claim is
+//! *binding* if it applies even to a file that states its own licence.
 
 use std::{
     collections::HashMap,
@@ -35,7 +38,7 @@ pub(super) struct ListedLicense<'l> {
 /// All lists of one folder.
 #[derive(Default)]
 pub(super) struct FileLists {
-    /// The last rule that matches a file holds.
+    /// If several rules match a file, the last of them applies.
     rules: Vec<PatternRule>,
     packages: Vec<InstalledPackage>,
     /// For each installed file or top-level module, without its extension, the position of its package in `packages`.
@@ -69,7 +72,8 @@ impl FileLists {
         lists
     }
 
-    /// A list that cannot be read makes the licences of all files unclear.
+    /// Parses the list in `file` and adds its rules. A list that cannot be read makes the licences of all files
+    /// unclear.
     fn add_rules(&mut self, file: &Path, parse: fn(&str) -> Option<Vec<PatternRule>>) {
         match read(file).and_then(|text| parse(&text)) {
             Some(rules) => self.rules.extend(rules),
@@ -92,7 +96,7 @@ impl FileLists {
         self.packages.push(InstalledPackage { metadata_folder, claim: OnceLock::new() });
     }
 
-    /// Returns `None` if no list has the file, whose path is relative to the folder.
+    /// Returns what the lists say about `file`, or `None` if no list includes it. The path is relative to the folder.
     pub fn license_of(&self, file: &Path) -> Option<ListedLicense<'_>> {
         if let Some(rule) = self.rules.iter().rfind(|rule| rule.matches(file)) {
             return Some(ListedLicense {
@@ -177,7 +181,8 @@ fn rules_of_reuse(text: &str) -> Option<Vec<PatternRule>> {
             several if several.concat().contains(' ') => format!("({})", several.join(") AND (")),
             several => several.join(" AND "),
         };
-        // With `closest`, which is the default, what a file says itself wins.
+        // With `closest`, which is the default, a licence that is stated in the file itself takes precedence over the
+        // list.
         let is_binding = annotation["precedence"].as_str().is_some_and(|precedence| precedence != "closest");
 
         for pattern in one_or_more_texts(&annotation["path"]) {

@@ -1,4 +1,8 @@
-//! Follows the folders above each file, to its repository and to the nearest statement of its licence.
+//! Finds the *origin* of each file, which is its repository and its licence, by walking up through its parent folders.
+//!
+//! A *claim* is what a text says about a licence. A *list* is a file such as `REUSE.toml` that assigns licences to
+//! other files. A claim is *binding* if it applies even to a file that states its own licence. An *argument* is a path
+//! that was given on the command line.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -120,11 +124,12 @@ impl Origins {
         Ok(())
     }
 
-    /// Returns the outermost folder that can speak for the files of an argument.
+    /// Returns the outermost folder whose licence and repository may apply to the files of an argument.
     fn outermost_folder<'p>(&mut self, argument: &'p Path) -> Result<&'p Path, Failure> {
         let folder = if argument.is_dir() { argument } else { argument.parent().unwrap_or(argument) };
 
-        // A corpus that merely lies in somebody's clone is no part of it. So the clone must track some of the code.
+        // A corpus that merely lies in somebody's clone is no part of it. So the clone is used only if it tracks a
+        // Python file at or below the argument.
         if let Some(clone) = folder.ancestors().find(|ancestor| ancestor.join(".git").exists()) {
             self.read_folders([clone])?;
             if let Some(tree) = &self.folders[clone].work_tree
@@ -157,7 +162,8 @@ impl Origins {
             } else if let Some(checkout) = tree.checkout_of(relative(file, clone)) {
                 origin.checkout = checkout;
             } else {
-                // The file is not tracked, so the folders of the clone's project do not speak for it.
+                // The file is not tracked, so the licences in the folders of the clone's project do not apply to the
+                // file.
                 parents.retain(|parent| !tree.owns(relative(parent.path, clone)));
             }
         }
@@ -230,8 +236,8 @@ fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedCl
 /// Walks up through the `parents` of a file, which begin with the nearest.
 ///
 /// The *border* is the first folder that has a licence of its own, or other people's code. Its claim holds for the
-/// file, unless a list of files names the file. Above the border, such a list counts only if its pattern names the
-/// border, or if it is binding and the border has a claim.
+/// file, unless a list of files names the file. A list in a folder above the border applies in only two cases: the
+/// matching pattern begins with the path of the border, or the list's claim is binding and the border has a claim too.
 fn nearest_claim(file: &Path, parents: &[ParentFolder]) -> InheritedClaim {
     let mut border: Option<&Path> = None;
     let mut border_claim: Option<&Claim> = None;

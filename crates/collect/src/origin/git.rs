@@ -1,5 +1,5 @@
-//! Asks `git` for the remote, the commit and the files of a clone. No program that the clone's configuration names is
-//! run.
+//! Asks `git` for the remote, the commit and the files of a clone. Git is called so that it does not run any program
+//! that is named in the clone's configuration.
 
 use std::{
     collections::BTreeMap,
@@ -40,7 +40,7 @@ pub(super) struct Checkout {
 pub(super) struct WorkTree {
     pub checkout: Checkout,
     tracked_files: BTreeMap<PathBuf, Tracking>,
-    /// Whether git has listed the tracked files. It has not if it is missing, or cannot read the clone.
+    /// Whether git has listed the tracked files. This is false if git is not installed or cannot read the clone.
     is_listed: bool,
 }
 
@@ -90,7 +90,8 @@ impl WorkTree {
         Ok(Self { checkout: Checkout { name, url, commit }, tracked_files, is_listed: true })
     }
 
-    /// Returns `None` unless the file is tracked. A file that was only added has no commit yet.
+    /// Returns the remote and the commit of a file, or `None` if the file is not tracked. A file that was only added
+    /// has no commit yet.
     pub fn checkout_of(&self, file: &Path) -> Option<Checkout> {
         match self.tracked_files.get(file)? {
             Tracking::Committed => Some(self.checkout.clone()),
@@ -169,8 +170,8 @@ fn safe_command(folder: &Path, arguments: &[&str]) -> Command {
     command
 }
 
-/// Returns the web address of a remote, and its path. Only the host and the path are taken, so that no user, password
-/// or query comes along.
+/// Returns the web address of a remote, and its path. Only the host and the path are taken, so that the result contains
+/// no user name, password or query.
 fn public_url(remote: &str) -> Option<(String, String)> {
     let (scheme, after_scheme) = remote.split_once("://").unwrap_or(("", remote));
     let (login, after_login) = after_scheme.rsplit_once('@').unwrap_or(("", after_scheme));

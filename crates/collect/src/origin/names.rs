@@ -38,8 +38,8 @@ const FAMILIES: [(&str, &str); 24] = [
 /// These words add nothing to the name of a licence.
 const FILLERS: [&str; 10] =
     ["the", "gnu", "license", "licence", "licensed", "software", "public", "version", "v", "clause"];
-/// These phrases speak of terms that no free licence has. "commercial " has no space before it, so that it
-/// also matches "noncommercial".
+/// These phrases indicate restrictions that no free licence has. "commercial " has no space before it, so that it also
+/// matches "noncommercial".
 const RESTRICTIONS: [&str; 6] =
     [" proprietary ", " confidential ", "commercial ", " commons clause ", " unlicensed ", " research use "];
 
@@ -55,7 +55,7 @@ pub(crate) enum Claim {
 }
 
 impl Claim {
-    /// The claim that fits every licence, as "see LICENSE" does.
+    /// The claim that is compatible with every licence. The text "see LICENSE" makes this claim.
     pub const ANY: Self = Self::Vague(BTreeSet::new());
 
     /// Reads an SPDX expression, or a name as people write it.
@@ -87,7 +87,8 @@ impl Claim {
             return None;
         }
 
-        // Of the expressions that fit all claims, the longest says most, as `GPL-3.0-or-later` does beside `GPL-3.0`.
+        // Among the expressions that fit all claims, choose the longest, because it is the most specific. For example,
+        // `GPL-3.0-or-later` is preferred to `GPL-3.0`.
         let fits_all = |license: &&str| claims.iter().all(|claim| claim.fits(license));
         let longest = claims.iter().filter_map(Self::exact).filter(fits_all).max_by_key(|license| license.len());
         if let Some(license) = longest {
@@ -150,7 +151,8 @@ impl NamedFamilies {
     fn guess_id(&self) -> Option<String> {
         let family = self.only_family()?;
         let mut words: Vec<&str> = self.other_words.split_whitespace().filter(|word| !FILLERS.contains(word)).collect();
-        // A classifier gives the version twice: "General Public License v3 (GPLv3)".
+        // A classifier in the metadata of a Python package gives the version twice: "General Public License v3
+        // (GPLv3)".
         words.dedup();
 
         match words[..] {

@@ -57,10 +57,11 @@ const APPENDICES: [&str; 6] = [
     "This program is distributed in the hope",
     "Creative Commons is not a party to its public",
 ];
-/// The terms of Creative Commons begin with one of these, after remarks that many copies leave out.
+/// The terms of a Creative Commons licence begin with one of these phrases. Many copies leave out the remarks that come
+/// before the phrase.
 const CREATIVE_COMMONS_OPENINGS: [&str; 2] = ["Statement of Purpose", "By exercising the Licensed Rights"];
-/// People write their own name, or that of their program, in place of these words. The last three are the made-up names
-/// in the example at the end of the GPL.
+/// These words are placeholders, which people replace with their own name or the name of their program. The last three
+/// are the made-up names in the example at the end of the GPL.
 #[rustfmt::skip]
 const STAND_INS: [&str; 18] = [
     "author", "authors", "contributors", "copyright", "holder", "holders", "isc", "regents", "program", "organization",
@@ -149,7 +150,7 @@ impl Reference {
         Self { id, is_common: true, is_notice: true, text, required_bytes, words: OnceLock::new() }
     }
 
-    /// Splits the text into words when they are first needed.
+    /// Returns the words of the text. The text is split on the first call.
     pub fn prepared(&self) -> &ReferenceWords {
         self.words.get_or_init(|| self.prepare())
     }

@@ -1,5 +1,9 @@
 //! Judges the sentences that are no part of a known licence text. A sentence that is not known to be harmless makes the
 //! licence unclear.
+//!
+//! A *claim* is what a sentence says about the licence. It is *exact* (an SPDX expression), *vague* (only families) or
+//! *unclear*. A *family* is a licence without its version, such as GPL. A sentence is *legal* if it speaks of the terms
+//! of use.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +29,7 @@ const NAME_WORDS: [&str; 5] = [" gnu ", " public licen", " open software ", " ph
 /// In the title of a licence, these words say that its terms were changed.
 const CHANGE_WORDS: [&str; 4] = ["modified", "amended", "extended", "custom"];
 const MAX_TITLE_WORDS: usize = 6;
-/// A number from this one on is a year, and no version.
+/// A number that is at least this large is taken for a year, not for a version.
 const FIRST_YEAR: u32 = 1900;
 
 /// Where some sentences stand.
@@ -112,7 +116,8 @@ fn may_be_title(sentence: &str) -> bool {
     is_short && !sentence.ends_with('.') && !tells_of_change()
 }
 
-/// A sentence may name licences and point to a file. Any other word makes it unclear.
+/// Returns the claim of one sentence. The sentence is allowed to name licences and to refer to a file. If it has any
+/// other word that is not known to be harmless, the claim is unclear.
 fn claim_of_sentence(sentence: &str) -> Claim {
     // GNU notices end with these words and a link. The "not" in them limits nothing.
     let sentence = sentence.trim_start_matches("If not, see");
@@ -183,7 +188,7 @@ fn is_subject(start: &str) -> bool {
     is_name(subject, is_filler, false) && !names_license
 }
 
-/// Returns the words of a sentence, with licences called as [`families_in`] expects.
+/// Returns the words of a sentence, with other names of licences replaced by the names that [`families_in`] knows.
 fn with_usual_names(sentence: &str) -> String {
     let words: Vec<&str> = written_words(sentence).collect();
     // The foundation is a holder, and no licence.
@@ -215,7 +220,7 @@ fn version_numbers(named: &NamedFamilies) -> Option<Vec<&str>> {
     Some(numbers)
 }
 
-/// Whether a sentence names a licence whose terms cannot be told from its family.
+/// Whether a sentence names a licence whose family is unknown, or whose family does not determine the terms.
 fn names_unknown_license(named: &NamedFamilies, version: &[&str]) -> bool {
     // The licences of Creative Commons have very different terms.
     if named.families.contains("CC") {
@@ -227,8 +232,8 @@ fn names_unknown_license(named: &NamedFamilies, version: &[&str]) -> bool {
     named.families.is_empty() && (has_name_words || has_license_with_version)
 }
 
-/// Adds the families that the web addresses in a sentence name. An address that names none adds [`LINKED`], because its
-/// page may have any terms.
+/// Adds the families that are named in the web addresses of a sentence. An address without a family adds [`LINKED`],
+/// because its page may have any terms.
 fn add_linked_families(families: &mut BTreeSet<&'static str>, sentence: &str) {
     for address in addresses(sentence).filter(|address| !address.contains('@')) {
         let linked = families_in(address).families;

@@ -1,5 +1,6 @@
-//! Judges a whole text that may state a licence. The text stands for a known licence only if nothing of substance is
-//! left beside that licence's own words.
+//! Judges a whole text that may state a licence. The result is a *claim*: an exact licence, a vague statement such as
+//! "BSD", or unclear terms. The text is recognised as a known licence only if it adds nothing of substance to the words
+//! of that licence.
 
 use std::sync::LazyLock;
 
@@ -55,8 +56,8 @@ fn read(text: &str, kind: TextKind) -> Option<Claim> {
         return claim;
     }
 
-    // Comparing with the rare licences takes long. So a comment is compared only if it speaks of warranty, as nearly
-    // every licence does, and few other comments.
+    // Comparing with the rare licences takes long. So a comment is compared only if it mentions warranty. Nearly every
+    // licence mentions warranty, and few other comments do.
     let may_be_license = kind == TextKind::Terms || words.words.iter().any(|word| word.starts_with("warrant"));
     if may_be_license && let Some(claim) = known_license_in(text, &words, kind, Rarity::Rare) {
         return Some(claim);
@@ -64,7 +65,8 @@ fn read(text: &str, kind: TextKind) -> Option<Claim> {
     Some(Claim::Unclear)
 }
 
-/// Finds a licence in the text with which the sentences around it agree.
+/// Searches the text for the wording of a known licence. A match is accepted only if the sentences before and after the
+/// match do not contradict that licence.
 fn known_license_in(text: &str, words: &Words, kind: TextKind, rarity: Rarity) -> Option<Claim> {
     if words.words.len() < MIN_TEXT_WORDS {
         return None;

@@ -18,7 +18,7 @@ use super::{
 
 /// A *run* is at least this many words in a row that both texts have. Fewer equal words may be chance.
 const MIN_RUN: usize = 3;
-/// A text is aligned with a reference if it has this share of the reference's runs.
+/// A text is aligned with a reference only if at least this fraction of the reference's runs occurs in the text.
 const MIN_OVERLAP: f64 = 0.6;
 /// If a text is longer than a reference by more than this, it has further terms.
 const MAX_EXTRA_BYTES: usize = 3_000;
@@ -45,8 +45,8 @@ struct Pairing {
     in_text: Range<usize>,
 }
 
-/// Returns the common or the rare licences that a text contains. The licence that explains most of the text comes
-/// first.
+/// Returns the common or the rare licences that a text contains. The licence that matches the largest part of the text
+/// comes first.
 pub(super) fn find<'t>(text: &'t str, words: &'t Words, rarity: Rarity) -> impl Iterator<Item = LicenseMatch> + 't {
     let references = similar_references(words, rarity);
     references.into_iter().take(MAX_ALIGNED).filter_map(|reference| align(text, words, reference))

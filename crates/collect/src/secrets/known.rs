@@ -1,4 +1,7 @@
 //! The secrets that an item may repeat. Each rejection of the collector passes through [`KnownSecrets::mask`].
+//!
+//! A *secret* is a password, key or e-mail address. An *item* is a function or a *rejection*, which is the record of
+//! code that is left out. To *mask* a secret is to replace it with a placeholder.
 
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
@@ -78,8 +81,8 @@ impl KnownSecrets {
         }
     }
 
-    /// Returns those of `file_secrets` and of the other files' secrets that a text contains. The longest come first, so
-    /// that masking leaves no part of a secret that contains another one.
+    /// Returns those of `file_secrets` and of the other files' secrets that a text contains. The longest come first. If
+    /// one secret contains another, masking the shorter one first would leave the rest of the longer one visible.
     fn in_text(&self, text: &str, file_secrets: &[String]) -> Vec<String> {
         let from_file = repeated_in(text, file_secrets).map(String::as_str);
         let from_other_files = self.of_other_files.iter().flat_map(|secrets| secrets.in_text(text));

@@ -1,4 +1,4 @@
-//! Finds secrets that the name beside them reveals, as in `password = "…"`.
+//! Finds secrets that can be recognised by the name beside them, as in `password = "…"`.
 //!
 //! In this file, `before` and `after` are the whole text before and after such a name.
 
@@ -73,7 +73,8 @@ impl NameHint {
     }
 }
 
-/// Whether a value is long, and often changes between digits and letters, or between upper and lower case.
+/// Whether a value is long, and its characters often alternate between digits and letters, or between upper and lower
+/// case.
 fn looks_random(value: &str) -> bool {
     if value.len() < 16 {
         return false;
@@ -109,7 +110,7 @@ pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<SecretSpan> 
     secret_span(text, value, hint)
 }
 
-/// Finds the random texts in a list that is assigned to a word in the plural, such as `API_KEYS`.
+/// Finds the random-looking strings in a list that is assigned to a plural name, such as `API_KEYS`.
 pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<SecretSpan> {
     let singular = text[word.clone()].strip_suffix(['s', 'S']);
     if !singular.is_some_and(is_telling) {
@@ -178,7 +179,7 @@ fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
     let value = operators.iter().find_map(|operator| rest.strip_prefix(operator))?;
     if let Some(content) = literal(value).or_else(|| fallback(value)).or_else(|| default_of_variable(value)) {
         // In `input("Password: ").strip()`, the quote after the name closes a string, but is read as opening one. The
-        // supposed content is then the code `).strip()`, which shows in its first character.
+        // supposed content is then the code `).strip()`, which can be recognised by its first character.
         let is_code = content.starts_with([')', ',', '+', '.', ']', ':', ';', '}']);
         return if is_code { None } else { Some(content) };
     }

@@ -1,5 +1,5 @@
-//! Finds secrets that their shape reveals: keys of known services, private keys, passwords in URLs and e-mail
-//! addresses.
+//! Finds secrets that can be recognised by their format: keys of known services, private keys, passwords in URLs and
+//! e-mail addresses.
 
 use std::ops::Range;
 
@@ -10,7 +10,8 @@ use super::text::{SecretSpan, has_letter_and_digit, is_placeholder, leading};
 /// The keys of known services begin with one of these.
 const KEY_PREFIXES: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- sk- sk_live_ sk_test_ rk_live_ whsec_ xoxb- \
                             xoxp- xoxa- xoxs- xapp- AIza GOCSPX- hf_ gsk_ xai- npm_ pypi- shpat_ dop_v1_ dckr_pat_";
-/// An e-mail address must end with one of these. That tells it from a matrix product such as `a@self.weight`.
+/// An e-mail address must end with one of these. That distinguishes an address from a matrix product such as
+/// `a@self.weight`.
 const TOP_LEVEL_DOMAINS: &str = "com org net edu gov mil info biz dev app xyz tech online email cloud name pro io ai co me eu \
                                  us uk de fr it es pt nl be ch at se no dk fi pl cz sk hu ro bg gr ru ua by tr il ir in pk bd \
                                  cn tw hk jp kr sg my id vn th ph au nz ca mx br ar cl za ng ke ie is ee lt lv si hr rs fm cc";

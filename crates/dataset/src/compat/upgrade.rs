@@ -1,5 +1,5 @@
-//! Gives the parts of an older release the current columns. The library `datasets` loads a folder only if all its parts
-//! have the same columns.
+//! Rewrites the parts that an older release has written, so that they have the current columns. A *part* is one file of
+//! a dataset's table. The library `datasets` loads a folder only if all its parts have the same columns.
 
 use std::{
     fs::File,

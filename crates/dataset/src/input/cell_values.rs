@@ -1,12 +1,12 @@
-//! Restores the type of a cell that a file format has lost. CSV stores every value as text, and pandas stores integers as
-//! floats if their column has an empty cell.
+//! Restores the type of a cell when the file format has not preserved that type. CSV stores every value as text, and
+//! pandas stores integers as floats if their column has an empty cell.
 
 use serde_json::{Value, json};
 use tables::list_or_object;
 
 use crate::output::columns::{Column, ColumnType};
 
-/// What programs write for an empty number, in lower case.
+/// The strings that programs write for a missing number, in lower case.
 const EMPTY_NUMBERS: [&str; 6] = ["", "nan", "na", "<na>", "none", "null"];
 
 /// [`parse_scalar`] leaves longer texts as they are.

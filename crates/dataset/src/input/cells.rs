@@ -114,7 +114,7 @@ impl SortedCells {
     }
 }
 
-/// Whether a user has added this column under a name that one of our optional columns has too.
+/// Whether this column was added by a user, although it has the same name as one of our optional columns.
 fn is_namesake(name: &str, row: &Columns) -> bool {
     let has = |name: &str| row.get(name).is_some_and(|cell| !cell.is_null());
 
@@ -139,7 +139,7 @@ fn first_message_content(messages: &Value) -> Option<&Value> {
     messages[0].get("content")
 }
 
-/// Returns the columns that a user has removed or emptied, and whose default values would pass for real ones.
+/// Returns the columns that a user has removed or emptied, and whose default values could be mistaken for real values.
 fn missing_columns(fields: &Columns) -> Vec<&'static str> {
     let is_missing = |column: &Column| {
         has_misleading_default(column) && !fields.contains_key(column.name) && !is_older_than(column, fields)
@@ -147,7 +147,7 @@ fn missing_columns(fields: &Columns) -> Vec<&'static str> {
     SAMPLE_COLUMNS.iter().filter(|column| is_missing(column)).map(|column| column.name).collect()
 }
 
-/// Whether the default of a column, such as 0 or false, cannot be told from a real value.
+/// Whether the default of a column, such as 0 or false, cannot be distinguished from a real value.
 fn has_misleading_default(column: &Column) -> bool {
     match column.column_type {
         // Only `solve` writes `attempts`, so it is normal for a sample to lack it.
@@ -163,7 +163,7 @@ fn is_older_than(column: &Column, fields: &Columns) -> bool {
     column.since > 0 && !SAMPLE_COLUMNS.iter().any(is_as_new)
 }
 
-/// Gives empty cells the form in which a sample can be read from them.
+/// Fills in or removes empty cells, so that the row can be deserialised as a sample.
 fn restore_empty_cells(fields: &mut Columns) {
     // A sample reads the columns of `solve` only as a group. So if the row has one, the others get defaults.
     if fields.contains_key("attempts") || fields.contains_key("pass_rate") {

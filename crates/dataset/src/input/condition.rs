@@ -1,7 +1,8 @@
 //! The condition of `--where`, which chooses rows by their columns.
 //!
-//! The template engine minijinja evaluates it. minijinja accepts comparisons that a user cannot have meant, such as that of
-//! an empty value with a number. So this module finds such comparisons in the text of the condition and handles them itself.
+//! The template engine minijinja evaluates the condition. That engine accepts comparisons that a user cannot have
+//! meant, such as comparing an empty value with a number. So this module finds such comparisons in the text of the
+//! condition and handles them itself.
 
 mod scan;
 
@@ -27,8 +28,8 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
 /// Advice that is added to each error of minijinja.
 const EXAMPLES: &str = "join conditions with `and`, `or` and `not`; examples: lines > 4 and not prints; 'sort' in function_name; meta.path is startingwith 'src/'";
 
-/// If one of these follows a name, the condition itself handles an empty value of that name. They are written without
-/// spaces and in lower case.
+/// If one of these tests follows a name, the user's condition already handles the case that the value is empty. The
+/// tests are written without spaces and in lower case.
 const TESTS_FOR_EMPTY: [&str; 10] = [
     "isnone",
     "isnotnone",

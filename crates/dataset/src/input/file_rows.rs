@@ -21,7 +21,8 @@ use super::{
 /// The number of a row in its file, and the row's cells.
 type NumberedRow = Result<(u64, Columns), Failure>;
 
-/// Returns the samples that a file has in its split. Columns that samples do not have are moved to `meta`.
+/// Returns the samples of `file` that belong to its split, which is training or validation. Columns that are not fields
+/// of a sample are moved to `meta`.
 pub fn samples(file: &SampleFile) -> impl Iterator<Item = Result<Sample, Failure>> + Send + use<> {
     let name = file.path.display().to_string();
     let csv_types = types_if_csv(&file.path);
@@ -113,7 +114,8 @@ fn read_failure(file_name: &str, error: &io::Error) -> Failure {
     if tables::is_damage(error) { Failure::Usage(message) } else { Failure::Unavailable(message) }
 }
 
-/// Returns the columns that a file lists. There are none if its format lists no columns, or if it cannot be read.
+/// Returns the column names in the header of a file. The result is empty if the format has no header, or if the file
+/// cannot be read.
 pub(super) fn header(file: &Path) -> Vec<String> {
     let Ok(table) = open_table(file, None) else { return Vec::new() };
     table.header.unwrap_or_default().into_iter().map(standard_name).collect()

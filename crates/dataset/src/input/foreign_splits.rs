@@ -20,8 +20,8 @@ struct SplitsInFile {
     has_validation: bool,
 }
 
-/// Reads all rows, and returns one entry for each split of each file. The entries for training come first. Columns that
-/// only later rows have are added to `columns`.
+/// Reads all rows, and returns one entry for each split of each file. The entries for training come first. If a row has
+/// a column that is not in `columns` yet, the column is added.
 pub(super) fn divide_into_splits(
     files: Vec<SampleFile>,
     columns: &mut Vec<String>,
@@ -56,8 +56,8 @@ pub(super) fn divide_into_splits(
     Ok(training)
 }
 
-/// Finds the splits of a file's rows. On the way, it collects new column names, and values of `split` that name no known
-/// split.
+/// Finds the splits of a file's rows. Also collects new column names, and the values of the column `split` that are not
+/// the name of a known split.
 fn scan_rows(
     file: &SampleFile,
     columns: &mut Vec<String>,

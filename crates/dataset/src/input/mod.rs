@@ -92,7 +92,8 @@ impl Dataset {
         Ok(dataset)
     }
 
-    /// Whether the rows of the dataset begin episodes. See [`episodes`].
+    /// Whether each row of the dataset is the start of an *episode*: a conversation in which the model may use tools.
+    /// See [`episodes`].
     pub fn has_episodes(&self) -> bool {
         self.has_column(episodes::REQUEST_COLUMN)
     }
@@ -124,8 +125,8 @@ impl Dataset {
     }
 }
 
-/// The folder `rejected/` of `solve` holds samples too, and has the parts of both splits. This numbers those parts from 0,
-/// and finds the split of each.
+/// The folder `rejected/` of `solve` holds samples too, and has the parts of both splits. A *part* is one file of a
+/// table. This function gives those parts numbers from 0, and finds the split of each part.
 fn assign_splits_to_rejected_parts(files: &mut [SampleFile], folder: &Path) -> Result<(), Failure> {
     let is_in_rejected = |file: &SampleFile| file.path.parent().is_some_and(|parent| parent.ends_with(REJECTED));
 
@@ -175,7 +176,8 @@ fn infer_layout(first_row: &Columns, columns: &[String]) -> Layout {
     }
 }
 
-/// Returns the settings that the output folder has saved. Without any, it returns those that the layout shows.
+/// Returns the settings that the output folder has saved. If there are no saved settings, returns the settings that can
+/// be inferred from the layout.
 fn identity_of(folder: Option<&Path>, layout: Layout) -> Result<Identity, Failure> {
     if let Some(folder) = folder
         && let Some(identity) = saved_identity(folder)?

@@ -1,5 +1,6 @@
-//! Writes a file that appears under its name only when it is complete. Closing the file and giving it its name are separate
-//! steps, so that all files of a shard can be on disk before the first one appears.
+//! Writes a file that appears under its name only when it is complete. Closing the file and giving it its name are
+//! separate steps, so that all files of a shard (a batch of functions whose results are written together) can be on
+//! disk before the first one appears.
 
 use std::{
     fs::{self, File},
@@ -53,7 +54,7 @@ impl AtomicFile {
 /// A complete file that has not got its name yet.
 pub struct ClosedFile {
     file: AtomicFile,
-    /// The size of the file. `None` if it has no rows, and so is not to exist.
+    /// The size of the file. `None` if it has no rows, in which case no file should exist under the final name.
     pub bytes: Option<u64>,
 }
 

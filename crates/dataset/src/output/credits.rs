@@ -94,8 +94,8 @@ struct RankedRepository {
     repository: Repository,
 }
 
-/// Counts samples by where their code comes from. A corpus has a million repositories, so only those with the most samples
-/// keep their names. The others are known by their hashes.
+/// Counts samples by where their code comes from. A corpus has a million repositories, so names are stored only for the
+/// repositories with the most samples. For the others, only a hash is stored.
 #[derive(Debug, Default)]
 pub struct Credits {
     /// The counts of each licence, by its name.
@@ -143,7 +143,8 @@ impl Credits {
         let hash = repository.hash();
         self.repository_licenses.insert((hash, license_count.id));
 
-        // The repository leaves the ranking with its old count, if it was there, and enters it with the new one.
+        // Update the ranking: remove the repository's entry with the old count, if there is one, and insert an entry
+        // with the new count.
         let samples = self.samples_by_repository.entry(hash).or_default();
         let mut ranked = RankedRepository { samples: Reverse(*samples), repository };
         self.largest.remove(&ranked);

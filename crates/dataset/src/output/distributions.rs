@@ -1,4 +1,5 @@
-//! Counts how long the prompts of samples are, how many examples they show, and so on.
+//! Builds histograms of the samples of a dataset: the length of their prompts, the number of examples that a prompt
+//! shows, and so on. The *origin* of an example says how its input was made.
 
 use std::{
     cmp::Reverse,

@@ -1,4 +1,5 @@
-//! Writes the files of a shard, which are called parts. A part appears under its name only when it is complete.
+//! Writes the files of a shard. A *shard* is a batch of functions whose results are written together, and its files are
+//! called *parts*. A part appears under its name only when it is complete.
 
 use std::{
     fs::File,
@@ -21,7 +22,7 @@ use super::{
     rows::{self, Row},
 };
 
-/// Rows that are converted to columns at a time.
+/// The number of rows that are converted to columns at a time.
 const BATCH_ROWS: usize = 32;
 
 /// The largest number of rows in a row group of a Parquet file.
@@ -79,8 +80,8 @@ impl<R: Row> PartWriter<R> {
         if self.batch.len() == BATCH_ROWS { self.write_batch() } else { Ok(()) }
     }
 
-    /// Makes the part appear under its name and replaces an older one. If there are no rows, there will be no part, and
-    /// an older one is deleted.
+    /// Gives the part its final name, replacing any older part of that name. If there are no rows, there will be no
+    /// part, and an older one is deleted.
     pub fn finish(self) -> anyhow::Result<()> {
         self.close()?.commit()
     }

@@ -1,5 +1,8 @@
 //! Writes `report.html`, a page that explains what happened in a run. It contains everything it needs, so it can be
 //! opened without a network.
+//!
+//! An *item* is a piece of input that ends either as samples or as a *rejection*, which records why it was left out.
+//! The *funnel* is the part of the page that shows how many items were left after each stage.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -144,8 +147,8 @@ fn random_rows<R: Row>(tables: &[TableFile], mut visit: impl FnMut(&R)) -> anyho
         visit(&row);
         count += 1;
 
-        // This is reservoir sampling. The row draws one of `count` positions, and replaces the chosen row there if there
-        // is one. So every row has the same chance to remain.
+        // This is reservoir sampling. One of `count` positions is drawn at random. If `chosen` has a row at that
+        // position, the new row replaces it. So every row has the same chance to remain.
         if chosen.len() < MAX_ROWS {
             chosen.push(row);
         } else if let Some(replaced) = chosen.get_mut(random.below(count)) {

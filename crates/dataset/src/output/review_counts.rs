@@ -1,7 +1,8 @@
 //! Counts what the reviews of a run have done.
 //!
-//! In a review, a model judges a function and its calls. It may also mend a bug, rewrite the function, and write a
-//! generator of further calls. At last, a *blind reader* (the model without the function's code) attempts the prompt.
+//! In a review, a model judges a function and its calls. The model may also *mend* the function (fix a bug in it),
+//! rewrite the function, and write a generator of further calls. Finally, a *blind reader* (the model without the
+//! function's code) tries to solve the prompt. That is the *blind attempt*.
 
 use std::{fmt, ops::AddAssign};
 
@@ -34,7 +35,7 @@ pub struct ReviewCounts {
     pub generators: u64,
     /// Functions whose generator was left out.
     pub refused_generators: u64,
-    /// Questions of the blind reader for which a prompt got a further example.
+    /// Questions of the blind reader that were answered by adding an example to the prompt.
     pub questions: u64,
     /// Functions whose blind attempt ended as [`Attempt::Passed`].
     pub attempts_passed: u64,

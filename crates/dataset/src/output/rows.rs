@@ -1,5 +1,7 @@
-//! Converts records to rows with typed columns, and back. Both directions go through JSON, so only the list of columns
-//! must change if a record gets another field.
+//! Converts records to rows with typed columns, and back. Both directions go through JSON, so when a record gets
+//! another field, nothing but the list of columns needs to change.
+//!
+//! A *record* is a Rust value such as a sample or a rejection. A *part* is one file of a table.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! The tables of an output, in a folder or in an object store. The report and the card read only a little of each.
+//! The tables of an output, in a folder or in an object store. They are read to make the HTML report and the dataset
+//! card (the README). Each table is one file, which is also called a *part*.
 
 use std::{
     io,

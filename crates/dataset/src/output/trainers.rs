@@ -18,11 +18,11 @@ const REWARD_COLUMNS: [&str; 8] = ["id", "level", "function_name", "code", "give
 const EPISODE_COLUMNS: [&str; 2] = ["max_calls", "max_checks"];
 /// The fields of `meta` that a label keeps, if the sample has them.
 const META_FIELDS: [&str; 2] = ["timeout", "partial"];
-/// Rows that are converted to columns at a time.
+/// The number of rows that are converted to columns at a time.
 const BATCH_ROWS: usize = 256;
 
-/// Returns the *label* of a task: the part of the sample that the trainer hands to the reward function. It is one text of
-/// JSON, so that no trainer changes its types.
+/// Returns the *label* of a task: the part of the sample that the trainer hands to the reward function. The label is a
+/// single JSON string, so that the trainer cannot change the types of the values in it.
 fn label(sample: &Sample) -> String {
     let row = json!(sample);
     let mut label: Value = REWARD_COLUMNS.iter().map(|name| (*name, row[name].clone())).collect();

@@ -1,4 +1,7 @@
 //! Makes the samples of one item, and applies the objection of a [`Screen`] to it.
+//!
+//! An *item* is one function or rejection of a run, and its *outcome* is what has become of it. A *screen* is a last
+//! check of each executed function. Its *objection* is a reason to reject the function after all.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -84,8 +87,8 @@ pub(crate) fn assemble_or_reject(
     })
 }
 
-/// Returns the new record of a function to which a screen objects. A mended function gives way to its original. Any other
-/// function is rejected.
+/// Returns the new record of a function to which a screen objects. A *mended* function, in which a model has fixed a
+/// bug, is replaced by its original. Any other function is rejected.
 fn record_after_objection(executed: ExecutedFunction, reason: Reason, detail: String) -> serde_json::Result<String> {
     if executed.original.is_some() {
         return serde_json::to_string(&executed.unmended(format!("{reason}: {detail}")));
@@ -105,7 +108,8 @@ fn counts_of_execution(executed: &ExecutedFunction) -> ShardSummary {
         counts.without_model = 1;
     }
 
-    // `made_by` exists to show workers with different settings. Repairs use a prompt of their own, so they are left out.
+    // The purpose of `made_by` is to reveal whether workers have different settings. Repairs use a prompt of their own,
+    // so they are left out.
     if method.write != WriteMethod::Repaired {
         counts.made_by.insert(describe_maker(executed), 1);
     }

@@ -1,4 +1,8 @@
 //! Writes the rows of a shard to their files, and counts them.
+//!
+//! A *shard* is a batch of items whose results are written together. An *item* is a function or a rejection that comes
+//! from the *collector*, the stage that finds functions in the input. The *screen* is the caller's last check of each
+//! executed function.
 
 use anyhow::Context;
 use records::{RawRejection, Rejection, Sample};

@@ -1,4 +1,7 @@
 //! Counts what has become of the items of a shard.
+//!
+//! A *shard* is a batch of items whose results are written together. An *item* ends either as samples or as a
+//! rejection. A function is *contaminated* if it occurs in a benchmark.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +46,8 @@ pub struct ShardSummary {
     /// different settings.
     #[serde(default)]
     pub made_by: BTreeMap<String, u64>,
-    /// In a fleet, the coordinator numbers the different settings of the workers. This counts functions by those numbers.
+    /// In a fleet, the coordinator numbers the different settings of the workers. This field has the count of functions
+    /// for each of those numbers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub by_worker: BTreeMap<usize, u64>,
     /// What the reviews have done.

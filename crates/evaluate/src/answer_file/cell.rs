@@ -1,4 +1,6 @@
-//! Reads the answers in one cell: texts, messages, choices and whole responses of an API.
+//! Reads a model's answers from one cell of a table. The cell may hold texts, chat messages, or an API's choices or
+//! whole responses. A *part* is one piece of the content of a message, and *thoughts* are the model's reasoning before
+//! its answer.
 
 use llm::Answer;
 use python::answer::BETWEEN_TURNS;
@@ -16,7 +18,7 @@ const REASON_FIELDS: [&str; 6] = [
     "/meta_info/finish_reason",
     "/incomplete_details/reason",
 ];
-/// The reasons to stop which mean that the model has reached a token limit.
+/// The stop reasons that mean that the model has reached a token limit.
 const LIMITS: [&str; 7] = [
     "length",
     "max_tokens",
@@ -26,7 +28,7 @@ const LIMITS: [&str; 7] = [
     "limit",
     "model_context_window_exceeded",
 ];
-/// The reasons to stop which mean that the request failed or was filtered. They say nothing about the model.
+/// The stop reasons that mean that the request failed or was filtered. They say nothing about the model.
 const FAILURES: [&str; 14] = [
     "content_filter",
     "content_filtered",

@@ -1,4 +1,7 @@
 //! Reads `--completions` for `solve` and `eval`: a table of answers, in any of the forms that the common tools write.
+//!
+//! A *batch* is a file of requests for a provider's batch API, or the output for such a file. An *attempt* is one of
+//! several answers to the same sample. The *dataset's own answer* is the correct answer that is stored with a sample.
 
 mod cell;
 
@@ -250,8 +253,8 @@ impl AnswerTableReader<'_> {
 
     /// Drops the columns with the dataset's own answer, which a script may have copied next to the model's.
     ///
-    /// They are kept only if the row has no other column with answers. A column that only a model fills, such as
-    /// `generation`, counts even if it is null: the dataset's answer must not stand in for a missing one.
+    /// Such columns are kept only if the row has no other column with answers. A column that only a model fills, such
+    /// as `generation`, counts even if it is null: the dataset's answer must not stand in for a missing one.
     fn drop_dataset_columns(&self, candidates: &mut Vec<AnswerColumn>, row: &Map<String, Value>, id: &str) {
         let is_from_dataset = |column: &AnswerColumn| {
             ["completion", "output", "messages"].contains(&column.name)
@@ -379,7 +382,8 @@ fn with_finish_reasons(answers: Vec<Option<Answer>>, row: &Map<String, Value>) -
     Ok(answers.into_iter().zip(reasons).map(|(answer, reason)| cell::ended(answer, &reason)).collect())
 }
 
-/// Gives each answer its thoughts, if a column of the row holds them. One text is not shared among several answers.
+/// Gives each answer its thoughts, if a column of the row holds them. If the column has a single text and the row has
+/// several answers, the text is not used.
 fn add_thoughts(answers: &mut [Option<Answer>], row: &Map<String, Value>) {
     let Some(column) = THOUGHTS.into_iter().find_map(|name| non_null(row.get(name))) else { return };
     if column.is_string() && answers.len() != 1 {
@@ -396,7 +400,8 @@ fn add_thoughts(answers: &mut [Option<Answer>], row: &Map<String, Value>) {
 
 /// Parses a list or an object that a tool has saved as text. Any other cell is returned as it is.
 ///
-/// The answer to a deduction may be the text of a list too. So the parsed value is used only if it seems to hold answers.
+/// The answer to a deduction task, which asks for the result of a call, may be the text of a list too. So the parsed
+/// value is used only if it seems to hold answers.
 fn unquoted(column: &str, cell: &Value) -> Value {
     let is_answer = |value: &Value| match value {
         Value::String(text) => ["```", "def ", "</think>"].iter().any(|sign| text.contains(sign)),

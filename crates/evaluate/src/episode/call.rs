@@ -1,4 +1,7 @@
 //! What a model may pass to the hidden function, and what it may read of the result.
+//!
+//! In an *episode*, a model tries to work out a function whose code is hidden from it, by calling the function through
+//! a tool.
 
 use python::{answer::Arguments, dict_of, examples_code, literals::Literal};
 use records::{Call, Outcome, RaisedError, SingleRun};
@@ -14,11 +17,12 @@ pub(super) const MAX_OUTPUT_CHARS: usize = 2_000;
 /// helpers, which arguments must not reach.
 ///
 /// The import has a second purpose. `visible_result` searches the input that the sandbox reports for the names in
-/// [`REFLECTION`]. The sandbox does not report an input whose code consists only of literals. With this import in it,
-/// the code never does.
+/// [`REFLECTION`]. The sandbox does not report an input whose code consists only of literals. Code that begins with
+/// this import never consists only of literals, so the input is always reported.
 const BUILTINS: &str =
     "from builtins import set, frozenset, dict, list, tuple, range, bytes, bytearray, float, complex, Ellipsis\n";
-/// Through `str.format` or `getattr`, a text with one of these attributes could lead a function to its own code.
+/// If a string argument contains one of these attribute names, the function could reveal its own code by passing the
+/// string to `str.format` or `getattr`.
 const REFLECTION: [&str; 7] =
     ["__globals__", "__code__", "__builtins__", "__subclasses__", "gi_frame", "gi_code", "tb_frame"];
 

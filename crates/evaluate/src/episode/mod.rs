@@ -1,4 +1,5 @@
-//! An episode: a model calls a hidden function and has drafts checked, and then its answer gets a reward.
+//! In an *episode*, a model tries to work out a hidden function. The model can call the function, and can submit a
+//! *draft* of its answer for a *check*, which looks for a counterexample. Its final answer gets a reward.
 //!
 //! The function runs only on values, and never in a process with code of the model. An episode is a [`Row`] and a small
 //! [`EpisodeState`], so a client can carry it from one server to the next.
@@ -22,9 +23,9 @@ use crate::{
     runner::NotRun,
 };
 
-/// The calls of an episode whose row has no `max_calls`.
+/// The number of calls that are allowed in an episode whose row has no `max_calls`.
 pub const DEFAULT_CALLS: u32 = 20;
-/// The checks of an episode whose row has no `max_checks`.
+/// The number of checks that are allowed in an episode whose row has no `max_checks`.
 pub const DEFAULT_CHECKS: u32 = 1;
 /// Largest `max_calls`.
 pub const MAX_CALLS: u32 = 1_000;
@@ -40,7 +41,7 @@ const MAX_TURN_CHARS: usize = 8_000;
 /// What has happened in an episode. The model must not see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct EpisodeState {
-    /// Tells the episode from all others. It is 0 if an older server has begun the episode.
+    /// Distinguishes the episode from all others. It is 0 if an older server has begun the episode.
     #[serde(default)]
     pub id: u64,
     /// Chooses the *fresh calls*: the new inputs on which drafts and the answer are compared with the function.
@@ -94,7 +95,8 @@ impl Episode {
     /// Begins an episode whose fresh calls depend on `number` alone, so that it can be repeated.
     pub fn numbered(row: Arc<Row>, number: u32) -> Self {
         let mut episode = Self::new(row, None);
-        // A counterexample adds 1 to the seed. Episodes begin with even seeds, so that this is not the next one's seed.
+        // A counterexample adds 1 to the seed. Episodes begin with even seeds, so that adding 1 does not give the seed
+        // of the next episode.
         episode.state.seed = number.wrapping_mul(2);
         episode
     }
@@ -242,8 +244,8 @@ impl Episode {
     /// Ends the episode. The reward is 1 if the answer passes the tests and equals the function on fresh calls. Otherwise it is
     /// 0, or with `partial` the share of the fresh calls that it gets right.
     ///
-    /// An ended episode takes no other answer, because its reward tells what fails. A repeated request gets the same reward. A
-    /// client that carries the state can still go back to an earlier one.
+    /// An ended episode takes no other answer, because the reward has revealed what fails. A repeated request gets the
+    /// same reward. A client that carries the state can still go back to an earlier one.
     ///
     /// # Errors
     /// Fails if no sandbox or worker can run the code.

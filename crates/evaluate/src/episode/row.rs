@@ -1,4 +1,5 @@
-//! The row from which episodes begin: a hidden function and its tests.
+//! The row from which episodes begin: a hidden function and its tests. In an *episode*, a model tries to work out that
+//! function by calling it. The *seed* of an episode is the number that selects its fresh calls.
 //!
 //! All episodes of a row share its *fresh calls*, which are new inputs with the function's results. These are made in
 //! *pools*, and each episode draws its own calls from a pool.
@@ -239,7 +240,8 @@ impl Row {
 
         let mut chosen: Vec<usize> = (0..pool.len()).collect();
         Random::new(seed.into(), "fresh calls").shuffle(&mut chosen);
-        // Changed copies of the examples say less than the calls of a generator, so it takes more of them.
+        // Without a generator of inputs, the calls are changed copies of the examples. Such calls test an answer less
+        // well, so twice as many are kept.
         chosen.truncate(if self.sample.traits.generator.is_some() { FRESH_CALLS } else { 2 * FRESH_CALLS });
         chosen.sort_unstable();
         Ok(chosen.into_iter().map(|at| pool[at].clone()).collect())
@@ -263,7 +265,8 @@ impl Row {
         self.pools.lock().clear();
     }
 
-    /// Whether the prompt says which inputs count. Nobody knows then whether a model's own call is among them.
+    /// Whether the prompt says which inputs count. In that case, it is unknown whether a call that the model has made
+    /// is one of those inputs.
     pub(super) fn names_its_inputs(&self) -> bool {
         self.sample.traits.generator.as_deref().and_then(inputs::wide::inputs_sentence).is_some()
     }

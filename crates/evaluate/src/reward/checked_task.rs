@@ -1,4 +1,8 @@
 //! Checks that the tests of a task are valid, and runs its answer on them.
+//!
+//! There are three kinds of task. An *induction* asks for the function, a *deduction* for the result of a call, and an
+//! *abduction* for arguments that give a certain result. An example is *shown* if it is in the prompt, and *held out*
+//! otherwise.
 
 use std::collections::HashSet;
 
@@ -229,7 +233,7 @@ impl CheckedTask<'_> {
         }
     }
 
-    /// The answer's own function runs on all examples.
+    /// Builds the trial for an induction, in which the answer's own function runs on all examples.
     fn induction_trial(&self) -> Result<Trial<'_>, String> {
         let Task { completion, function_name, given, .. } = self.task;
         let Some(program) = Program::defining(function_name, completion, given, &self.inputs) else {
@@ -240,7 +244,8 @@ impl CheckedTask<'_> {
         Ok(Trial { function_name, program: with_given(given, &program.source), inputs: self.inputs.clone() })
     }
 
-    /// The answer's value passes through a function that returns it, so that it is compared like any other result.
+    /// Builds the trial for a deduction. The answer's value is passed to a function that simply returns it, so that the
+    /// value is compared like any other result.
     fn deduction_trial(&self) -> Result<Trial<'_>, String> {
         let Task { completion, function_name, .. } = self.task;
         let (TestCase { input, output, .. }, _) = self.examples[0];
@@ -251,7 +256,7 @@ impl CheckedTask<'_> {
         Ok(Trial { function_name: "identity", program: "def identity(value): return value\n".into(), inputs })
     }
 
-    /// The sample's function runs on the answer's arguments.
+    /// Builds the trial for an abduction, in which the sample's function runs on the answer's arguments.
     fn abduction_trial(&self) -> Result<Trial<'_>, String> {
         let Task { completion, function_name, given, code, .. } = self.task;
         let (example, _) = self.examples[0];

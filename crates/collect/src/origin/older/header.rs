@@ -1,4 +1,8 @@
 //! Reads what the top of a source file says about its licence, by the rules of release 0.7.0.
+//!
+//! The *header* is the comments and docstrings before the first function or class. Its *terms* are the legal text of a
+//! licence. A *claim* is what a text says about the licence, and a *family* is a licence without its version, such as
+//! GPL.
 
 use super::texts::recognise;
 use crate::origin::{
@@ -22,14 +26,14 @@ const OPENINGS: [&str; 7] = [
 /// The terms in a header mostly end with one of these phrases.
 const ENDINGS: [&str; 7] =
     ["in the software.", "such damage.", "this software.", "under the license.", "gnu.org/", " usa", "mozilla.org/"];
-/// Without an opening or one of these signs, a header says nothing about a licence.
+/// A header is about a licence only if it contains one of these strings or one of the `OPENINGS`.
 #[rustfmt::skip]
 const SIGNS: [&str; 12] = [
     "licen", "copyright", "gpl", "proprietary", "cc by", "cc-by", "creative commons", "creativecommons", "non-commercial",
     "noncommercial", "commercial use", "research use",
 ];
 /// The name of a licence follows these words.
-const LEADS: [&str; 4] = ["license:", "__license__ =", "licensed under", "released under"];
+const NAME_PREFIXES: [&str; 4] = ["license:", "__license__ =", "licensed under", "released under"];
 
 /// Returns the licence of a file with this source, in a folder that has the licence `inherited`.
 pub fn license_of(source: &str, inherited: Option<&str>) -> Option<String> {
@@ -116,7 +120,7 @@ fn claim_of_known_terms(text: &str, start: usize) -> Option<Claim> {
 /// Reads a line such as `License: MIT`.
 fn license_named_in(line: &str) -> Option<String> {
     let line = line.to_ascii_lowercase().replace("licence", "license");
-    let (_, name) = LEADS.iter().find_map(|lead| line.split_once(lead))?;
+    let (_, name) = NAME_PREFIXES.iter().find_map(|lead| line.split_once(lead))?;
 
     Claim::of_name(name.trim_matches([' ', '.', '"', '\''])).exact().map(str::to_owned)
 }

@@ -1,5 +1,6 @@
 //! Recognises the text of a licence by the rules of release 0.7.0. The library `spdx` finds the most similar known
-//! text, which is called a reference. The reference counts only if no terms were added to it.
+//! text, which is called a reference. The match is accepted only if the text adds no conditions to the reference. A
+//! *notice* is the short text that a licence recommends for the top of a source file.
 
 use std::sync::{LazyLock, OnceLock};
 
@@ -27,7 +28,7 @@ const MIN_SCORE: f32 = 0.8;
 const MAX_ADDED_WORDS: usize = 14;
 /// If a text adds one of these words to its reference, it may change the terms.
 #[rustfmt::skip]
-const TERMS: [&str; 28] = [
+const RESTRICTING_WORDS: [&str; 28] = [
     "academic", "additional", "affero", "cannot", "commercial", "commercially", "except", "excluding", "forbidden", "lesser",
     "may", "military", "must", "never", "no", "non", "noncommercial", "not", "only", "personal", "prohibited", "requires",
     "restricted", "sell", "shall", "train", "training", "unless",
@@ -37,7 +38,7 @@ const RIGHTS: [&str; 3] = ["distribute", "modify", "sell"];
 /// An added word counts as a ban if "not" is among this many words before it. Looking for an added "not" is not enough:
 /// a long licence already has the first words of most bans, such as "you may not use this", so only the rest of the ban
 /// counts as added.
-const BAN_WORDS: usize = 4;
+const BAN_DISTANCE: usize = 4;
 /// The end of the Latin letters in Unicode.
 const LAST_LATIN_LETTER: char = '\u{24f}';
 /// The results for at most this many texts are remembered.
@@ -139,7 +140,8 @@ fn most_similar(words: &str, data: &TextData, is_wanted: impl Fn(&str) -> bool) 
         .max_by(|left, right| left.score.total_cmp(&right.score))
 }
 
-/// Prepares words for `spdx`. It drops a first line that has the word "copyright", so the words get a line before them.
+/// Prepares words for `spdx`. That library drops the first line if it has the word "copyright", so a dummy line is put
+/// before the words.
 fn data_of(words: &str) -> TextData {
     TextData::new(&format!("text\nof {words}")).without_text()
 }
@@ -165,7 +167,7 @@ fn is_copyright(line: &str) -> bool {
     let begins_like_one = line.starts_with('©')
         || line.starts_with("all rights reserved")
         || (line.starts_with("copyright") && has_mark_or_year());
-    begins_like_one && line.len() < 200 && !words_of(&line).split(' ').any(|word| TERMS.contains(&word))
+    begins_like_one && line.len() < 200 && !words_of(&line).split(' ').any(|word| RESTRICTING_WORDS.contains(&word))
 }
 
 /// Whether a text may have other terms than its reference. Both are results of [`words_of`].
@@ -180,8 +182,8 @@ fn changes_terms(words: &str, reference: &str) -> bool {
     lacks_right || adds_too_much || added.iter().any(|at| may_add_term(&words, *at, &reference))
 }
 
-/// Returns the positions of the added words. A word is added unless it is among three words in a row that the reference
-/// has too.
+/// Returns the positions of the added words. A word counts as added if it is not part of any sequence of three words
+/// that also occurs in the reference.
 fn added_positions(words: &[&str], reference: &[&str]) -> Vec<usize> {
     let reference_triples: HashSet<&[&str]> = reference.windows(3).collect();
 
@@ -195,11 +197,11 @@ fn added_positions(words: &[&str], reference: &[&str]) -> Vec<usize> {
     (0..words.len()).filter(|at| is_added[*at]).collect()
 }
 
-/// Judges the added word at a position.
+/// Whether the added word at position `at` may change the conditions of the licence.
 fn may_add_term(words: &[&str], at: usize, reference: &[&str]) -> bool {
     let word = words[at];
     // One more word is taken, to see whether an "if" stands before the earliest possible "not".
-    let words_before = &words[at.saturating_sub(BAN_WORDS + 1)..at];
+    let words_before = &words[at.saturating_sub(BAN_DISTANCE + 1)..at];
 
     let is_other_version = words_before.last() == Some(&"version") && !reference.contains(&word);
     // The words "if not" ban nothing.
@@ -207,5 +209,5 @@ fn may_add_term(words: &[&str], at: usize, reference: &[&str]) -> bool {
     // Terms in another script cannot be judged.
     let is_foreign = word.chars().any(|letter| letter > LAST_LATIN_LETTER);
 
-    is_other_version || is_banned || is_foreign || TERMS.contains(&word)
+    is_other_version || is_banned || is_foreign || RESTRICTING_WORDS.contains(&word)
 }

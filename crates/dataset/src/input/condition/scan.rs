@@ -1,4 +1,5 @@
-//! Finds out from the text of a condition how it uses each name.
+//! Scans the text of a `--where` condition to find out how each name is used. A *name* is a column, or a field in a
+//! column, such as `meta.stars`.
 //!
 //! A parameter called `code` is a condition that has passed [`mask_strings`], so nothing between quotes is taken for a name
 //! or an operator.

@@ -1,5 +1,5 @@
-//! Makes the dataset card for the commands `select`, `solve` and `vary`. Each brings its own text, and the card lists the
-//! tables that the command has written.
+//! Makes the dataset card for the commands `select`, `solve` and `vary`. The *card* is the README of a dataset. Each
+//! command supplies its own text, and the card lists the tables that the command has written.
 
 use std::{fmt::Write, path::Path};
 
@@ -17,7 +17,7 @@ use crate::output::{
     rows::Row,
 };
 
-/// Returns a card with this title and text. It describes each kind of table of which `out` has files.
+/// Returns a card with this title and text. The card describes each kind of table that has files in `out`.
 ///
 /// # Errors
 /// The folder cannot be read.

@@ -1,5 +1,5 @@
-//! Makes the dataset card of a run. A run also has a card while it is unfinished. Its manifest, which is the content of
-//! `run.json`, is then `None`.
+//! Makes the dataset card of a run, which is the README of its output folder. A run also has a card while it is
+//! unfinished. Its manifest, which is the content of `run.json`, is then `None`.
 
 use std::fmt;
 
@@ -71,7 +71,8 @@ fn configurations(run: Option<&RunManifest>, folders: &[&str]) -> String {
     let rejected = rejected_configuration(run);
     let Some(run) = run else { return samples + &rejected };
 
-    // A configuration without files must be left out. Otherwise, `datasets` cannot load the other one either.
+    // A configuration without files must be left out. Otherwise, the library `datasets` cannot load the other
+    // configuration either.
     let has_samples = run.counts.samples > 0;
     let has_rejections = folders.contains(&REJECTED);
     if has_samples && !has_rejections {
