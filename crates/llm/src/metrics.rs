@@ -1,4 +1,7 @@
-//! Prometheus metrics of the client. Their help texts also make up `docs/metrics.md`.
+//! Prometheus metrics of the LLM client. Their help texts also make up `docs/metrics.md`.
+//!
+//! A server is *resting* while it gets no requests because it has failed. A *step* is a kind of request, such as
+//! writing inputs or reviewing.
 
 use prometheus::{CounterVec, GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts};
 use runtime::telemetry::Collectors;
@@ -181,7 +184,7 @@ impl Metrics {
         ]
     }
 
-    /// Sets the price, and creates the series of a server with the value 0. Prometheus's `rate()` would miss the
+    /// Sets the price, and creates each time series of a server, starting at 0. Prometheus's `rate()` would miss the
     /// first event of a series that does not start at 0.
     pub(crate) fn initialize(&self, model: &str, endpoint: &str, price: Option<Price>) {
         self.record(model, endpoint, &Usage::default());

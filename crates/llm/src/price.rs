@@ -1,4 +1,6 @@
 //! What tokens cost.
+//!
+//! A *role* is a use of a model, such as writing inputs or reviewing. A role can have its own model and prices.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
@@ -75,7 +77,7 @@ impl Price {
     }
 }
 
-/// Writes the prices as a value of `--price`. Prices at the end are left out if they have their default.
+/// Writes the prices as a value of `--price`. Trailing prices are omitted if they equal their defaults.
 impl fmt::Display for Price {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { prompt, completion, cached, cache_write } = *self;

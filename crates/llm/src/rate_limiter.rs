@@ -1,8 +1,8 @@
 //! Keeps a process below `--requests-per-minute` and `--tokens-per-minute`.
 //!
-//! The tokens of a request are known only after its answer. So a request waits for an estimate. The difference between
-//! the estimate and the real use becomes a *debt*, for which the next request waits as well. Requests that test a
-//! server do not wait at all, so their whole use becomes debt.
+//! The tokens of a request are known only after its answer. So a request waits until the limit allows its estimated
+//! number of tokens. The difference between the estimate and the real use becomes a *debt*, for which the next request
+//! waits as well. Requests that test a server do not wait at all, so their whole use becomes debt.
 
 use std::{
     collections::BTreeMap,
@@ -47,8 +47,8 @@ struct RateBucket {
     debt: AtomicI64,
 }
 
-/// What a request has waited for. Dropping the reservation subtracts that from the debt, and [`RateLimiter::record`]
-/// adds what the request has really used. So only the difference remains as debt.
+/// The amount that a request has taken from the buckets in advance. Dropping the reservation subtracts that amount from
+/// the debt, and [`RateLimiter::record`] adds what the request has really used. So only the difference remains as debt.
 pub(crate) struct Reservation<'a> {
     limiter: &'a RateLimiter,
     tokens: u64,
@@ -69,7 +69,7 @@ impl RateBucket {
         Self { limiter, debt: 0.into() }
     }
 
-    /// Waits until the bucket has the estimate and the debt.
+    /// Waits until the bucket holds enough for the estimate plus the current debt, and takes that amount out.
     async fn take(&self, estimate: u64) {
         let due = self.debt.swap(0, Ordering::SeqCst) + estimate as i64;
         if due >= 0 {
@@ -86,7 +86,8 @@ impl RateBucket {
 }
 
 impl RateLimiter {
-    /// The limiter for these settings. Roles that have the same servers and limits get the same one.
+    /// The limiter for these settings. Clients with the same servers and limits, such as those of the writer and the
+    /// reviewer, share one limiter.
     pub fn of(settings: &ServerSettings) -> Arc<Self> {
         static IN_USE: Mutex<BTreeMap<LimiterKey, Weak<RateLimiter>>> = Mutex::new(BTreeMap::new());
         let key = LimiterKey {

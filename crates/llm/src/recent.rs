@@ -1,7 +1,8 @@
 //! Keeps the latest replies in memory. A run also keeps them in a file, the *log*, for its next process.
 //!
-//! A function that comes back asks the same questions again: the broker has delivered it twice, or an earlier attempt was
-//! interrupted. This module keeps the run from paying for the answers again, even without `--cache`.
+//! A Python function may be processed twice, because the message broker has delivered it twice or an earlier attempt
+//! was interrupted. The same requests are then made again. This module keeps the run from paying for the answers again,
+//! even without `--cache`.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -73,6 +74,7 @@ impl RecentReplies {
     }
 
     /// Adds the replies that earlier processes have saved in the folder `state`, and saves all further ones there.
+    /// `role` names a use of a model that has its own log, such as the reviewer.
     ///
     /// # Errors
     /// The file cannot be read or written.

@@ -3,7 +3,8 @@
 //! A request needs one of the server's *slots* while it is in flight. A [`Circuit`] watches the health of one model on
 //! one server.
 //!
-//! A standing worker has one [`Servers`] for all runs. In any other process, each client has its own.
+//! A *standing worker*, a process that stays up to serve many runs, has one [`Servers`] for all of them. In any other
+//! process, each client has its own.
 
 use std::{
     convert::Infallible,
@@ -119,7 +120,8 @@ impl Servers {
         circuit
     }
 
-    /// Has all servers probed. A client calls this if it cannot even learn their models.
+    /// Triggers a probe, a small request that checks health, on every server. A client calls this if it cannot even
+    /// find out which models the servers have.
     pub(crate) fn doubt(&self, settings: &LlmSettings) {
         let model_name = settings.model.as_deref().unwrap_or_default();
         for circuit in self.circuits(model_name, settings.sampling.api) {
@@ -308,7 +310,8 @@ impl SharedServer {
         self.circuits.lock().iter().any(|probed| probed.circuit.is_open())
     }
 
-    /// Once the server works with some model, forgets the models that no client uses. It may never have them again.
+    /// Once the server works with some model, removes the circuits of the models that no client uses. The server might
+    /// not offer those models any more, and their circuits would then stay open forever.
     fn forget_unused_models(&self) {
         let mut circuits = self.circuits.lock();
         if circuits.iter().any(ProbedCircuit::serves_clients) {
@@ -321,8 +324,8 @@ impl SharedServer {
         loop {
             self.forget_unused_models();
 
-            // Roles with the same URL share this gauge. So a 0 is written only on recovery: writing it in each round
-            // would erase the 1 of another role whose model fails.
+            // All roles (uses of a model, such as writer and reviewer) with the same URL share this gauge. So a 0 is
+            // written only on recovery: writing it in each round would erase the 1 of another role whose model fails.
             let is_resting = self.is_paused() || self.has_open_circuit();
             if is_resting || was_resting {
                 self.resting_gauge.set(is_resting.into());

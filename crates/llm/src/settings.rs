@@ -1,4 +1,7 @@
 //! The flags that say which model is asked, and how.
+//!
+//! A *role* is a use of a model other than the main one, such as reviewing. A *fleet* is a coordinator with workers
+//! that can serve several runs.
 
 use std::{fmt::Display, ops::RangeInclusive, path::PathBuf, time::Duration};
 
@@ -22,14 +25,15 @@ use crate::{
 pub const MAX_CONCURRENCY: usize = 512;
 
 /// How long the requests for one function may wait for a server that works. It is also the longest timeout for an
-/// answer. Twice this time is still less than the worker's own deadline, whose end would count as a failure of the
-/// function.
+/// answer. The value is chosen so that one wait plus one answer fit within the worker's deadline for a function.
+/// Missing that deadline would count as a failure of the function.
 pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
 
 /// The highest limit on requests or tokens. No provider allows more.
 const MAX_PER_MINUTE: u64 = 100_000_000_000;
 
-/// The hosts and names of providers that answer single requests as OpenAI does, but not batches.
+/// The hosts and names of providers that are compatible with OpenAI for single requests, but have a different batch
+/// API.
 const OTHER_BATCH_APIS: [(&str, &str); 6] = [
     ("api.anthropic.com", "Anthropic"),
     ("api.mistral.ai", "Mistral"),
@@ -91,7 +95,8 @@ impl FromArgMatches for AnswersPerRequest {
     }
 }
 
-/// A value of `--llm-header`. It may hold a secret. So we check it ourselves, because clap would print a wrong value.
+/// A value of `--llm-header`. It may hold a secret. It is validated here and not by clap, because clap would print an
+/// invalid value in its error message.
 #[derive(Clone)]
 pub struct Header(String);
 

@@ -1,5 +1,5 @@
-//! Follows what one server has lately answered and refused. From that, it tells three kinds of refusals apart, without
-//! reading the server's messages:
+//! Tracks which requests one server has recently answered and refused. This is enough to distinguish three kinds of
+//! refusals, without reading the server's messages:
 //!
 //! | the server refuses | that means | what follows |
 //! | --- | --- | --- |
@@ -7,8 +7,9 @@
 //! | one request, far more often than any that it answers | that request is too large | it is given up |
 //! | all requests, for minutes | the account is used up | a run in one process ends |
 //!
-//! The rate limits that one request meets in a row are its *streak*. The request is *overtaken* if the server answers
-//! another request between two of them. If there is no other request, the client sends a harmless one, the *canary*.
+//! A request's *streak* is the series of rate-limit errors that it gets in a row. The request is *overtaken* if the
+//! server answers another request between two of these errors. If there is no other request, the client sends a
+//! harmless one, the *canary*.
 
 use std::{
     collections::HashMap,
@@ -23,8 +24,9 @@ use crate::error::{MAX_RETRY_AFTER, RequestError};
 const MAX_TOTAL_REFUSAL: Duration = Duration::from_secs(120);
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// A streak is unlikely once it has `MIN_STREAK` refusals, plus `CHANCE_FACTOR` times as many as the longest streak
-/// that ended in an answer. Under a real rate limit, that happens less than once in a million requests.
+/// A streak is *unlikely*, that is, too long to be due to chance, once it has `MIN_STREAK` refusals, plus
+/// `CHANCE_FACTOR` times as many as the longest streak that ended in an answer. Under a real rate limit, that happens
+/// less than once in a million requests.
 const MIN_STREAK: f64 = 5.0;
 const CHANCE_FACTOR: f64 = 6.0;
 /// Each answer multiplies the longest ended streak by this factor. So only about the last hundred answers count.
@@ -188,7 +190,8 @@ impl Traffic {
     }
 
     fn needs_canary(&self, streak: &Streak, now: Instant) -> bool {
-        // A canary may take the only request that a limit allows. So it is sent only after every second refusal.
+        // Under a tight rate limit, a canary could use up the only request that is allowed. So it is sent only after
+        // every second refusal.
         if !streak.refusals.is_multiple_of(2) {
             return false;
         }

@@ -1,4 +1,5 @@
-//! Makes the mutants of calls. A mutant drops the call, calls a similar function, or changes the arguments.
+//! Makes the mutants of calls. A *mutant* is a copy of the program with one small change. Here, it drops the call,
+//! calls a similar function, or changes the arguments.
 //!
 //! The parameter `whole` is always the call as an expression. The lists of names are separated by spaces.
 
@@ -12,7 +13,8 @@ use ruff_text_size::{Ranged, TextRange};
 
 use crate::sites::SiteFinder;
 
-/// Methods for which `x.f()` becomes `x`. If other methods were dropped, the next operation would fail on every input.
+/// Methods for which `x.f()` becomes `x`. Other methods are not listed, because without their call the next operation
+/// would fail on every input.
 const DROPPED_METHODS: &str = "capitalize casefold center difference expandtabs intersection ljust lower lstrip quantize \
     removeprefix removesuffix replace rjust rstrip strip swapcase title translate union upper zfill";
 /// Functions for which `f(x)` becomes `x`.
@@ -21,7 +23,8 @@ const DROPPED_FUNCTIONS: &str = "abs basename ceil dedent dirname escape fabs fl
 /// Keyword arguments that are optional, and that usually change the result.
 const DROPPED_KEYWORDS: &str = "base count default ensure_ascii fillvalue flags indent keepends key maxsplit ndigits \
     reverse rounding safe separators signed sort_keys start";
-/// These functions take names, formats or single characters, and fail on any other text.
+/// The string arguments of these functions get no mutants. They are names, formats or single characters, and the call
+/// would fail with a changed string.
 const WITH_FIXED_TEXTS: &str = "Decimal Fraction Struct TypeVar attrgetter bytearray bytes calcsize cast center decode \
     encode float from_bytes fromhex getLogger getattr group ljust maketrans namedtuple normalize ord pack rjust str \
     strptime to_bytes unpack unpack_from";
@@ -48,7 +51,7 @@ fn near_functions(name: &str, call: &ExprCall) -> &'static [&'static str] {
 }
 
 /// Returns the methods that somebody might call by mistake instead of the method `name`. `is_of_module` says that the
-/// call is one of a module's function, such as `re.split`.
+/// callee is a function of a module, such as `re.split`.
 fn near_methods(name: &str, argument_count: usize, is_of_module: bool) -> &'static [&'static str] {
     match name {
         "strip" => &["lstrip", "rstrip"],
@@ -186,7 +189,8 @@ impl SiteFinder<'_, '_> {
             return;
         }
 
-        // The new argument goes before a trailing comma and before the closing parenthesis, which `skip(1)` passes.
+        // The new argument goes before a trailing comma and before the closing parenthesis, so `skip(1)` skips that
+        // parenthesis.
         let mut tokens_backwards = self.module.tokens.in_range(call.arguments.range()).iter().rev().skip(1);
         if let Some(last) = tokens_backwards.find(|token| !token.kind().is_trivia() && token.kind() != TokenKind::Comma)
         {

@@ -1,5 +1,5 @@
 //! Makes mutants of a function: copies that differ from it in one small place. An input *kills* a mutant if the
-//! mutant has another result for it. That shows that the input determines this place.
+//! mutant has another result for it. Such an input shows that the code at this place matters for the result.
 //!
 //! The mutation operators follow the *sufficient* set of Offutt et al. (1996), with the three replacements of each
 //! comparison that Kaminski, Ammann and Offutt (2011) found to be enough, the deletion of statements by Deng, Offutt and
@@ -31,8 +31,9 @@ use self::{choice::choose, operators::find_sites, schema::with_all_mutants};
 pub struct Mutants {
     /// The program with all mutants. It reads these global variables, which the caller has to define:
     /// - `_mutant_`: the index of a mutant, from 0. With any other value, the function does what the original does.
-    /// - `_steps_`: an iterator over positive numbers. Each turn of a loop takes one, and so does each call of one of
-    ///   the program's functions. A mutant that does not end by itself ends when there are no more.
+    /// - `_steps_`: an iterator over positive numbers. Each iteration of a loop consumes one, and so does each call of
+    ///   one of
+    ///   the program's functions. A mutant that does not end by itself ends when the iterator is exhausted.
     /// - `_compress_`: `itertools.compress`
     pub program: String,
     /// What each mutant changes.
@@ -42,8 +43,8 @@ pub struct Mutants {
     pub has_state: bool,
 }
 
-/// Makes at most `max` mutants of a program. If there are more, `random` chooses. Returns `None` if there are none, or
-/// if no top-level function is called `name`.
+/// Makes at most `max` mutants of a program. If more are possible, `random` is used to select among them. Returns
+/// `None` if there are none, or if no top-level function is called `name`.
 pub fn mutants_of(program: &str, name: &str, max: usize, random: &mut Random) -> Option<Mutants> {
     let mutants = with_module(program, |module| {
         function(module, name)?;

@@ -1,4 +1,9 @@
 //! Walks through a program, and makes the mutants of its statements, conditions, operators and numbers.
+//!
+//! A *mutant* is a copy of the program with one small change, and a *site* is the place of that change. An input
+//! *kills* a mutant if the mutant's result differs from the original's. All mutants are compiled into one program, in
+//! which a variable selects the active one. A *wrap* is text that is inserted around a part of that program. Some wraps
+//! count *steps*, which are loop iterations and calls, so that an endless mutant can be stopped.
 
 use records::MutantKind as Kind;
 use ruff_python_ast::{
@@ -51,8 +56,9 @@ impl SiteFinder<'_, '_> {
         self.sites.push(Site { is_statement: true, ..site });
     }
 
-    /// Adds a mutant without the statement, unless every input would fail then. A `return` of `None` returns `True`
-    /// instead: without the `return`, the function may still end with `None`, so that no input would kill the mutant.
+    /// Adds a mutant that deletes the statement, unless every input would fail then. A `return` of `None` is not
+    /// deleted, but changed to return `True`: without the `return`, the function may still end with `None`, so that no
+    /// input would kill the mutant.
     fn delete(&mut self, statement: &Stmt) {
         match statement {
             Stmt::Return(exit) => match exit.value.as_deref() {
@@ -91,8 +97,8 @@ impl SiteFinder<'_, '_> {
             || assigned.any(|(name, value)| variable(expression) == Some(name) && is_sequence(value))
     }
 
-    /// Adds the mutants of a binary operation. One on numbers gets another operator. One that joins or repeats
-    /// sequences is replaced by an operand.
+    /// Adds the mutants of a binary operation. An operation on numbers gets another operator. An operation that joins
+    /// or repeats sequences is replaced by one of its operands.
     fn change_operation(&mut self, whole: &Expr, operation: &ast::ExprBinOp) {
         let source = self.module.source;
         let left = &*operation.left;
@@ -290,7 +296,8 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
         }
         self.drop_repeats();
 
-        // The sites that a call reaches serve as its coverage. So each block needs a site, unless it only writes messages.
+        // The coverage of a call is measured by the sites that it reaches. So each block needs a site, unless it only
+        // writes messages.
         if self.sites.len() == sites_before
             && let Some(first) = body.iter().find(|statement| statement.is_pass_stmt() || statement.is_assign_stmt())
         {

@@ -1,4 +1,5 @@
-//! Changes a regular expression by its structure. The results compile, and keep their groups.
+//! Makes the mutants of a regular expression: copies with one small change, such as another quantifier. Each mutant is
+//! a valid pattern with the same groups. In this file, a *class* is a character class such as `[a-z]`.
 
 use std::ops::Range;
 
@@ -166,7 +167,7 @@ fn change_class(class: &str, offset: usize, edits: &mut Edits) {
 /// Ends the innermost group at `group_end`. If it has several alternatives, adds one edit for each, which drops it.
 fn close_group(pattern: &str, groups: &mut Vec<OpenGroup>, group_end: usize, edits: &mut Edits) {
     let Some(group) = groups.pop() else { return };
-    // This matches only two or more alternatives.
+    // A group with only one alternative gets no edit, so return unless there are at least two.
     let [_, .., last_start] = group.alternative_starts[..] else { return };
 
     // Each range includes the `|` after its alternative. The last range includes the `|` before it instead.

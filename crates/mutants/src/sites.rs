@@ -1,4 +1,6 @@
 //! The places of a program that mutants change, and what is known about the program around them.
+//!
+//! A *mutant* is a copy of the program with one small change, and a *site* is the place of that change.
 
 use python::{
     Module,
@@ -90,7 +92,8 @@ pub struct SiteFinder<'m, 'a> {
     pub patterns: Vec<&'a Expr>,
     /// The expressions that the program uses as sets of characters.
     pub character_sets: Vec<&'a Expr>,
-    /// Texts for which any other would fail, such as the name of an encoding.
+    /// String literals that get no mutants because any change would make the program fail, such as the name of an
+    /// encoding.
     pub fixed_texts: Vec<TextRange>,
     /// All functions and methods. Their calls may be recursive.
     pub function_names: Vec<&'a str>,
@@ -98,10 +101,11 @@ pub struct SiteFinder<'m, 'a> {
     pub assigned: Option<Vec<String>>,
     /// The parameters of this function that may be `None` or empty.
     pub optional: Vec<String>,
-    /// The normalising calls since the last start or end of a block. See `repeats.rs`.
+    /// The normalising calls, such as `lower()`, that mutants have dropped since a block last started or ended. See
+    /// `repeats.rs`.
     pub dropped: Vec<DroppedCall>,
     pub sites: Vec<Site>,
-    /// Code to insert that counts the turns of loops and the recursive calls, and line breaks.
+    /// The text to insert into the program: line breaks, and code that counts loop iterations and recursive calls.
     pub wraps: Vec<Wrap>,
 }
 

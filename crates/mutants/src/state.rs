@@ -1,4 +1,5 @@
-//! Finds out whether a call may change what later calls see.
+//! Checks whether a Python program keeps state between calls, for example in a global list or a cache. A name is
+//! *shared* if several calls can reach the same object through it.
 
 use python::{
     Module,
@@ -52,7 +53,7 @@ pub fn has_state(module: &Module) -> bool {
     changes_any(&shared, &bodies)
 }
 
-/// Whether a decorator, a global or a class attribute is something that remembers, such as a cache or an iterator.
+/// Whether a decorator, a global or a class attribute is an object that keeps state, such as a cache or an iterator.
 fn creates_object_with_memory(module: &Module, functions: &[&StmtFunctionDef], classes: &[&StmtClassDef]) -> bool {
     let remembers = |value: &Expr| {
         let name = last_name(value);
@@ -105,7 +106,7 @@ fn names_that_outlive_calls<'a>(
 /// Adds the variables that are assigned a shared object, and the parameters of functions that are passed one.
 fn add_aliases<'a>(shared: &mut Vec<&'a str>, bodies: &Nodes<'a>, functions: &[&'a StmtFunctionDef]) {
     for (name, value) in bodies.statements.iter().copied().filter_map(assignment) {
-        // A call is taken to make a new object, except that `get` returns one that its container still holds.
+        // Assume that a call returns a new object. The exception is `get`, whose result is still in the container.
         let is_new_object = value.is_call_expr() && last_name(value) != "get";
         if !is_new_object && shared.contains(&first_name(value)) {
             shared.push(name);

@@ -1,4 +1,5 @@
-//! Mutants of texts, bytes and f-strings.
+//! Makes the mutants of strings, bytes and f-strings. A *mutant* is a copy of the program with one small change, and a
+//! *site* is the place of that change. A *pattern* is a regular expression.
 
 use python::{
     literals::Literal,
@@ -39,7 +40,7 @@ impl SiteFinder<'_, '_> {
         assignments.find(|(_, value)| value.range().contains_range(expression.range()))
     }
 
-    /// Whether the call matches with this regular expression, directly or through a variable that holds it.
+    /// Whether the call uses this regular expression, directly or through a variable that holds it.
     pub fn uses_pattern(&self, call: &ExprCall, pattern: &Expr) -> bool {
         let first_argument = call.arguments.args.first();
         if first_argument.is_some_and(|argument| argument.range() == pattern.range()) {
@@ -91,7 +92,8 @@ impl SiteFinder<'_, '_> {
         }
     }
 
-    /// Whether the text gets no mutant: it names an encoding, its function accepts no other, or it is part of a pattern.
+    /// Whether the text gets no mutant: it is the name of an encoding, the program would fail with any other text, or
+    /// it is part of a pattern.
     fn must_stay(&self, literal: &Expr, text: &str) -> bool {
         let is_encoding = matches!(&*text.to_lowercase().replace('-', ""), "utf8" | "ascii" | "latin1" | "iso88591");
         is_encoding || self.fixed_texts.contains(&literal.range()) || self.is_inside_pattern(literal)
@@ -148,7 +150,8 @@ impl SiteFinder<'_, '_> {
         for site in self.sites.split_off(sites_before) {
             let fits_in_braces = !site.replacement.contains(['\'', '"', '\\', '\n']);
             if fits_in_braces {
-                // Conditions are preferred when there are too many mutants. One inside an f-string should not be.
+                // When there are too many mutants, those of the kind `Condition` are chosen first. A condition inside
+                // an f-string should not have that priority, so it gets another kind.
                 let kind = if site.kind == Kind::Condition { Kind::Operator } else { site.kind.clone() };
                 self.add(kind, whole, site.whole, format!("({})", site.mutated(source)));
             }

@@ -39,7 +39,7 @@ pub struct CoveragePoints {
     /// The executable statements of the function, nested ones included. Of a compound statement, only the header
     /// counts.
     pub statements: Vec<CoveragePoint>,
-    /// The ways into and around the bodies that the function may run or skip.
+    /// The branches. Each conditional body has one for entering it, and some also have one for skipping it.
     pub branches: Vec<CoveragePoint>,
     /// The executable statements of the code before the function. Their lines are those of the module.
     pub context: Vec<CoveragePoint>,
@@ -123,7 +123,7 @@ impl<'m, 'a> PointFinder<'m, 'a> {
             let header = self.span(start, test.map_or(start, Ranged::end));
             // Skipping a clause leads into the next one. Only the last clause needs a branch for being skipped, and an
             // `else` cannot be skipped.
-            // `clauses` lacks the `if` itself, which has the index 0. So the last index is its length.
+            // The `if` itself has the index 0 and is not in `clauses`, so the last index is `clauses.len()`.
             let is_last = index == clauses.len();
             let branches = if is_last && test.is_some() { Branches::EnterAndSkip } else { Branches::Enter };
             self.add_branches(header, body, branches);

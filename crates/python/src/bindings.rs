@@ -23,7 +23,8 @@ pub struct Bindings<'m, 'a> {
     /// For each name, the index of the statement that defines it. The value is `None` if the name is bound twice, or if
     /// its statement cannot be copied into another program.
     pub(super) defining_statements: HashMap<&'m str, Option<usize>>,
-    /// The import that binds each name. Of several imports, this is one that is not allowed, or else the first.
+    /// The import that binds each name. If several imports bind the name, a forbidden one takes precedence. Otherwise
+    /// the first is kept.
     pub(super) imports: HashMap<&'m str, Import>,
     /// For each statement, the imported names that it uses. They are found when they are first needed.
     imported_names: Vec<OnceCell<Vec<ImportedName>>>,
@@ -112,7 +113,8 @@ impl Bindings<'_, '_> {
         }
     }
 
-    /// Lets the first import define a name that the module imports several times with the same meaning.
+    /// If the module imports a name several times with the same meaning, records the first import as its defining
+    /// statement.
     fn accept_repeated_imports(&mut self) {
         let module = self.module;
         let is_repeated = |name: &str| self.imports.contains_key(name) && self.defining_statements[name].is_none();

@@ -13,7 +13,8 @@ use super::{RemovedParts, with_module};
 pub(super) struct CopiedCode {
     /// For the path of each file, the indices and sources of the statements that are copied from it.
     statements: BTreeMap<String, BTreeSet<(usize, Arc<str>)>>,
-    /// The imports that stay imports. A key is the text before the word `import`, and its value has the names after it.
+    /// The imports that are written as import statements, and are not replaced by copied code. A key is the text before
+    /// the word `import`, and its value has the names after it.
     imports: BTreeMap<String, BTreeSet<String>>,
     /// Pairs of an importing file and the file from which it imports.
     file_imports: BTreeSet<(String, String)>,
@@ -82,8 +83,8 @@ impl CopiedCode {
         statements.concat()
     }
 
-    /// Adds the files from which `path` imports to `ordered`, and then `path` itself. Returns false if files import
-    /// from each other. `importers` is the chain of files through which the recursion has reached `path`.
+    /// Adds the files from which `path` imports to `ordered`, and then `path` itself. Returns false if the imports form
+    /// a cycle. `importers` is the chain of files through which the recursion has reached `path`.
     fn add_in_import_order<'a>(
         &'a self,
         path: &'a str,

@@ -1,4 +1,5 @@
-//! Lists the top-level functions of a module, and checks the basic requirements for collecting them.
+//! Lists the top-level functions of a module, and checks the basic requirements for *collecting* them, that is, for
+//! accepting them as input of the pipeline.
 
 use std::collections::BTreeSet;
 
@@ -41,7 +42,8 @@ impl Module<'_> {
         let mut definitions = self.definitions();
         for Definition { reasons, index, .. } in &mut definitions {
             let Stmt::FunctionDef(def) = self.statement(*index).node else { continue };
-            // `basic_reasons` puts `NoArguments` first. That first reason is removed or replaced below.
+            // Look for functions that were rejected with `NoArguments` although they have parameters. `basic_reasons`
+            // always puts that reason at index 0, where it is removed or replaced below.
             let has_only_unusual_parameters =
                 reasons.first() == Some(&Reason::NoArguments) && !def.parameters.is_empty();
             if !has_only_unusual_parameters {

@@ -19,8 +19,8 @@ pub struct Dependencies {
     pub missing: Vec<String>,
     /// The lines of the context's statements, ascending.
     pub context_lines: Vec<u32>,
-    /// The lines of context statements that use the function while they run. These statements would fail, because the
-    /// context runs before the function is defined.
+    /// The lines of context statements that use the function as soon as they run, and not only inside a function body.
+    /// These statements would fail, because the context runs before the function is defined.
     pub circular_lines: Vec<u32>,
     /// Whether the search stopped early because the context became too long.
     pub is_truncated: bool,
@@ -88,8 +88,8 @@ impl Bindings<'_, '_> {
         (context, missing.into_iter().map(str::to_owned).collect())
     }
 
-    /// Returns the names of the module that a statement reads. With `--collect broad`, these include builtins that the
-    /// module replaces, as `from numpy import sum` does.
+    /// Returns the global names that a statement reads. With `--collect broad`, these include builtins that the module
+    /// replaces, as `from numpy import sum` does.
     fn global_reads(&self, index: usize) -> impl Iterator<Item = &str> {
         let facts = self.module.statement(index).facts();
         let is_replaced = |name: &&str| self.allowed_imports.is_broad && self.defining_statements.contains_key(name);

@@ -55,7 +55,8 @@ struct Nesting {
     indents: u32,
 }
 
-/// Counts the tokens inside one pair of brackets that can nest expressions. The count starts anew after each comma.
+/// Within one pair of brackets, counts those tokens that can make the syntax tree deeper. The count starts anew after
+/// each comma.
 #[derive(Default)]
 struct BracketCounts {
     /// The number of tokens that may each add a level to the tree.

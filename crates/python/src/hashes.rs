@@ -104,7 +104,7 @@ impl Module<'_> {
     pub fn similarity_hashes_of_all(&self) -> SimilarityHashes {
         let (code_words, docstring_words) = self.words_of(0..self.statements.len());
 
-        // Imports are left out, because one import more or less does not make another program.
+        // Imports are left out, so that programs that differ only in their imports get the same hash.
         let mut statement_hashes = Vec::new();
         for (statement, Fingerprint(bytes)) in self.statements.iter().zip(self.structure_of_all()) {
             if !is_import(statement.node) {
@@ -155,8 +155,8 @@ impl Module<'_> {
         helpers.map(|index| self.structure(*index, LiteralValues::Ignored)).collect()
     }
 
-    /// Hashes each sequence of 5 tokens. Only builtins and attributes keep their text. Of all other tokens, such as
-    /// variables and literals, only the kind counts.
+    /// Hashes each sequence of 5 tokens. The text of a token is hashed only for builtins and attributes. For all other
+    /// tokens, such as variables and literals, only the kind of token is hashed.
     pub fn token_sequences(&self) -> std::collections::HashSet<u64> {
         let mut tokens = Vec::new();
         let mut follows_dot = false;

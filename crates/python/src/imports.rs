@@ -43,8 +43,8 @@ const PARTLY_ALLOWED_MODULES: &[&str] = &[
     "posixpath", "pprint", "shlex", "socket", "sys", "time", "warnings",
 ];
 
-/// Modules of the standard library that read or change something outside of the program. Rejections do not suggest
-/// `--imports` for them.
+/// Modules of the standard library that read or change something outside of the program. When a function is rejected
+/// for importing one of these, the message does not suggest allowing it with `--imports`.
 #[rustfmt::skip]
 const OUTSIDE_MODULES: &[&str] = &[
     "asyncio", "atexit", "builtins", "concurrent", "contextvars", "ctypes", "gc", "getpass", "gettext", "glob", "http",
@@ -171,7 +171,7 @@ pub struct Import {
     pub name: String,
     /// Whether the import has an `as`.
     pub is_renamed: bool,
-    /// Whether a context may contain its statement, as it may `from math import pi`.
+    /// Whether the import statement is allowed in a context. For example, `from math import pi` is allowed.
     pub is_allowed: bool,
 }
 

@@ -1,4 +1,5 @@
-//! The circuit breaker of one model on one server. It is told what has happened, and says which probe is due.
+//! The circuit breaker of one model on one server. Its callers report the results of requests, and ask whether a probe
+//! is due. A *probe* is a small request that checks the server.
 //!
 //! There are two probes:
 //!
@@ -8,14 +9,16 @@
 //! A server that fails a probe is *ejected*: its circuit is open, and it gets only probes.
 //!
 //! A failed test counts only for a *proven* model, which has passed a test before. A *baseline* is a test that is sent
-//! without any suspicion, to prove the model.
+//! without any suspicion, to prove the model. A *doubt* arises when a request fails, and leads to a ping. A *suspicion*
+//! arises when an answer is unusable, and leads to a test. A later answer that makes sense *clears* the server of the
+//! suspicion.
 //!
 //! Many times here are `Option<Instant>`. `None` means "never", and compares as earlier than any time.
 
 use std::time::{Duration, Instant};
 
-/// A server gets a ping when it has had requests but no answer for some time. That time follows the duration of its
-/// answers, within these bounds.
+/// A server gets a ping when it has had requests but no answer for some time. That time adapts to how long the server
+/// takes to answer, and stays within these bounds.
 const MIN_SILENCE: Duration = Duration::from_secs(30);
 const MAX_SILENCE: Duration = Duration::from_secs(18 * 60);
 
@@ -42,7 +45,8 @@ const HANGS: &str = "it hangs, and does not answer even a short request";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum PingResult {
     Answered,
-    /// The server has not answered, but it responds or works for others.
+    /// The model has not answered the ping, but the server is up: it has refused the ping, or is busy with other
+    /// requests.
     Alive,
     /// No response has come in time.
     Silent,
@@ -250,7 +254,8 @@ impl Breaker {
         self.doubted_at = Some(now);
     }
 
-    /// Whether the server has answered a ping that was sent after a doubt. `None` until that is known.
+    /// Whether the server has answered a ping that was sent at or after `doubted_at`. Returns `Some(false)` while the
+    /// circuit is open, and `None` until such a ping has ended.
     pub fn has_answered_since(&self, doubted_at: Instant) -> Option<bool> {
         if self.ejection.is_some() {
             return Some(false);
@@ -334,8 +339,8 @@ impl Breaker {
         self.suspected_at = Some(now);
     }
 
-    /// Whether the server is cleared of the blame for an unusable answer, so that the answer is the model's own. `None`
-    /// until that is known.
+    /// Decides what has caused an unusable answer: `Some(true)` means the model, and `Some(false)` means that the
+    /// server may be at fault. Returns `None` until that is known.
     pub fn is_cleared(&self, sent_at: Instant, received_at: Instant) -> Option<bool> {
         if self.ejection.is_some() || self.nonsense_at >= Some(sent_at) {
             return Some(false);

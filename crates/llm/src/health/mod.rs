@@ -2,6 +2,8 @@
 //!
 //! When ordinary requests fail, a *probe* checks whether the server is at fault. A probe is a small request that
 //! contains nothing of any run. If it fails too, the *circuit opens*: the server gets only probes until it passes one.
+//! A probe is either a *ping*, which shows whether the server answers, or a *test*, which asks the model to solve an
+//! easy task and so shows whether the answers make sense.
 //!
 //! - `breaker` is the circuit breaker, a state machine without I/O.
 //! - `probes` sends the probes.
@@ -40,12 +42,12 @@ use crate::settings::Api;
 /// How often a circuit checks whether a probe is due, and how often a request checks whether its probe has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What a process knows about a model, on whichever server.
+/// What a process knows about a model. All servers of that model share this knowledge.
 #[derive(Debug)]
 pub(crate) struct ServedModel {
     pub name: String,
     pub api: Api,
-    /// Set by the first client that checks its answers.
+    /// The task that tests use. It is set by the first client that checks the model's answers.
     pub easy_task: OnceLock<EasyTask>,
     has_solved_easy_task: AtomicBool,
 }
@@ -121,8 +123,8 @@ impl Circuit {
         self.wait_for(|breaker| condition(breaker).then_some(())).await;
     }
 
-    /// Whether a reply in which the server gives its model this name can be used. A new name is accepted unless the
-    /// server has stopped listing our model.
+    /// Whether to accept a reply that claims to come from the model `name`. A new name is accepted unless the server
+    /// has stopped listing our model.
     pub async fn accepts_name(&self, name: &str) -> bool {
         if self.needs_no_check(name) {
             return true;
@@ -134,7 +136,8 @@ impl Circuit {
                 ModelListing::Unchanged => {}
                 // The name is not remembered, so the next reply with it is checked again.
                 ModelListing::Unknown => return true,
-                // Asks for a ping, which opens the circuit if it finds the same, and waits for its result.
+                // Request a ping and wait for its result. The ping opens the circuit if it also finds that the model is
+                // no longer listed.
                 ModelListing::Replaced(_) => {
                     self.with_breaker(|breaker| breaker.doubt(asked_at));
                     self.wait_for(|breaker| breaker.has_answered_since(asked_at)).await;
@@ -147,7 +150,8 @@ impl Circuit {
         true
     }
 
-    /// Whether the name was accepted before, or the list of names is full. From then on, every name is accepted.
+    /// Whether the name was accepted before, or the list of names is full. Once the list is full, every name is
+    /// accepted.
     fn needs_no_check(&self, name: &str) -> bool {
         let names = self.known_names.lock();
         names.contains(name) || names.len() >= MAX_NAMES
@@ -195,7 +199,8 @@ impl Circuit {
 
             let result = match result_in_time {
                 Ok(result) => result,
-                // The ping only waits in the queue of a server that works for others.
+                // The ping is late, but the server is generating tokens for other requests. So it is busy, and does not
+                // hang.
                 Err(_) if self.has_written_more_than(tokens_before).await => PingResult::Alive,
                 Err(_) => {
                     late_pings.push(ping);

@@ -32,7 +32,8 @@ use crate::{
 
 /// The token limit of a ping. Some providers refuse a lower one.
 const PING_TOKENS: u64 = 16;
-/// A server that takes longer than this for a ping gets no work until it does answer.
+/// How long to wait for the answer to a ping. A server that shows no sign of life in this time gets no work until it
+/// answers.
 pub(super) const PING_PATIENCE: Duration = Duration::from_secs(15);
 /// A ping that is later than `PING_PATIENCE` stays open, as its answer may still come. After this time, it is given up.
 const MAX_PING_TIME: Duration = Duration::from_secs(180);
@@ -94,7 +95,7 @@ impl Prober {
         &self.endpoint.url
     }
 
-    /// Lets the client with this meter pay for the next probes.
+    /// Charges the next probes to this meter, which counts the token usage of one client.
     pub fn charge_to(&self, meter: &Arc<UsageMeter>) {
         *self.payer.lock() = Arc::downgrade(meter);
     }
@@ -143,7 +144,8 @@ impl Prober {
         PingResult::Answered
     }
 
-    /// Asks for the easy task. If the token limit turns out to be unsuitable, asks once more with the next one.
+    /// Asks the model to solve the easy task. If the token limit turns out to be too low or too high, asks once more
+    /// with the next higher or lower limit. `patience` is the timeout of each request.
     pub(super) async fn test(&self, model: &ServedModel, patience: Duration) -> TestResult {
         let Some(task) = model.easy_task.get() else { return TestResult::Refused };
 
@@ -177,8 +179,9 @@ impl Prober {
         format!("it answers with nonsense, even for a very simple function: {start:?}")
     }
 
-    /// Sends a probe. If the server refuses it, tries the other name of the token limit, because some servers take only
-    /// one of its two names.
+    /// Sends a probe. If the server refuses it, sends it again with the token limit in a field of another name. The API
+    /// has two names for that field, and some servers accept only one. The form of request that a server accepts is its
+    /// *dialect*.
     async fn send(&self, model: &ServedModel, request: &Request, patience: Duration) -> Result<Reply, RequestError> {
         let dialect = self.endpoint.dialect();
         let refusal = match self.send_in_dialect(&dialect, model, request, patience).await {

@@ -11,7 +11,8 @@ use crate::error::RequestError;
 /// Timeout for all requests of this module.
 pub(super) const INFO_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The metrics in which vLLM and SGLang report their queues, on one line for each engine.
+/// The metrics in which vLLM and SGLang report their queues, with one line for each inference engine that the server
+/// runs.
 const QUEUE_METRICS: [&str; 3] = ["vllm:num_requests_waiting", "sglang:num_queue_reqs", "sglang_num_queue_reqs"];
 
 /// The metrics that grow while vLLM, SGLang and llama.cpp write answers.
@@ -49,7 +50,7 @@ impl Endpoint {
         Ok(Some(entries.iter().filter_map(ListedModel::read).collect()))
     }
 
-    /// The number of tokens in the context with which Ollama has loaded a model.
+    /// Asks an Ollama server for the context size, in tokens, of a model that it has loaded.
     pub async fn context_of_ollama(&self, model: &str) -> Option<u64> {
         let response = self.get_at_root("/api/ps").send().await.ok()?;
         let body = self.read_json(response).await.ok()?;
@@ -85,7 +86,7 @@ impl Endpoint {
         Ok(sum.map(|sum| sum as usize))
     }
 
-    /// Begins a request for a path that is not below `/v1`.
+    /// Builds a GET request for a path at the server's root, outside `/v1`.
     fn get_at_root(&self, path: &str) -> RequestBuilder {
         let root = self.url_with_login.strip_suffix("/v1").unwrap_or(&self.url_with_login);
         self.http.get(format!("{root}{path}{}", self.query)).timeout(INFO_TIMEOUT)

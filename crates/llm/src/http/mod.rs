@@ -4,6 +4,9 @@
 //! - `response` reads a response, or turns it into an error.
 //! - `secrets` keeps keys and passwords out of the messages of errors.
 //! - `info` asks a server about its models and its load.
+//!
+//! Several LLM clients in one process can use the same server, and each has its own `Endpoint` for it. A server's
+//! *dialect* is the form in which it accepts requests, such as the name of the field for the token limit.
 
 mod info;
 mod response;
@@ -49,7 +52,7 @@ pub(crate) struct Endpoint {
     /// The environment variable that the key comes from.
     key_variable: &'static str,
     secrets: EndpointSecrets,
-    /// The address of the proxy that the requests pass.
+    /// The address of the proxy through which the requests are sent.
     proxy: Option<String>,
     http: reqwest::Client,
     timeouts: Timeouts,
@@ -80,8 +83,8 @@ impl fmt::Debug for Endpoint {
 impl Endpoint {
     /// Sends a request once. Returns the reply, and the time until its first byte came.
     ///
-    /// `adjust_timeout` turns each usual timeout into the one for this request. If the caller drops the future, the
-    /// connection is closed, and a server such as vLLM stops generating.
+    /// `adjust_timeout` is called with each configured timeout, and returns the timeout to use for this request. If the
+    /// caller drops the future, the connection is closed, and a server such as vLLM stops generating.
     pub async fn send(
         &self,
         request: &Request,
@@ -144,7 +147,7 @@ impl Endpoint {
         }
     }
 
-    /// What the server has lately answered and refused. It stays locked until the result is dropped.
+    /// Locks and returns the record of the requests that the server has recently answered and refused.
     pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
         self.traffic.lock()
     }
@@ -158,7 +161,8 @@ impl Endpoint {
         *self.dialect.lock() = dialect;
     }
 
-    /// Lets the client find out the dialect again after the next refusal, unless it is doing that right now.
+    /// Marks the dialect as unknown, so that the client determines it again when the server next refuses a request.
+    /// Does nothing while the client is determining the dialect.
     pub fn doubt_dialect(&self) {
         if let Ok(mut is_known) = self.is_dialect_known.try_lock() {
             *is_known = false;

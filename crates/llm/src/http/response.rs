@@ -8,7 +8,8 @@ use serde_json::Value;
 use super::Endpoint;
 use crate::error::RequestError;
 
-/// Maximum size of a response. It is far more than a model writes, and still fits into a message for the broker.
+/// Maximum size of a response. It is far more than a model writes, and still fits into a message for the broker, the
+/// queue server that connects the workers.
 const MAX_RESPONSE_BYTES: usize = 2 << 20;
 
 /// How much of a server's error message appears in ours.
@@ -25,8 +26,8 @@ impl Endpoint {
         serde_json::from_str(&body).map_err(|_| self.invalid_answer(&body))
     }
 
-    /// Reads a response whose status is no success, and begins the pause that it asks for. A response about a used-up
-    /// quota begins no pause.
+    /// Turns a response with an error status into an error. If the response asks the client to wait before retrying,
+    /// this also pauses the endpoint, unless the error is a used-up quota.
     pub async fn read_error(&self, response: Response) -> RequestError {
         let status = response.status().as_u16();
         let retry_after = requested_pause(&response);
@@ -59,8 +60,8 @@ impl Endpoint {
 
     /// Returns the start of a server's message, on one line and without secrets.
     pub fn printable(&self, message: &str) -> String {
-        // JSON can escape a character in several ways. Writing it anew gives each secret the form that `mask` looks
-        // for.
+        // JSON can escape a character in several ways. Parsing and serializing the message again gives each secret the
+        // spelling that `mask` looks for.
         let normalized = match serde_json::from_str::<Value>(message) {
             Ok(json) => json.to_string(),
             Err(_) => message.to_owned(),

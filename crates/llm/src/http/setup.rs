@@ -1,4 +1,6 @@
 //! Makes endpoints from the settings: reads their URLs and keys, and builds their HTTP clients.
+//!
+//! An *endpoint* is one LLM server as one client sees it. A *login* is the `user:password@` part of a URL.
 
 use std::{
     sync::Arc,
@@ -21,7 +23,8 @@ use crate::{
 };
 
 impl Endpoint {
-    /// Returns the servers of these settings. There are none if batches go to a folder.
+    /// Returns the servers of these settings. There are none if the requests are written to a folder as batch files,
+    /// instead of being sent to a server.
     pub fn all_of(settings: &LlmSettings) -> Result<Vec<Self>, Failure> {
         let key_variable = settings.key_variable();
         let api_key = key_in(key_variable);
@@ -130,8 +133,8 @@ fn parse_base_url(base_url: &str, query: &str) -> Result<Url, Failure> {
     Err(Failure::Usage(format!("--llm-url: not a URL like http://127.0.0.1:8000/v1; {hint}")))
 }
 
-/// Whether a `/`, `?` or `#` in the password has made the login pass for the address. For example,
-/// `http://user:12/34@host` is read as the host `user` with the port 12.
+/// Whether a `/`, `?` or `#` in the password has caused the URL parser to mistake the login for the host and port. For
+/// example, `http://user:12/34@host` is read as the host `user` with the port 12.
 fn has_misread_login(url: &Url, query: &str) -> bool {
     let has_at_sign = url.as_str().contains('@') || query.contains('@');
     has_at_sign && url.username().is_empty() && url.port().is_some()

@@ -2,10 +2,14 @@
 //!
 //! A server gets no requests of the client in three cases:
 //!
-//! - Its *circuit is open*: it has failed a probe, and no client uses it.
+//! - Its *circuit is open*: it has failed a *probe*, a small request that checks its health, so all clients avoid it.
 //! - The client is *set back*: the server works, but not with this client's settings. The client pauses, and then tries
 //!   one request.
 //! - It is *excluded*: its context has no room for this client's `--max-tokens`.
+//!
+//! A server is *resting* while one of these cases keeps requests away from it. It is *paused* while the client waits
+//! because the server itself has asked for that. A *slot* is room for one concurrent request. All clients share the
+//! server's slots, and a client's *claim* records how many it holds and whether it can use another.
 
 use std::{
     collections::HashMap,
@@ -53,8 +57,9 @@ pub(crate) struct PooledServer {
     shared: Arc<SharedServer>,
     claim: Arc<SlotClaim>,
     history: Mutex<RequestHistory>,
-    /// After a request was too long, the client tries a very short one, the *canary*. This holds the error if that was
-    /// too long as well, and `None` if it was not.
+    /// After a request was too long, the client tries a very short one, the *canary*. The cell is empty until the
+    /// canary has been tried. Then it holds `Some(error)` if the server refused the canary as too long too, and `None`
+    /// otherwise.
     pub canary_too_long: OnceCell<Option<String>>,
     /// Set if the server is excluded.
     exclusion: OnceLock<ServerProblem>,
@@ -113,6 +118,7 @@ impl PooledServer {
         circuit: Arc<Circuit>,
         waiters: &Arc<SlotWaiters>,
     ) -> Self {
+        // If the circuit is open, probe the server at once, so that the new client need not wait for the next probe.
         circuit.with_breaker(|breaker| breaker.hurry(Instant::now()));
 
         Self {
@@ -196,15 +202,16 @@ impl PooledServer {
         history.step_failures.insert(step, StepFailures { count: earlier_count + 1, last_at: Instant::now() });
     }
 
-    /// Records that the server gets too many requests. All clients then send fewer, and keep the pause that it asks
-    /// for.
+    /// Records that the server gets too many requests. All clients then send fewer, and wait for as long as the server
+    /// has asked.
     pub fn record_rate_limit(&self) {
         // Reads the flag and resets it for the next rate limit.
         let has_had_answer = std::mem::take(&mut self.history.lock().has_answered_since_rate_limit);
 
         self.shared.with_slots(|slots| {
-            // A client that gets nothing but rate limits may ask for too much itself. It must not slow other clients
-            // down.
+            // A client that gets nothing but rate limits may be causing them with its own oversized requests. So the
+            // shared limit is lowered only if this client has had an answer since its last rate limit, or is the only
+            // one with requests in flight.
             let is_only_client = slots.in_flight == self.own_requests();
             if has_had_answer || is_only_client {
                 slots.limit.is_too_high = true;
@@ -218,8 +225,8 @@ impl PooledServer {
         self.shared.with_slots(|slots| slots.limit.is_too_high = true);
     }
 
-    /// Lets this client pause, because the server fails on its settings. `is_refusal` says that the server has refused
-    /// them on purpose.
+    /// Makes this client pause, because the server fails on requests with the client's settings. `is_refusal` says that
+    /// the server has deliberately refused these settings.
     pub fn set_back(&self, error: String, is_refusal: bool) {
         let now = Instant::now();
         let mut history = self.history.lock();

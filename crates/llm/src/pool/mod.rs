@@ -1,7 +1,8 @@
 //! Chooses the server for each request of one client: the least loaded one that works for that client.
 //!
 //! `member` keeps track of whether one server works for the client. A *step* is a kind of request, such as writing
-//! inputs. A server that times out on all requests of a step gets them only if no other server is left.
+//! inputs. If a server keeps timing out on the requests of one step, it gets that step's requests only when no other
+//! server is left. A *slot* is room for one concurrent request on a server.
 
 mod member;
 
@@ -26,7 +27,8 @@ pub(crate) struct ServerPool {
 }
 
 impl ServerPool {
-    /// `endpoints` and `circuits` belong to `servers`, and have the same order.
+    /// `endpoints` and `circuits` have one entry for each of the `servers`, in the same order. A *circuit* is the
+    /// circuit breaker of the model on one server.
     pub fn new(servers: Arc<Servers>, endpoints: Vec<Endpoint>, circuits: Vec<Arc<Circuit>>) -> Self {
         let waiters = Arc::new(SlotWaiters::default());
 
@@ -60,7 +62,9 @@ impl ServerPool {
         }
     }
 
-    /// Returns `None` if no allowed server can take a request now.
+    /// Returns the allowed server with the smallest share of its slots in use, or `None` if none can take a request
+    /// now. Servers that are too slow for the step are skipped, unless all others are *resting*, which means that they
+    /// get no requests because they have failed.
     fn least_loaded(&self, step: Option<&str>, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
         let is_quick = |server: &PooledServer| !server.is_too_slow_for(step);
         let allowed = || self.members().filter(|server| is_allowed(server));

@@ -1,4 +1,5 @@
-//! What a model has replied to one request, and what that says about its thinking and its tokens.
+//! A model's reply to one request. A *reply* contains one or more *answers*, which the API calls choices. *Thoughts*
+//! are the reasoning that a model writes before an answer. This module also works out how many tokens they took.
 
 use python::{answer::Parts, without_reasoning};
 use serde::{Deserialize, Serialize};
@@ -40,7 +41,8 @@ pub struct Reply {
     /// The part of `completion_tokens` that went into thoughts outside the text. It may be an estimate.
     #[serde(skip)]
     pub reasoning_tokens: u64,
-    /// The fields `temperature`, `top_p` and `seed`, as far as the server got them. Older cache entries lack this.
+    /// The fields `temperature`, `top_p` and `seed`, if the request that was sent had them. Older cache entries lack
+    /// this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sent: Option<Value>,
     /// The answers after the first one, if the request asked for several.
@@ -147,8 +149,9 @@ impl Reply {
         in_text.max(outside_text)
     }
 
-    /// The tokens that this reply has used. If the server does not report them, they are estimated, so that limits
-    /// still work.
+    /// The tokens that this reply has used. If the server does not report them, they are estimated, so that token
+    /// budgets and rate limits still work. `step` is the kind of request, such as `inputs`, under which the tokens are
+    /// also counted.
     pub(crate) fn usage(&self, step: Option<&str>, estimate_prompt: impl FnOnce() -> u64) -> Usage {
         let mut usage = Usage {
             prompt_tokens: self.prompt_tokens,

@@ -21,7 +21,8 @@ pub struct Request {
     /// The step of the work that the request belongs to, such as `inputs`. Tokens are also counted for each step. A
     /// request that only tests a server has no step.
     pub step: Option<&'static str>,
-    /// The length of the prompt's start that other requests share. With `None`, the provider decides what to cache.
+    /// The length of the prefix that this prompt has in common with the prompts of other requests. With `None`, the
+    /// provider decides what to cache.
     pub fixed_bytes: Option<usize>,
 }
 
@@ -95,7 +96,7 @@ impl Request {
         Self::of_body(self.api, body)
     }
 
-    /// Returns the same request with a multiple of its token limit.
+    /// Returns the same request with its token limit multiplied by `factor`.
     pub(crate) fn with_limit_times(&self, factor: u64) -> Self {
         let mut request = self.clone();
         request.change_limit(|limit| limit.saturating_mul(factor));
@@ -201,7 +202,8 @@ impl Request {
     }
 }
 
-/// The seed of the first request about an id. It has 31 bits, because servers read it as a signed 32-bit number.
+/// The sampling seed of the first request for the item with this `id`, such as a function. It has 31 bits, because
+/// servers read it as a signed 32-bit number.
 pub fn request_seed(run_seed: u64, id: &str) -> u64 {
     let hash = blake3::Hasher::new().update(&run_seed.to_le_bytes()).update(id.as_bytes()).finalize();
     let [first, second, third, fourth, ..] = *hash.as_bytes();

@@ -1,4 +1,5 @@
-//! Reads a [`Reply`] from the JSON that a server has sent. Servers differ in where they put texts, thoughts and counts.
+//! Reads a [`Reply`] from the JSON that a server has sent. Servers differ in where they put the answers, the token
+//! counts, and the *thoughts*, which are the model's reasoning before an answer.
 
 use serde_json::Value;
 
@@ -9,8 +10,8 @@ use crate::budget::estimated_tokens;
 const MAX_NAME_CHARS: usize = 200;
 
 impl Reply {
-    /// Reads the body of a response. Returns `None` if it has no answer, or if it reports an error. Some servers do
-    /// that with HTTP status 200.
+    /// Reads the body of a response. Returns `None` if it has no answer, or if it reports an error. Some servers report
+    /// errors with HTTP status 200.
     pub(crate) fn read(body: &Value) -> Option<Self> {
         if !body["error"].is_null() {
             return None;
@@ -62,7 +63,8 @@ impl ReportedTokens {
             if omits_reasoning { stated_completion + stated_reasoning } else { stated_completion };
         let completion_by_total = count("/usage/total_tokens").saturating_sub(prompt);
         let completion = completion_by_parts.max(completion_by_total);
-        // Tokens beyond the stated completion are thoughts. If none is stated, the two cannot be told apart.
+        // Tokens beyond the reported `completion_tokens` were spent on thoughts. If the server reports no
+        // `completion_tokens`, thoughts cannot be distinguished from the answer.
         let omitted_reasoning = if stated_completion > 0 { completion - stated_completion } else { 0 };
 
         Self {
@@ -133,7 +135,7 @@ fn joined_texts(parts: &[Value]) -> String {
     parts.iter().filter_map(|part| part["text"].as_str()).collect()
 }
 
-/// Makes a name that a server has sent fit for logs and for the dataset card.
+/// Cleans and shortens a model name from a server, so that it can be shown in logs and in the dataset card.
 fn printable_name(name: &str) -> String {
     name.chars().filter(|letter| !letter.is_control() && *letter != '`').take(MAX_NAME_CHARS).collect()
 }

@@ -35,8 +35,8 @@ pub struct ModelDescription {
     client: Client,
     budget: Budget,
     seed: u64,
-    /// Requests wait for this lock in their order. They do not wait in the client, where a long wait would look like an
-    /// outage.
+    /// Requests queue up for this lock, first come, first served. They do not wait in the client, where a long wait
+    /// would look like an outage.
     queue: Mutex<()>,
     in_flight: Cell<usize>,
     request_ended: Notify,
@@ -84,7 +84,8 @@ impl ModelDescription {
         self.reused_answers.get() + self.budget.total().cache_hits - self.earlier_cache_hits
     }
 
-    /// Returns a request with this prompt. Each `attempt` has a seed of its own.
+    /// Returns a request with this prompt. `attempt` is an id from which the request's seed is derived, so different
+    /// ids give different seeds.
     pub fn request(&self, prompt: &str, attempt: &str) -> Request {
         self.client.request(prompt, request_seed(self.seed, attempt))
     }
@@ -96,8 +97,8 @@ impl ModelDescription {
     /// No server works, the budget is spent, or the answer cannot be stored.
     pub async fn ask(&self, request: &Request, key: &str, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
         if let Some(stored) = store.get(key)? {
-            // A conversation counts as one reused answer, so a turn that calls a tool is not counted. Nor is a turn
-            // that the server has filtered.
+            // A conversation counts as one reused answer, so only its last turn is counted. Turns that call a tool, or
+            // that the server's content filter has stopped, are skipped.
             let is_last_turn =
                 stored.as_ref().is_some_and(|answer| answer.tool_calls.is_empty() && !answer.is_filtered);
             if is_last_turn && store.is_from_earlier_process(key) {

@@ -1,6 +1,6 @@
-//! Splits an answer into *blocks* at code fences, tags and marks, and sets the model's thoughts apart from what it
-//! says. A *mark* is a special token or phrase of a chat template. A fence, tag or mark means nothing inside a string
-//! or a comment.
+//! Splits an answer into *blocks* at code fences, tags and marks, and separates the model's *thoughts*, which are its
+//! reasoning, from the rest of its answer. A *mark* is a special token or phrase of a chat template. A fence, tag or
+//! mark means nothing inside a string or a comment.
 
 use super::{
     lexing::{comment_length, inline_code_length, starts_with_any, string_length},
@@ -43,7 +43,7 @@ pub(super) struct Block {
 pub struct Parts {
     /// What the model has thought, without the marks around it.
     pub thoughts: String,
-    /// What it has said.
+    /// The rest of the answer, which is meant for the user.
     pub text: String,
     /// Whether the answer ends in the middle of thoughts.
     pub is_unfinished: bool,
@@ -89,7 +89,8 @@ fn split_turn(text: &str) -> (Splitter, Option<&str>) {
     while !cursor.rest().is_empty() {
         let rest = cursor.rest();
 
-        // Most of an answer is copied in runs of plain text. Not so at its start, where ordinary words can be a mark.
+        // For speed, copy a whole stretch of plain text at once. This is not done at the start of the answer, where
+        // ordinary words can be a mark.
         let plain = if splitter.is_at_start() { "" } else { plain_prefix(rest) };
         if !plain.is_empty() {
             splitter.add_text(plain);
@@ -140,8 +141,8 @@ impl<'a> LineCursor<'a> {
         &self.text[self.line_start..self.offset]
     }
 
-    /// Moves past `text`. Only a line break on its own begins a new line. One inside a longer `text`, which is then a
-    /// string, does not.
+    /// Moves past `text`. A new line begins only if `text` is exactly one line break. A line break in a longer `text`
+    /// is inside a string literal, and does not count.
     fn skip_text(&mut self, text: &str) {
         if text == "\n" {
             self.skip_to_new_line(text.len());
@@ -305,7 +306,8 @@ impl Splitter {
     }
 
     fn open_or_close_thoughts(&mut self, tag: &MarkupTag) {
-        // If thoughts end that were never opened, the prompt has opened them. Then all text so far was thoughts.
+        // A closing tag without an opening tag means that the opening tag was in the prompt. Then all text so far was
+        // thoughts.
         if tag.is_closing && !self.has_seen_thoughts {
             self.blocks.clear();
             self.parts.thoughts = std::mem::take(&mut self.parts.text);

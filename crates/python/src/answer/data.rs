@@ -1,5 +1,5 @@
-//! Reads the arguments of a call, and tells data from code. *Data* is a value that is written out, such as `[1, 2]` or
-//! `Decimal('1.5')`.
+//! Reads the arguments of a call, and distinguishes data from other code. *Data* is a value that is written out, such
+//! as `[1, 2]` or `Decimal('1.5')`.
 
 use records::Call;
 use ruff_python_ast::{self as ast, Expr, Number, Operator, UnaryOp};
@@ -44,13 +44,14 @@ impl Arguments {
         Self::read(text, Arithmetic::Allowed)
     }
 
-    /// Returns the arguments without the parentheses that reading has put around the source of each keyword argument.
+    /// Returns the arguments without the parentheses that `parse` has put around the source of each keyword argument.
     pub fn without_brackets(self) -> Call {
         let unwrapped = |source: &str| Some(source.strip_prefix('(')?.strip_suffix(')')?.to_owned());
         self.call.into_iter().map(|(name, source)| (name, unwrapped(&source).unwrap_or(source))).collect()
     }
 
-    /// Writes the arguments as an entry of the list `examples`.
+    /// Writes the arguments as a Python dict, the form of an entry in the list `examples` in which a model writes its
+    /// inputs.
     pub fn entry(&self) -> String {
         dict_of(&self.call)
     }

@@ -1,4 +1,7 @@
 //! Finds *equations*: what an answer says about calls of a function, as in `f(2) == 4` and `4 == f(2)`.
+//!
+//! The *asked call* is the call whose result the model was asked to predict, in a task that is called a *deduction*. A
+//! *side* is a text before or after an equals sign: `f(2) = 1 + 3 = 4` has two sides after the call.
 
 use std::ops::Range;
 
@@ -94,7 +97,8 @@ fn equation_around<'a>(call: &CallInText, asked: &AskedCall, text: &'a str) -> O
     let has_nested_call = call.arguments.contains(&format!("{}(", asked.name));
     let may_be_asked_call = may_be_same(call.arguments, asked.input) && !has_nested_call;
     let is_operand = starts_with_any(after, &[" + ", " - ", " * ", " / ", " % "]);
-    // These signs are too weak to give a value. But they show that a value nearby is not the asked result.
+    // What follows one of these texts is not read as the call's result. But if the call has other arguments than the
+    // asked ones, they show that a nearby value belongs to that other call.
     let has_weak_sign = starts_with_any(after, &[" is ", ")", "\n"]);
     let is_about_other_value = is_operand || (!may_be_asked_call && has_weak_sign);
 
@@ -215,8 +219,8 @@ fn is_about_other_arguments(sentence: &str, asked: &AskedCall) -> bool {
     asked.input.starts_with(&format!("{parameter}=")) && !may_be_same(argument, asked.input)
 }
 
-/// Whether two lists of arguments may be the same. They are not if both have a literal for the same parameter, and the
-/// two literals differ.
+/// Whether two lists of arguments may be the same. They count as different only if both have a literal for the same
+/// parameter, and the two literals differ.
 pub(super) fn may_be_same(arguments: &str, asked: &str) -> bool {
     let (Some(arguments), Some(asked)) = (literal_arguments(arguments), literal_arguments(asked)) else { return true };
 

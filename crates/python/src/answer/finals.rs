@@ -1,4 +1,8 @@
-//! Finds the final answer to a deduction, which is the result of a call, or to an abduction, which is its arguments.
+//! Finds a model's final answer to a task. In a *deduction*, the model predicts the result of a given call, the *asked
+//! call*. In an *abduction*, it finds arguments that give a certain result.
+//!
+//! A *block* is the text between two code fences or tags. A *turn* is a part of the answer that ends when a tool is
+//! used. A *box* is LaTeX's `\boxed{...}`. A *claim* is an equation that gives a value for the asked call.
 
 use super::{
     blocks::{Block, BlockKind, blocks},
@@ -17,8 +21,8 @@ const SUMMARIES: [&str; 5] = ["answer", "result", "output", "it returns", "funct
 /// With these words, prose takes back an earlier block.
 const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mistake"];
 
-/// Returns the value that an answer finally gives for the call that it was asked about. The value is returned as the
-/// only argument of a call.
+/// Returns the value that an answer finally gives for the call that it was asked about. The value is wrapped in
+/// `Arguments`, as their only argument.
 pub fn final_value(asked: &AskedCall, answer: &str) -> Option<Arguments> {
     let blocks = blocks(answer);
     let answer_has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
@@ -192,8 +196,9 @@ fn without_other_calls(asked: &AskedCall, text: &str, equations: &[Equation]) ->
     rest
 }
 
-/// Reads the arguments of the last call of `name`. A JSON object with the field `input` counts instead, unless a call
-/// whose arguments are data ends after the object's start.
+/// Reads the arguments of the last call of `name`. If the text also has a JSON object with the field `input`, that
+/// field is used instead. The exception is a call that ends after the object's start and whose arguments are *data*,
+/// that is, written-out values.
 fn arguments_of_last_call(name: &str, text: &str) -> Option<Arguments> {
     let calls = calls_of(name, text);
     let last_calls = || calls.iter().rev().take(MAX_TRIES);

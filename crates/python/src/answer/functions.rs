@@ -1,5 +1,8 @@
 //! Reads the functions that a model writes during a run. Each comes with what it needs from any block of the answer,
 //! and without tests and examples of use.
+//!
+//! A *piece* is one top-level statement of the answer. A *generator* is a function that makes random arguments for
+//! another function, not a Python generator.
 
 use super::{
     program::ParsedAnswer,
@@ -18,7 +21,7 @@ use crate::{
 const TYPING_NAMES: &str =
     "Any Callable DefaultDict Deque Dict FrozenSet Iterable List Literal Mapping Optional Sequence Set Tuple Union";
 
-/// Only the last functions of an answer are read. No answer has more than this many that deserve a look.
+/// Only the last functions of an answer are read. This is the maximum number.
 const MAX_FUNCTIONS: usize = 40;
 
 /// A top-level function of an answer.
@@ -50,8 +53,9 @@ pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
     assigned_literal(&ParsedAnswer::of(answer)?, name)
 }
 
-/// Returns source that defines `generate`, a generator of calls for the function `name`. The source also has
-/// `generate_wide` and the sentence `INPUTS` if the answer has them. It may have a syntax error.
+/// Returns source that defines `generate`, a generator of calls for the function `name`. If the answer has them, the
+/// source also contains `generate_wide`, a second generator for a wider range of inputs, and `INPUTS`, a string that
+/// describes the inputs. The source may have a syntax error.
 pub fn generator_in(answer: &str, name: &str) -> Option<String> {
     let answer = ParsedAnswer::of(answer)?;
     let other_names = function_names(&answer).into_iter().filter(|other_name| *other_name != name);

@@ -1,6 +1,7 @@
 //! Finds strings, comments and brackets in a text that mixes prose and Python, and that therefore cannot be parsed.
 
-/// The words that a string can follow without a space. After any other word, a quote is an apostrophe.
+/// The prefixes and keywords that can stand directly before the opening quote of a string. After any other word, a
+/// quote is an apostrophe.
 const BEFORE_STRING: [&str; 15] =
     ["", "r", "b", "f", "u", "rb", "br", "rf", "fr", "return", "in", "if", "else", "and", "or"];
 
@@ -76,8 +77,8 @@ pub(super) fn string_length(before: &str, rest: &str) -> Option<usize> {
         };
     }
 
-    // If a draft breaks off inside a string, the next quotes usually open the docstring of another function. So quotes
-    // that directly follow a `def` line do not close this string.
+    // If the model abandons a draft of a function in the middle of a string, the next quotes usually open the docstring
+    // of another function. So quotes that directly follow a `def` line do not close this string.
     let last_line = rest[..end].trim_end().rsplit_once('\n').map_or("", |(_, line)| line);
     if last_line.starts_with("def ") && last_line.ends_with(':') {
         return None;

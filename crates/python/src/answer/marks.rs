@@ -1,5 +1,5 @@
-//! Recognises *marks*: the special tokens and phrases with which chat templates set off a model's thoughts and its
-//! turns.
+//! Recognises *marks*: the special tokens and phrases that chat templates use to delimit the turns of a conversation
+//! and the model's *thoughts*, which are its reasoning before the answer.
 
 use super::lexing::starts_with_any;
 use Mark::{Close, Control, Open};
@@ -222,7 +222,8 @@ fn is_transcript(text: &str) -> bool {
     start.starts_with('<') && (names_role("system") || names_role("user"))
 }
 
-/// Returns the mark at the end of a prompt with which its chat template has begun the model's thoughts.
+/// Some chat templates end the prompt with a mark that opens the model's thoughts. Returns that mark, if the prompt has
+/// one.
 pub fn opening_of_thoughts(prompt: &str) -> Option<&str> {
     let prompt = prompt.trim_end().trim_end_matches("<|message|>");
     short_suffixes(prompt).find(|suffix| match mark_at(suffix, MarkContext::default()) {
@@ -248,7 +249,7 @@ pub(super) fn without_last_tokens(mut text: &str) -> &str {
     }
 }
 
-/// Returns the ends of `text` that are short enough to be a token, the shortest first.
+/// Returns the suffixes of `text` that are short enough to be a token, the shortest first.
 fn short_suffixes(text: &str) -> impl Iterator<Item = &str> {
     text.char_indices().rev().take(MAX_TOKEN_CHARS).map(|(start, _)| &text[start..])
 }

@@ -101,8 +101,8 @@ fn without_latex(text: &str, depth: usize) -> String {
     python + rest
 }
 
-/// Splits the text after a backslash behind the name of the command. A name is a run of letters, or one other
-/// character.
+/// Splits the text that follows a backslash into the name of the command and the rest. A name is a run of letters, or
+/// one other character.
 fn split_command_name(text: &str) -> (&str, &str) {
     let letters = text.len() - text.trim_start_matches(|c: char| c.is_ascii_alphabetic()).len();
     let first_character = text.chars().next().map_or(0, char::len_utf8);
@@ -212,8 +212,8 @@ fn next_json_token(text: &str) -> Option<&str> {
     Some(&text[..word_length.max(first.len_utf8())])
 }
 
-/// Gives a value from JSON the types that JSON lacks: tuples, sets, and integers as keys. It gets them in the places
-/// where `template` has them.
+/// Restores the Python types that JSON cannot express: tuples, sets, and integer keys. A part of `value` is converted
+/// if the corresponding part of `template` has such a type.
 pub(super) fn with_types_of(value: &Literal, template: &Literal) -> Literal {
     match (value, template) {
         (Literal::List(items), Literal::List(templates)) => Literal::List(typed_items(items, templates)),

@@ -1,5 +1,8 @@
 //! Turns an answer into a program that can run. It consists of the final definition of the function, and what that
 //! needs.
+//!
+//! A *block* is the text between two code fences or tags of the answer. A *piece* is one top-level statement in a
+//! block.
 
 use super::{
     blocks::{Block, BlockKind, blocks},
@@ -19,7 +22,8 @@ const LAZY_ANNOTATIONS: u32 = 0x100_0000;
 pub struct Program {
     /// The statements as the model wrote them.
     pub statements: String,
-    /// The code to run. It evaluates no annotation, and goes on if a statement fails that the function may not need.
+    /// The code to run. Its annotations are not evaluated. Statements that the function might not need are wrapped in
+    /// `try`, so that their errors are ignored.
     pub source: String,
 }
 
@@ -63,7 +67,7 @@ fn with_lazy_annotations(piece: &Piece) -> String {
 
 /// The blocks of an answer, and the statements in them.
 pub(super) struct ParsedAnswer {
-    /// An added block comes first, which collects the [`quoted_code`] of the answer's own blocks.
+    /// The first block is artificial: it holds the [`quoted_code`] of the answer. The answer's own blocks follow.
     pub blocks: Vec<Block>,
     pub pieces: Vec<Piece>,
 }

@@ -1,8 +1,9 @@
 //! Chooses the statements of an answer that run: the final definition of the function, and what that needs. Drafts,
 //! tests and examples of use are left out.
 //!
-//! Each statement is a [`Piece`], and is identified by its index among all pieces of the answer. The *final block* is
-//! the block with the final definition.
+//! Each statement is a [`Piece`], and is identified by its index among all pieces of the answer. A *block* is the text
+//! between two code fences or tags, and the *final block* is the one with the final definition. A *binder* of a name is
+//! a piece that defines, assigns or imports that name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -335,7 +336,7 @@ impl<'a> PieceSelector<'a> {
 
             let is_real = !self.is_usage(*index) && !self.is_fragment(piece) && piece.kind != StatementKind::Stub;
             let is_code = piece.block == final_block || block.kind == BlockKind::Code;
-            // A block after the final one counts as much as the others only if it may correct a helper.
+            // A piece in a block after the final one ranks lower, unless it could be the corrected version of a helper.
             let may_correct_helper =
                 piece.kind == StatementKind::Definition && block.is_tagged == self.blocks[final_block].is_tagged;
             let is_well_placed = piece.block <= final_block || may_correct_helper;
@@ -364,8 +365,8 @@ impl<'a> PieceSelector<'a> {
         self.binders.get(name).filter(runs_along).collect()
     }
 
-    /// Returns the *setup*: the pieces that may prepare the function although it reads no name that they bind. Examples
-    /// are `fill_table()`, `sys.setrecursionlimit(…)` and `f = cache(f)`.
+    /// Returns the *setup*: the pieces whose side effects the function may depend on, although it reads none of the
+    /// names that they bind. Examples are `fill_table()`, `sys.setrecursionlimit(…)` and `f = cache(f)`.
     fn setup(&self, required: &BTreeSet<usize>) -> Vec<usize> {
         let required_pieces = || required.iter().map(|index| &self.pieces[*index]);
         let without_imports = || required_pieces().filter(|piece| piece.kind != StatementKind::Import);

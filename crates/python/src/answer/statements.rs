@@ -1,5 +1,6 @@
-//! Finds the top-level Python statements in a block, which may also hold prose and output. Each becomes a [`Piece`],
-//! which knows what kind of statement it is and which names it uses.
+//! Finds the top-level Python statements in a *block*: the part of a model's answer between two code fences or tags. A
+//! block may also hold prose and program output. Each becomes a [`Piece`], which knows what kind of statement it is and
+//! which names it uses.
 
 use std::collections::BTreeSet;
 
@@ -124,7 +125,7 @@ fn statement_length(text: &str) -> usize {
     text.len()
 }
 
-/// Makes a piece of source that does not parse, if it is meant to be a function.
+/// Returns a `Piece` for source with a syntax error, if that source is an attempt at a function.
 fn broken_function(source: &str) -> Option<Piece> {
     let (name, _) = source.strip_prefix("def ")?.split_once('(')?;
     let characters: Vec<CodeChar> = code_chars(source).filter(|code| code.character != '#').collect();
@@ -187,7 +188,8 @@ fn piece_of(statement: &Statement, source: &str) -> Piece {
         _ => {}
     }
 
-    // The facts know which names are global, and the visitor knows which are read outside of annotations.
+    // `facts` lists the global names, and `used` lists the names that are read outside of annotations. The piece's
+    // reads are the names in both lists.
     let globals = facts.free_names.keys().chain(&facts.builtins).chain(&facts.bound_names);
     let immediate = facts.free_names.iter().filter(|(_, is_read_now)| **is_read_now).map(|(name, _)| name);
     Piece {
@@ -255,7 +257,8 @@ impl NameVisitor {
         visitor.visit_stmt(statement);
 
         // A loop needs no earlier value of its variables, so they are removed from `reads`. A second visitor finds
-        // them. It has `is_in_function` set only because assigned names then count as read.
+        // them. That visitor starts with `is_in_function: true`, because only in this mode does it collect assigned
+        // names too.
         if let Stmt::For(for_loop) = statement {
             let mut variables = Self { is_in_function: true, ..Self::default() };
             variables.visit_expr(&for_loop.target);

@@ -44,7 +44,8 @@ pub(super) fn after_tool(rest: &str, is_in_thoughts: bool) -> Option<&str> {
 
     let after = match after_tool_output(rest) {
         Some(after) => after,
-        // Thoughts may only speak of a call, or use the plain words of `DECODED_OUTPUT`.
+        // In its thoughts (its reasoning), the model might merely mention a tool call, or happen to use the words of
+        // `DECODED_OUTPUT`. So neither ends the turn there.
         None if is_in_thoughts => return None,
         None => after_call_or_decoded_output(rest)?,
     };
@@ -58,8 +59,8 @@ fn after_tool_output(rest: &str) -> Option<&str> {
     Some(inside.split_once(closing).map_or("", |(_, after)| after))
 }
 
-/// Skips a [`TOOL_CALL`] or a [`DECODED_OUTPUT`]. Prose may have their openings too, so they count only if they are
-/// closed.
+/// Skips a [`TOOL_CALL`] or a [`DECODED_OUTPUT`]. Their opening texts can also occur in prose, so they count only if
+/// the closing text follows.
 fn after_call_or_decoded_output(rest: &str) -> Option<&str> {
     let (inside, closing) = after_opening(rest, &[TOOL_CALL, DECODED_OUTPUT])?;
     inside.split_once(closing).map(|(_, after)| after)

@@ -30,7 +30,8 @@ const CONTINUATIONS: [&str; 6] = ["or ", "times ", "plus ", "minus ", "divided "
 /// At most this many lines or calls of a block are tried, from its end.
 pub(super) const MAX_TRIES: usize = 16;
 
-/// Reads a text that is exactly one value. The value must be data, and may not be calculated.
+/// Reads a text that is exactly one value. The value must be *data*, that is, written out like `[1, 2]`. A calculation
+/// such as `1 + 2` is rejected.
 pub(super) fn value(text: &str) -> Option<Arguments> {
     if !is_expression(text.trim()) {
         return None;
@@ -44,7 +45,7 @@ pub(super) fn undecorated(text: &str) -> &str {
     text.trim_start_matches(is_decoration).trim_end_matches(|c| is_decoration(c) || c == '.')
 }
 
-/// Returns the last value of a block that has no equation about the asked call.
+/// Returns the last value of a block that has no equation about the call whose result the model was asked for.
 pub(super) fn last_value(text: &str) -> Option<Arguments> {
     if let Some(whole) = value(text) {
         return Some(whole);
@@ -71,7 +72,7 @@ fn last_logical_line(text: &str) -> &str {
     &text[last_start.unwrap_or(0)..]
 }
 
-/// Looks for a value in the line itself, and then in its box, its comment or its last inline code.
+/// Looks for a value in the line itself, and then in its `\boxed{...}`, its comment or its last inline code.
 fn value_in_line(line: &str) -> Option<Arguments> {
     if let Some(found) = result_in_sentence(line).or_else(|| value_after_lead(line)) {
         return Some(found);
@@ -137,8 +138,8 @@ fn first_value(text: &str) -> Option<Arguments> {
     value(&text[..end])
 }
 
-/// Returns the values that an equation gives its call. The steps of a calculation are left out, and words end the
-/// equation.
+/// Returns the values that an equation gives its call. Intermediate steps such as `1 + 2` are skipped. Reading stops at
+/// the first side of the equation that contains prose.
 pub(super) fn values_of(equation: &Equation) -> Vec<Arguments> {
     let left_value = equation.left.iter().find_map(|side| value(side));
     let mut values = Vec::from_iter(left_value);

@@ -1,7 +1,9 @@
 //! Decides whether a result equals the expected one, given the `repr` of both.
 //!
-//! What a function does on purpose must match, and accidents of its computation need not. `simplify` removes accidental
-//! types, `numbers` and `precision` allow for rounding, and `sorted_dicts` finds the dicts whose order is on purpose.
+//! The results must agree in whatever the function does on purpose. They may differ in *accidents*: details that depend
+//! only on how the result was computed, such as rounding errors, or `np.int64` instead of `int`. `simplify` removes
+//! accidental types, `numbers` and `precision` allow for rounding, and `sorted_dicts` finds the dicts whose order is on
+//! purpose.
 
 mod numbers;
 mod precision;
@@ -52,8 +54,8 @@ impl Equality {
 
     /// Whether two results of a call with the arguments `input` are equal.
     ///
-    /// Both arrays are about the expected result first, and the actual result second. `is_tuple` tells from the name of
-    /// a class in that result whether it is a named tuple.
+    /// In `reprs` and `is_tuple`, index 0 is for the expected result and index 1 for the actual one. Each `is_tuple`
+    /// callback takes the name of a class in its result, and returns whether that class is a named tuple.
     pub fn holds(&self, reprs: [&str; 2], is_tuple: [&dyn Fn(&str) -> bool; 2], input: &str) -> bool {
         let [expected, actual] = reprs;
         if expected == actual {
@@ -109,7 +111,7 @@ fn calls_min_or_max(code: &str) -> bool {
     with_module(code, has_call).unwrap_or(false)
 }
 
-/// Whether a `repr` names only builtin types and well-known types of libraries.
+/// Whether a `repr` contains only builtin types and well-known types of libraries.
 pub fn is_library_value(repr: &str) -> bool {
     let text = Simplifier { is_tuple: &|_| false, keeps_order: false }.simplify(repr);
     let is_library_name = |token: &str| LIBRARY_NAMES.split(' ').any(|name| token.split('.').next() == Some(name));

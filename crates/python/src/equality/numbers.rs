@@ -1,10 +1,11 @@
-//! Decides which differences between two numbers are accidents of the computation.
+//! Decides which differences between two numbers are *accidents*: effects of how a result was computed, such as
+//! rounding errors, that do not make it wrong.
 //!
 //! A *residue* is what rounding leaves of a sum that should be 0, such as the `5.6e-17` of `0.1 + 0.2 - 0.3`. It counts
 //! as 0.
 //!
-//! One accident is not covered: if a function rounds a float that lies at a tie, an equivalent formula may round it the
-//! other way. Its result then counts as different.
+//! One accident is not covered: if a function rounds a float that lies exactly halfway between two results, an
+//! equivalent formula may round it the other way. Its result then counts as different.
 
 use std::ops::Range;
 
@@ -34,7 +35,8 @@ pub(super) struct NumberComparison<'a> {
     pub scale: f64,
     /// The magnitudes in the function's other results. See [`largest_by_field`].
     pub largest_results: &'a [f64],
-    /// Whether an int equals a float of the same value.
+    /// Whether an int counts as equal to a float of the same value. This is set if the function's `min` or `max` could
+    /// return either of the two in a tie.
     pub has_ties: bool,
     pub precision: Precision,
 }
@@ -47,7 +49,8 @@ impl NumberComparison<'_> {
         let mut fields = FieldCounter::default();
 
         while let (Some(expected_token), Some(actual_token)) = (next_token(expected), next_token(actual)) {
-            // Outside of lists, this looks ahead into the list that may begin here. The value then holds until it ends.
+            // If an outermost list begins here, look ahead for its largest float. `largest_neighbour` keeps that value
+            // until the list ends.
             if list_depth == 0 && self.precision != Precision::Double {
                 largest_neighbour = largest_in_list(expected);
             }
@@ -112,8 +115,8 @@ impl NumberComparison<'_> {
 
     /// Whether a number is the residue of a sum whose terms are as large as the call's arguments.
     ///
-    /// Being small beside the arguments is not enough, because a function may scale them down. A residue also has few
-    /// significant bits, or is tiny beside the same field of the function's other results.
+    /// Being small compared with the arguments is not enough, because a function may scale them down. A residue also
+    /// has few significant bits, or is tiny compared with the same field of the function's other results.
     fn is_residue_of_arguments(&self, magnitude: f64, largest_result: f64) -> bool {
         // The low bits of a float are the end of its mantissa. The more of them are 0, the fewer are significant.
         let has_few_bits = magnitude.to_bits().trailing_zeros() >= f64::MANTISSA_DIGITS - MAX_RESIDUE_BITS;

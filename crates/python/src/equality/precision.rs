@@ -40,7 +40,7 @@ impl Precision {
         }
     }
 
-    /// What rounding may leave of a sum that should be 0, relative to the size of its terms.
+    /// The rounding error that may remain in a sum that should be 0, relative to the size of its terms.
     pub fn residue(self) -> f64 {
         match self {
             Self::Double => 0.0,
@@ -87,7 +87,8 @@ impl Precision {
         NAMES.iter().find(|(known, _)| *known == name).map_or(Self::Double, |(_, precision)| *precision)
     }
 
-    /// Returns the lowest precision that the expressions name outside of tests for a type.
+    /// Returns the lowest precision that is mentioned in the expressions. Type checks such as `isinstance(x,
+    /// np.float32)` are ignored.
     fn used_in(expressions: &[&Expr]) -> Self {
         let type_tests: Vec<TextRange> =
             expressions.iter().filter(|expression| is_type_test(expression)).map(|test| test.range()).collect();

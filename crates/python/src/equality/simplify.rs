@@ -1,5 +1,7 @@
 //! Rewrites a `repr` so that equal values of different types get the same text. For example,
 //! `Counter({'a': np.int64(1)})` becomes `{'a': 1}`.
+//!
+//! A type is called an *accident* if it depends only on how the value was computed, and should not affect a comparison.
 
 use crate::literals::repr::{MAX_DEPTH, next_token};
 
@@ -99,7 +101,8 @@ impl Simplifier<'_> {
             "float" => Some(last.trim_matches('\'').to_owned()),
             "Decimal" => Some(format!("Decimal('{}')", plain_decimal(last.trim_matches('\''))?)),
             "OrderedDict" => {
-                // `canonical` later sorts whatever is in braces. So entries that must keep their order get none.
+                // `canonical` later sorts whatever is in braces. So entries that must keep their order are written
+                // without braces.
                 let entries = ordered_dict_entries(last)?;
                 Some(if self.keeps_order { format!("{name}({entries})") } else { format!("{{{entries}}}") })
             }

@@ -21,13 +21,13 @@ pub(super) enum PathStep {
     Field(String),
 }
 
-/// At most this many variables and brackets are followed.
+/// The search for sorted dicts goes at most this deep through variables and nested tuples or dicts.
 const MAX_DEPTH: usize = 6;
 
 /// Returns the paths at which every result of the function `name` has a sorted dict. Results that are written as
 /// literals, as in `return {}`, are left out.
 pub(super) fn paths(code: &str, name: &str) -> Vec<ResultPath> {
-    // Most programs need not be parsed.
+    // Skip parsing if the code cannot be sorting anything, which is the usual case.
     if !code.contains("sort") && !code.contains("most_common") {
         return Vec::new();
     }

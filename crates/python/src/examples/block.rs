@@ -1,4 +1,7 @@
 //! Finds the block of an answer that builds the list `examples`, and salvages the list if the answer is truncated.
+//!
+//! A model writes the inputs for a function as a Python list called `examples`. Each *entry* of the list holds the
+//! arguments of one call.
 
 use ruff_python_ast::{
     Expr, Stmt,
@@ -14,7 +17,8 @@ use crate::{
     with_module,
 };
 
-/// A truncated block is cut behind one of its last brackets. This many are tried, because an entry may contain many.
+/// A truncated block is cut after one of its last closing brackets. This is the maximum number of brackets to try. It
+/// is high because a single entry may contain many brackets.
 const MAX_CUTS: usize = 500;
 
 /// A block of code that builds the list `examples`.

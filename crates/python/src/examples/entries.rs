@@ -1,4 +1,7 @@
 //! Reads the entries of the list `examples` from the source, without running it.
+//!
+//! A model writes the inputs for a function as this list, in a *block* of code. Each *entry* holds the arguments of one
+//! call.
 
 use records::Call;
 use ruff_python_ast::{Expr, ExprCall, ExprDict, Operator, Stmt, token::parenthesized_range};
@@ -15,7 +18,8 @@ pub fn entries(block: &str) -> Option<Vec<Option<Call>>> {
 }
 
 fn entries_in_module(module: &Module) -> Option<Vec<Option<Call>>> {
-    // This stays `None` until the list is assigned. Code that adds to the list before that gives the result `None`.
+    // This stays `None` until the list is assigned. If the code adds to the list before assigning it, this function
+    // returns `None`.
     let mut entries = None;
     for statement in &module.statements {
         match ListChange::of(statement.node) {

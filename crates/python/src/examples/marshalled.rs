@@ -1,5 +1,8 @@
 //! Writes the list `examples` as data, in the format of Python's module `marshal`. Python loads that some thirty times
 //! as fast as it compiles the source.
+//!
+//! The list holds the inputs for a function. Each *entry* is a dict with the arguments of one call, and a *block* is
+//! the code that builds the list.
 
 use ruff_python_ast::{CmpOp, Expr};
 
@@ -10,8 +13,8 @@ use crate::{
     with_module,
 };
 
-/// Whether a program may tell equal values apart by their identity. Marshalled examples could change what such a
-/// program does: equal constants in source become one object, but equal values in data do not.
+/// Whether a program might distinguish equal values by their identity, with `is` or `id`. Marshalled examples could
+/// change what such a program does: equal constants in source become one object, but equal values in data do not.
 pub fn sees_identity(program: &str) -> bool {
     let has_identity_test = |module: &Module| Nodes::of_module(module).expressions.into_iter().any(tests_identity);
     with_module(program, has_identity_test).unwrap_or(true)
@@ -59,7 +62,7 @@ fn value_with_parser(block: &str) -> Option<Literal> {
 }
 
 /// Writes each of the [`literal_examples`] in the format of Python's module `marshal`. Returns `None` unless all values
-/// are sure to arrive unchanged.
+/// are certain to be the same after Python has loaded them.
 pub fn marshalled_examples(block: &str) -> Option<Vec<Vec<u8>>> {
     literal_examples(block)?.iter().map(marshalled_entry).collect()
 }

@@ -1,4 +1,7 @@
 //! Merges the lists `examples` of several blocks or answers.
+//!
+//! A model writes the inputs for a function as this list, in a *block* of code. Each *entry* holds the arguments of one
+//! call.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +17,7 @@ use super::{
 use crate::{Module, closed_python_blocks, normalize, presentation::syntax::Nodes, scope::defined_names, with_module};
 
 /// Works like [`examples_block`], but also accepts an answer that only extends the list: `examples += […]`. The entries
-/// of later blocks count too, because a model may go on there, or correct itself.
+/// of later blocks count too, because a model may continue or correct its list in a later block.
 ///
 /// # Errors
 /// The same as for [`examples_block`].

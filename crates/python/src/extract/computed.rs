@@ -2,6 +2,10 @@
 //!
 //! If such an attribute became a parameter, an example could give it a value that no real object has. So the extracted
 //! function computes the attribute too, in its first lines. If that is not possible, the function is rejected.
+//!
+//! A *piece* is the extracted function, or a method or constant of a class that the function needs. A *setter* is a
+//! statement of a constructor that sets an attribute. An attribute is *free* if its setter does not tie it to any other
+//! value.
 
 use std::collections::BTreeSet;
 
@@ -93,8 +97,8 @@ struct ComputationFinder<'o, 'a> {
 }
 
 impl<'a> ComputationFinder<'_, 'a> {
-    /// Examines each attribute of the function. The attributes from which one is computed are appended, and are
-    /// examined in turn.
+    /// Examines each attribute of the function. If an attribute is computed from other attributes, those are appended
+    /// to the function's list and examined too.
     fn follow_attributes(&self, function: &mut Piece<'a>) -> Result<Vec<ComputedAttribute<'a>>, Problem> {
         let mut found = Vec::new();
         let mut next = 0;

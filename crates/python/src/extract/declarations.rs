@@ -87,14 +87,16 @@ impl<'a> Constructor<'a> {
         }
     }
 
-    /// Returns the parameter that `value` names, unless the constructor assigns another value to that parameter.
+    /// If `value` is just the name of a parameter, returns that parameter, unless the constructor assigns another value
+    /// to that parameter.
     fn unchanged_parameter(&self, value: &Expr) -> Option<&'a ParameterWithDefault> {
         let name = variable(value)?;
         let is_rebound = self.statements.iter().filter_map(|node| assignment(node)).any(|(bound, _)| bound == name);
         if is_rebound { None } else { self.def.parameters.find(name) }
     }
 
-    /// Whether an assignment names `self` more often than its targets, such as `self.a`, account for.
+    /// Whether an assignment reads `self`. That is the case if `self` occurs more often than there are assigned
+    /// attributes, such as the `self.a` in `self.a = 1`.
     fn reads_object(&self, node: &Stmt) -> bool {
         let expressions = Nodes::of([node]).expressions;
         let attributes = expressions.iter().filter_map(|expression| expression.as_attribute_expr());

@@ -11,12 +11,12 @@ use crate::presentation::{
     syntax::{Nodes, last_name, variable},
 };
 
-/// The methods of *plain* values, which are those that an example can show. The methods that change their value are in
-/// [`CHANGING_METHODS`] instead.
+/// The methods of *plain* values, which are those that can be written out as the input of an example, such as strings
+/// and lists. The methods that change their value are in [`CHANGING_METHODS`] instead.
 static PLAIN_METHODS: LazyLock<HashSet<&str>> =
     LazyLock::new(|| include_str!("plain_methods.txt").split_whitespace().collect());
 
-/// Returns the value of which this one is a part: the `a` of `a.b`, `a[0]` and `a.get(0)`.
+/// Returns the expression that contains `value`: the `a` of `a.b`, `a[0]` and `a.get(0)`.
 pub(super) fn container_of(value: &Expr) -> Option<&Expr> {
     match value {
         Expr::Attribute(attribute) => Some(&attribute.value),

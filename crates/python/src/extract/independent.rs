@@ -1,5 +1,6 @@
 //! Finds the *independent* methods, which are functions in all but name. They use `self` or `cls` only to call other
-//! independent methods. The collector judges them as functions, and does not reject them as getters.
+//! independent methods. When functions are collected, these methods are checked like ordinary functions. They are not
+//! rejected as *getters*, which are methods that only look values up.
 
 use foldhash::{HashMap, HashSet};
 use ruff_python_ast::{
@@ -14,7 +15,7 @@ use crate::{
     stdlib,
 };
 
-/// With these names, a method can use its class or its object without naming them.
+/// Through these names, a method can reach its class or its object without writing `self` or `cls`.
 pub(super) const NAMES_THAT_NEED_THE_OBJECT: [&str; 7] =
     ["__class__", "dir", "eval", "exec", "locals", "super", "vars"];
 
@@ -59,7 +60,7 @@ pub(super) fn independent_methods(module: &Module) -> HashSet<TextSize> {
     starts
 }
 
-/// Removes the methods whose name is taken, and those whose header names a member of the class.
+/// Removes the methods whose name is taken, and those whose parameters or annotations refer to a member of the class.
 fn remove_name_conflicts(
     candidates: &mut Vec<CandidateMethod>,
     class: &ast::StmtClassDef,
@@ -81,7 +82,7 @@ fn remove_name_conflicts(
     });
 }
 
-/// Removes the methods that call one that is no candidate, then the methods that call these, and so on.
+/// Removes each candidate that calls a method which is not a candidate, directly or through other methods.
 fn remove_callers_of_dependent_methods(candidates: &mut Vec<CandidateMethod>) {
     let mut callers = HashMap::<&str, Vec<&str>>::default();
     for method in candidates.iter() {

@@ -1,5 +1,8 @@
 //! Decides what `self.name` means in a class: a method, a constant that all objects share, or an attribute that may
 //! differ between objects.
+//!
+//! A `class: usize` is the index of a class in the module's `Outline`. Its *lineage* is the class itself, followed by
+//! its known ancestors.
 
 use foldhash::{HashMap, HashSet};
 use ruff_python_ast::{Expr, Stmt};
@@ -39,7 +42,7 @@ pub(super) enum Member<'a> {
 impl<'a> Outline<'_, 'a> {
     /// Decides what `self.name` means for an object of `class`.
     pub(super) fn member(&self, class: usize, name: &str) -> Member<'a> {
-        // A private name does not see the members of ancestors.
+        // A private name such as `__x` is looked up only in the class itself, and not in its ancestors.
         let max_searched_classes = if is_private(name) { 1 } else { usize::MAX };
         let mut lineage = self.lineage(class).take(max_searched_classes);
         let in_class_body = lineage.find_map(|home| Some((self.own_member(home, name)?, home)));
@@ -146,7 +149,8 @@ impl<'a> Outline<'_, 'a> {
         is_constant.then_some(value)
     }
 
-    /// Whether the value that `__init__` gives to every object is meant to stay.
+    /// Whether the value that `__init__` gives to every object is meant as a constant, and not as a start value that is
+    /// changed later.
     fn stays_constant(&self, class: usize, name: &str, value: &Expr) -> bool {
         let is_final_value = match value {
             // A call of a class, or one without arguments, probably makes an object that is filled later.

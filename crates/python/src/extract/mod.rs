@@ -70,7 +70,7 @@ pub struct Written<'a> {
 }
 
 impl<'o, 'a> Extract<'o, 'a> {
-    /// Follows what a function reads of its object and of the module's classes.
+    /// Finds the attributes, methods and constants that a function needs from its object and from the module's classes.
     ///
     /// # Errors
     /// The function changes its object, or needs more of it than attributes.
@@ -95,7 +95,8 @@ impl<'o, 'a> Extract<'o, 'a> {
         self.pieces.iter().map(|piece| self.outline.module.line(start(piece.node))).collect()
     }
 
-    /// Returns the reasons why the function would give no useful sample, as far as the syntax tree shows them.
+    /// Returns the reasons why the function would give no useful sample, as far as the syntax tree shows them. Each
+    /// such check is called a *screen*.
     pub fn failed_screens(&self) -> Vec<Problem> {
         let function = self.function();
         let mut failed = Vec::new();
@@ -112,7 +113,7 @@ impl<'o, 'a> Extract<'o, 'a> {
         failed
     }
 
-    /// Returns the names of the module that the code reads outside of annotations.
+    /// Returns the global names that the code reads outside of annotations.
     pub fn reads(&self) -> BTreeSet<&'a str> {
         self.pieces.iter().flat_map(|piece| &piece.reads).copied().collect()
     }

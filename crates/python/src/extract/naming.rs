@@ -1,4 +1,7 @@
 //! Chooses the names that methods and constants get at the top level, and the names of the parameters for attributes.
+//!
+//! A *piece* is the extracted function, or a method or constant of a class that the function needs. An *attribute* is a
+//! value such as `self.rate` that may differ between objects. It becomes a parameter of the extracted function.
 
 use std::collections::BTreeSet;
 
@@ -131,7 +134,8 @@ fn needless_copy(piece: &Piece, pieces: &[Piece], attribute: &str, name: &str) -
     (copies_attribute && can_share_name).then(|| TextRange::new(copy.start(), next_statement.start()))
 }
 
-/// Returns the first wish that is a valid and free name, or else the second wish with a number.
+/// Returns the first of the two `wishes` that is a valid name and is not taken. If neither is, appends a number to the
+/// second one.
 fn first_free(wishes: [String; 2], is_taken: impl Fn(&String) -> bool) -> String {
     let base = wishes[1].clone();
     let numbered = (2..usize::MAX).map(|number| format!("{base}_{number}"));

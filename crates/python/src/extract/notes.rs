@@ -1,5 +1,5 @@
-//! Tells the model that writes inputs what real values look like. An extracted function no longer shows its class, so
-//! the *notes* quote the lines of the module that set its attributes.
+//! Writes hints about realistic values, for the model that writes a function's inputs. An extracted function no longer
+//! shows its class, so the *notes* quote the lines of the module that set its attributes.
 
 use std::collections::BTreeSet;
 
@@ -78,7 +78,7 @@ impl NoteWriter<'_, '_> {
         }
     }
 
-    /// Adds a class that a removed annotation names, with its fields.
+    /// Adds a class that was mentioned in a removed annotation, together with its fields.
     fn add_other_class(&mut self, class: usize) {
         let def = self.outline.classes[class].def;
         self.lines.push(format!("class {}:", def.name));
@@ -104,7 +104,7 @@ impl NoteWriter<'_, '_> {
     }
 
     /// Joins the lines in a range of the source. A result that is too long is dropped and not cut, because the check
-    /// for secrets might not recognise a part of one.
+    /// for secrets might not recognise a truncated secret.
     fn as_one_line(&self, range: TextRange) -> Option<String> {
         let text = Vec::from_iter(self.outline.module.source[range].lines().map(str::trim)).join(" ");
         (text.len() <= MAX_LINE_BYTES).then_some(text)

@@ -45,7 +45,8 @@ impl FoundFunction<'_> {
         self.class.is_some()
     }
 
-    /// Says why no call of the function can be an example, whatever the function reads.
+    /// Returns a reason to reject the function that is independent of its dependencies: it is `async`, or has no
+    /// `return`.
     pub fn basic_problem(&self) -> Option<Problem> {
         if self.def.is_async {
             return Some((Reason::Async, "is `async`".to_owned()));
@@ -78,8 +79,8 @@ pub struct Outline<'m, 'a> {
     pub(super) change_counts: OnceCell<HashMap<&'a str, usize>>,
     /// The offsets at which the independent methods start (see [`Self::is_independent`]). Filled on demand.
     independent_starts: OnceCell<HashSet<TextSize>>,
-    /// Whether attributes may only get values that `__init__` can give them. It is false for runs of release 0.7.0, in
-    /// which attributes may get any values.
+    /// Whether the extraction restricts attributes to the values that `__init__` can give them. It is false for runs of
+    /// release 0.7.0, in which attributes may get any values.
     pub follows_constructors: bool,
     /// The class whose body is being visited, while the outline is built.
     visited_class: Option<usize>,
@@ -181,7 +182,8 @@ impl<'m, 'a> Outline<'m, 'a> {
         bases.filter(|base| !EMPTY_BASES.contains(&last_name(base))).collect()
     }
 
-    /// Returns the class and its ancestors, as long as each has exactly one base, which the module defines before it.
+    /// Returns the class, followed by its ancestors. The chain continues only while a class has exactly one base, and
+    /// that base is defined earlier in the module.
     pub(super) fn lineage(&self, class: usize) -> impl Iterator<Item = usize> {
         std::iter::successors(Some(class), |class| {
             let [base] = self.bases(*class)[..] else { return None };

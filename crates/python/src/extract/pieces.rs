@@ -1,6 +1,7 @@
 //! Defines the *pieces* of an extract: the function itself, and each method or constant of a class that it needs.
 //!
-//! The pieces of one extract are kept in a list, and refer to each other by their index in it.
+//! An *extract* is a function that is taken out of its class or module, with all that it needs. Its pieces are kept in
+//! a list, and refer to each other by their index in it.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +33,8 @@ pub(super) const SPECIAL_METHODS: [(&str, &str); 7] = [
     ("__float__", "*_to_float"),
 ];
 
-/// A function, a method or a constant of a class. The fields from `nodes` on are filled by the search.
+/// A function, a method or a constant of a class. The fields from `nodes` on start empty, and are filled while the
+/// module `search` looks for further pieces.
 pub(super) struct Piece<'a> {
     pub name: &'a str,
     pub node: &'a Stmt,
@@ -54,7 +56,7 @@ pub(super) struct Piece<'a> {
     pub attributes: Vec<&'a str>,
 }
 
-/// A place in a piece that names a member of a class, such as `self.rate` or `Taxi.fare`.
+/// A place in a piece that refers to a member of a class, such as `self.rate` or `Taxi.fare`.
 pub(super) struct MemberReference<'a> {
     pub range: TextRange,
     pub target: ReferenceTarget<'a>,

@@ -1,5 +1,8 @@
-//! Scans one [`Piece`] for its *references*, which are the places that name a member of a class, such as `self.rate` or
-//! `Taxi.fare`. Each method or constant that is found this way becomes a piece too.
+//! Scans one [`Piece`] for its *references*, which are the places that refer to a member of a class, such as
+//! `self.rate` or `Taxi.fare`. Each method or constant that is found this way becomes a piece too.
+//!
+//! A *piece* is the extracted function, or a method or constant of a class that the function needs. An *attribute* is a
+//! value such as `self.rate` that may differ between objects. It becomes a parameter of the extracted function.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +21,8 @@ use crate::{
     scope::StatementFacts,
 };
 
-/// Fills in the piece at `index`, and appends the new pieces that it needs. The `given_properties` are treated like
-/// attributes.
+/// Fills in the piece at `index`, and appends the new pieces that it needs. The `given_properties` are properties whose
+/// values the function's caller will pass in, so they are treated like attributes.
 pub(super) fn scan<'a>(
     outline: &Outline<'_, 'a>,
     pieces: &mut Vec<Piece<'a>>,
@@ -91,6 +94,7 @@ impl<'a> ReferenceScanner<'_, 'a> {
     }
 
     /// In `expressions`, each expression comes before those inside it.
+    /// Collects the references and the global names in the expressions of the piece.
     fn scan_expressions(&mut self, expressions: &[&'a Expr]) -> Result<(), Problem> {
         // The decorators of a method are not copied, so their names are not needed.
         let copied_from = match self.scanned().node {

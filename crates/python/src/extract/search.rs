@@ -10,7 +10,7 @@ use super::{
     references,
 };
 
-// No sample has room for more pieces or attributes than this.
+// A function with more pieces or attributes than this is too large for a sample of the dataset.
 const MAX_PIECES: usize = 40;
 const MAX_ATTRIBUTES: usize = 8;
 
@@ -25,8 +25,8 @@ pub(super) fn needed_by<'a>(
     outline: &Outline<'_, 'a>,
     function: &FoundFunction<'a>,
 ) -> Result<Vec<Piece<'a>>, Problem> {
-    // If a property cannot become a function, the caller can still give its value, like that of an attribute. The
-    // search then starts again, and no longer looks into that property.
+    // If a property cannot become a function, its value can still be passed in as a parameter, like that of an
+    // attribute. The search then starts again, and no longer looks into that property.
     let mut given_properties = Vec::new();
     loop {
         let mut pieces = vec![Piece::function(function)];

@@ -1,4 +1,7 @@
 //! Finds out how a class gives values to its attributes: which statements set them, and from which other values.
+//!
+//! A *setter* here is a statement of a constructor, not a method. A value is *given* if the caller of the constructor
+//! can choose it freely.
 
 use std::collections::BTreeSet;
 
@@ -16,8 +19,8 @@ use crate::{
 
 const CONSTRUCTORS: [&str; 2] = ["__init__", "__post_init__"];
 
-/// These functions can return every value of their type. So `self.a = int(a)` still lets the caller choose the
-/// attribute.
+/// Conversions that do not restrict a value beyond its type. After `self.a = int(a)`, the caller can still give the
+/// attribute any integer.
 #[rustfmt::skip]
 const CONVERSIONS: [&str; 17] = [
     "Decimal", "Fraction", "array", "asarray", "bool", "bytes", "copy", "deepcopy", "deque", "dict", "float", "frozenset",
@@ -175,8 +178,8 @@ impl<'a> Setter<'a> {
         }
     }
 
-    /// A variable that the constructor assigns is given if all its values are. Only one such step is followed, so that
-    /// `a = int(a)` does not recurse forever.
+    /// A variable that the constructor assigns is given if all its values are. Only one level of assignments is
+    /// followed, so that `a = int(a)` does not recurse forever.
     fn is_variable_given(&self, name: &str, variables_followed: usize) -> bool {
         let pairs = self.constructor.body.iter().flat_map(assignments);
         let mut assigned = pairs.filter(|(target, _)| variable(target) == Some(name)).peekable();
@@ -222,7 +225,7 @@ fn chooses_argument(call: &ExprCall, parameter: &str, position: usize) -> bool {
     arguments.filter(|other| variable(other) == Some(name)).count() > 1
 }
 
-/// Returns two of these attributes that a method keeps in step, such as a list and its length.
+/// Returns two of these attributes that a method keeps consistent with each other, such as a list and its length.
 pub(super) fn linked_pair<'a>(outline: &Outline<'_, 'a>, class: usize, attributes: &[&str]) -> Option<[&'a str; 2]> {
     if attributes.len() < 2 {
         return None;

@@ -3,7 +3,7 @@
 //!
 //! A function is written as its syntax tree, followed by the helpers and constants that it reaches, in the order in
 //! which it reaches them. This *canonical* form leaves out layout, comments, docstrings, annotations, the names that
-//! the code binds, and a class around the function.
+//! the code binds, and a class around the function. A function is *short* if it has fewer than `MIN_TOKENS` tokens.
 
 mod globals;
 mod length;
@@ -20,7 +20,7 @@ use crate::{
     unnamed_code::MIN_TOKENS,
 };
 
-/// A function with all that it needs, in a form that its copies share.
+/// A function with all that it needs, in a canonical form that is the same for all copies of the function.
 #[derive(Clone, Debug)]
 pub struct CanonicalFunction {
     /// The name after `def`.
@@ -51,8 +51,8 @@ impl CanonicalFunction {
         self.hash_with(&[&self.fields, &self.names, name])
     }
 
-    /// Returns the code by which functions are found that differ in only a few tokens. Returns `None` for a short
-    /// function.
+    /// Returns the code without its names. This form is used to find near-duplicates, which differ in only a few
+    /// tokens. Returns `None` for a short function.
     pub fn into_unnamed(self) -> Option<UnnamedCode> {
         (!self.is_short()).then_some(self.code)
     }

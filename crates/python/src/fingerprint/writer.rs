@@ -150,7 +150,8 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         };
         self.write_number(Tag::Helper, number);
 
-        // `LOW, HIGH = 0, 9` defines two names. Both have the same helper, so a later one also gets its position.
+        // `LOW, HIGH = 0, 9` defines two names. Both have the same helper, so each name after the first is
+        // distinguished by also writing its position.
         if let Some(position) = defined_names(helper).iter().position(|defined| *defined == name)
             && position > 0
         {
@@ -158,8 +159,8 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         }
     }
 
-    /// Writes the attribute or string that starts at `offset`: as a number if it names a field, and else as text with
-    /// `tag`.
+    /// Writes the attribute or string that starts at `offset`: as a number if it is the name of a field, and else as
+    /// text with `tag`.
     fn write_field_or_text(&mut self, offset: TextSize, tag: Tag, text: &'a str) {
         self.add_to_length(1);
         if self.locals.field_offsets.contains(&offset) {
@@ -171,8 +172,8 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         }
     }
 
-    /// Writes a call. If the program defines the called function, its parameters may be renamed in a copy. So a keyword
-    /// is then written as the position of its parameter.
+    /// Writes a call. If the program defines the called function, a keyword is written as the position of its
+    /// parameter. Thus a copy of the program with renamed parameters gets the same tokens.
     fn write_call(&mut self, call: &'a ast::ExprCall) {
         let called = self.called_function(call);
 

@@ -25,7 +25,8 @@ pub enum Literal {
     Dict(Vec<(Literal, Literal)>),
     /// Any other expression, such as `date(2024, 2, 29)`. Only [`Literal::parse_with_code`] returns it.
     Code {
-        /// The source before, between and after the values. There is one piece more than there are values.
+        /// The source text around the values, so there is one more piece than there are values. For `date(2024, 2)`,
+        /// the pieces are `"date("`, `", "` and `")"`.
         pieces: Vec<String>,
         /// The arguments of a call, the values of a dict, or the result of a lambda.
         values: Vec<Literal>,
@@ -149,7 +150,7 @@ impl Literal {
         }
     }
 
-    /// Whether a part of the value is no literal.
+    /// Whether the value contains an expression that is not a literal.
     pub fn has_code(&self) -> bool {
         let mut has_code = false;
         self.walk(&mut |value| has_code |= matches!(value, Self::Code { .. }));
