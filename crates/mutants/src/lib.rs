@@ -32,8 +32,7 @@ pub struct Mutants {
     /// The program with all mutants. It reads these global variables, which the caller has to define:
     /// - `_mutant_`: the index of a mutant, from 0. With any other value, the function does what the original does.
     /// - `_steps_`: an iterator over positive numbers. Each iteration of a loop consumes one, and so does each call of
-    ///   one of
-    ///   the program's functions. A mutant that does not end by itself ends when the iterator is exhausted.
+    ///   one of the program's functions. A mutant that does not end by itself ends when the iterator is exhausted.
     /// - `_compress_`: `itertools.compress`
     pub program: String,
     /// What each mutant changes.

@@ -93,8 +93,8 @@ impl<'a> ReferenceScanner<'_, 'a> {
         self.scanned().object.is_some_and(|object| variable(expression) == Some(object))
     }
 
-    /// In `expressions`, each expression comes before those inside it.
     /// Collects the references and the global names in the expressions of the piece.
+    /// In `expressions`, each expression comes before those inside it.
     fn scan_expressions(&mut self, expressions: &[&'a Expr]) -> Result<(), Problem> {
         // The decorators of a method are not copied, so their names are not needed.
         let copied_from = match self.scanned().node {
