@@ -1,4 +1,5 @@
-//! Turns a method that was cut out of its class into a function. The rows of CodeSearchNet contain such methods.
+//! Turns a method that was cut out of its class into a function. The rows of the dataset CodeSearchNet contain such
+//! methods. The *object* of a method is its `self` or `cls` parameter.
 
 use crate::{
     AllowedImports, Annotations, Module, RepositoryFile,
@@ -7,7 +8,7 @@ use crate::{
 };
 
 /// Returns the source as a top-level function, if it is a single method that does not need its object. The result is
-/// always `None` unless `imports` has the rules of `--collect broad`.
+/// always `None` unless `imports.is_broad` is set, which the option `--collect broad` does.
 pub fn standalone(source: &str, imports: &AllowedImports) -> Option<String> {
     let code = source.trim_start();
     let (before_parameters, parameters) = code.split_once('(')?;
@@ -57,8 +58,8 @@ fn wrapped_in_class(method: &str, needs_static_decorator: bool) -> Option<String
     Some(class)
 }
 
-/// Returns the indentation that the `def` line had before it was trimmed: half of the indentation of its body. That
-/// is because a method stands one level deep in its class, and its body two levels.
+/// Returns the indentation that the `def` line had before that line was trimmed. This is taken to be half of the
+/// indentation of the body, because a method stands one level deep in its class, and its body two levels.
 fn lost_indent<'a>(body: &[&'a str]) -> &'a str {
     let indents = body.iter().filter(|line| !line.trim().is_empty()).map(|line| indent_of(line));
     let body_indent = indents.filter(|indent| !indent.is_empty()).min_by_key(|indent| indent.len()).unwrap_or("  ");

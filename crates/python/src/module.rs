@@ -15,8 +15,8 @@ use super::{
     statement::{Statement, is_import},
 };
 
-/// Syntax that is newer than this version is accepted too, and noted in [`Module::newer_syntax`]. The sandbox decides
-/// what can run.
+/// Syntax that is newer than this version is accepted too, and noted in [`Module::newer_syntax`]. Whether such code
+/// runs depends on the version of Python in the sandbox.
 const TARGET_VERSION: PythonVersion = PythonVersion::PY313;
 
 /// The stack of any thread is large enough for a tree of this depth. Deeper trees get [`DEEP_STACK_BYTES`].
@@ -42,8 +42,8 @@ pub struct SyntaxError {
 }
 
 impl SyntaxError {
-    /// Creates the error for a byte offset in `source`. If that line is Python 2, the error says so instead of
-    /// `message`.
+    /// Creates the error for a byte offset in `source`. If that line is Python 2, the error reports that fact, and
+    /// `message` is not used.
     fn at(source: &str, offset: usize, message: String) -> Self {
         let line_index = source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
         let message = match source.lines().nth(line_index).and_then(python_2_construct) {
@@ -78,8 +78,8 @@ pub fn with_module<R>(source: &str, work: impl FnOnce(&Module) -> R) -> Result<R
     with_module_for(source, &AllowedImports::default(), work)
 }
 
-/// Like [`with_module`], but `imports` can switch on the rules of `--collect broad`. A function may then
-/// contain allowed imports and helpers.
+/// Like [`with_module`], but `imports` can enable the more permissive checks of the option `--collect broad`. A
+/// function may then contain allowed imports and inner helper functions.
 ///
 /// # Errors
 /// The same as for [`with_module`].
@@ -116,9 +116,9 @@ fn parse(source: &str) -> Parsed<ast::Mod> {
 
 /// Checks that the source is not nested too deeply, and returns an upper bound for its depth.
 ///
-/// It is faster to parse first and to use the tokens of the parser. So a short source is parsed here, and its tree is
-/// returned too. A long source is not parsed yet, because it may be nested so deeply that its tree needs gigabytes of
-/// stack.
+/// The depth is computed from tokens, and it is faster to reuse the tokens of the parser than to tokenize separately.
+/// So a short source is parsed here, and its tree is returned too. A long source is not parsed yet, because it may be
+/// nested so deeply that its tree needs gigabytes of stack.
 fn check_depth(source: &str) -> Result<(u32, Option<Parsed<ast::Mod>>), SyntaxError> {
     let tree = (source.len() <= SHORT_SOURCE_BYTES).then(|| parse(source));
     let depth = match &tree {
@@ -137,7 +137,8 @@ fn check_depth(source: &str) -> Result<(u32, Option<Parsed<ast::Mod>>), SyntaxEr
 }
 
 impl<'a> Module<'a> {
-    /// Wraps a syntax tree. Fails if the parser reported an error, or syntax that Python no longer has.
+    /// Wraps a syntax tree. Fails if the parser reported an error, or if the source uses syntax that Python no longer
+    /// has.
     fn new(
         source: &'a str,
         tree: &'a Parsed<ast::ModModule>,

@@ -6,7 +6,7 @@ use crate::{
     normalize, with_module,
 };
 
-/// A cell that starts with one of these magics, such as `%%time`, still contains Python.
+/// A cell that starts with one of these IPython commands (*cell magics*), such as `%%time`, still contains Python.
 const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];
 
 /// Returns the source of a cell with `pass` in place of IPython's commands. The result is empty if the cell is in
@@ -48,8 +48,8 @@ pub fn fenced_code(text: &str) -> Option<Vec<String>> {
         return None;
     }
 
-    // `python_blocks` also returns blocks that name no language, and these may be the output of a program. So a block
-    // counts only if it has a `def` or parses.
+    // `python_blocks` also returns blocks without a language tag, and such a block may be the output of a program. So a
+    // block counts only if it has a `def` or parses.
     let is_code = |source: &String| source.contains("def ") || cell_source(source).is_ok();
     let blocks: Vec<String> = python_blocks(text).into_iter().map(|block| block.source).filter(is_code).collect();
 

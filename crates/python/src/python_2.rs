@@ -9,8 +9,9 @@ const MAX_TOKENS: usize = 1000;
 /// Whether syntax that the parser reports as unsupported is too old, as opposed to too new.
 pub(super) fn is_outdated(syntax: &UnsupportedSyntaxError, source: &str) -> bool {
     match syntax.kind {
-        // Since Python 3.14, `except A, B` names two classes. In Python 2, the second name is a variable. So the
-        // line counts as Python 2 if its last name looks like a variable, with no dot and no capital letter.
+        // Since Python 3.14, `except A, B` catches two exception classes. In Python 2, `B` is the variable that
+        // receives the exception. So the line counts as Python 2 if its last name looks like a variable, with no dot
+        // and no capital letter.
         UnsupportedSyntaxErrorKind::UnparenthesizedExceptionTypes => {
             let is_variable = |name: &str| !name.contains(['.', ',']) && !name.contains(char::is_uppercase);
             source[syntax.range].rsplit(',').next().is_some_and(is_variable)
@@ -20,7 +21,7 @@ pub(super) fn is_outdated(syntax: &UnsupportedSyntaxError, source: &str) -> bool
     }
 }
 
-/// Names a construct in the line that only Python 2 allows.
+/// If the line has a construct that only Python 2 allows, returns a description of that construct.
 pub(super) fn python_2_construct(line: &str) -> Option<&'static str> {
     let line = line.trim();
     let tokens = token_kinds(line);

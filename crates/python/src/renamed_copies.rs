@@ -1,7 +1,7 @@
 //! Recognises renamed copies of a function by their tokens, as release 0.7.0 did.
 //!
-//! A run that was started with 0.7.0 must keep its items when it is continued. Newer runs use
-//! [`CanonicalFunction`](crate::CanonicalFunction).
+//! A run that was started with 0.7.0 must treat the same functions as duplicates when a later release continues it.
+//! Newer runs use [`CanonicalFunction`](crate::CanonicalFunction).
 
 use foldhash::{HashMap, HashSet};
 use ruff_python_ast::{Stmt, token::TokenKind};
@@ -18,13 +18,14 @@ use crate::{
 };
 
 impl Module<'_> {
-    /// Returns the tokens of a function and its context, with numbers in place of the names that the code chooses.
-    /// Returns `None` for a short function.
+    /// Returns the tokens of a function and of the top-level statements that it depends on. Each name that this code
+    /// defines itself is replaced by a number, so renamed copies get the same tokens. Returns `None` for a short
+    /// function.
     pub fn unnamed_code(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> Option<UnnamedCode> {
         let node_at = |index: &usize| self.statement(*index).node;
         let (mut imports, code): (Vec<usize>, Vec<usize>) =
             program_statements(definition, dependencies).partition(|index| is_import(node_at(index)));
-        // Annotations are left out, and so are the imports that serve them.
+        // Annotations are left out, and so are the imports from `typing`.
         imports.retain(|index| !is_import_from_typing(node_at(index)));
 
         let nodes = Nodes::of(code.iter().map(node_at));

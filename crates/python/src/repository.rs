@@ -17,7 +17,7 @@ use super::{
     stdlib,
 };
 
-/// The search ends after this many names, which limits the length of a chain of imports.
+/// The search gives up when it has seen more names than this. That limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
 
 /// Returns the file of a repository with this path, or `None` if there is no such file or it is not valid Python.
@@ -30,7 +30,7 @@ impl Module<'_> {
     /// - The function needs no other file.
     /// - Something is not found or cannot be copied.
     /// - A name has different meanings in two files.
-    /// - One file changes a value of another.
+    /// - One file modifies a needed value that it imports from another file.
     /// - The files import from each other.
     ///
     /// # Errors
@@ -84,8 +84,8 @@ impl ContextSearch<'_> {
         Ok(self.follow(reads, load)?.and_then(|copied| copied.context_in(self.path, self.code)))
     }
 
-    /// Follows the names to their definitions, and continues with the names that these read. Returns `None` if
-    /// something cannot be copied.
+    /// Follows the names to their definitions, and then follows the names that those definitions read. Returns `None`
+    /// if something cannot be copied.
     fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Option<CopiedCode>, E> {
         let mut walk = NameWalk::new(self, reads);
         loop {
@@ -253,7 +253,7 @@ impl Import {
         (from_clause, imported)
     }
 
-    /// Returns the path of the file that this import means, when it stands in the file `importer`.
+    /// Resolves this import to the path of a file. `importer` is the path of the file that contains the import.
     fn find_file<E>(&self, importer: &str, load: &LoadFile<E>) -> Result<Option<String>, E> {
         let Some(module) = &self.module else { return Ok(None) };
         let folders: Vec<&str> = importer.split_inclusive('/').filter(|part| part.ends_with('/')).collect();

@@ -22,8 +22,8 @@ use super::{
 /// be too long.
 pub(super) const MAX_LINES: usize = 400;
 
-/// No plain value can stand in for the values of these packages, such as an array or a path. An annotation that names
-/// one of them says what kind of argument the function needs, so it is never left out.
+/// No plain value can stand in for the values of these packages, such as an array or a path. An annotation that refers
+/// to one of these packages says what kind of argument the function needs, so it is never left out.
 const PACKAGES_WITH_VALUES: [&str; 10] =
     ["jax", "numpy", "pandas", "pathlib", "polars", "scipy", "sympy", "tensorflow", "torch", "xarray"];
 
@@ -62,7 +62,7 @@ pub(super) struct CopyableDefinition {
     pub lines: usize,
     /// The result of [`Self::reads`], found on demand.
     reads: OnceLock<Option<Vec<String>>>,
-    /// The same definition without the annotations that name code of the project, made on demand.
+    /// The same definition without the annotations that refer to the repository's own code. It is built on first use.
     with_needed_annotations: OnceLock<Box<BoundName>>,
 }
 
@@ -181,7 +181,8 @@ impl RepositoryFile {
         }
     }
 
-    /// Returns the flag of `collect` that would allow these names, if all are imported and one flag is enough.
+    /// Returns the command-line flag with which the `collect` command would allow the imports of these names. Returns
+    /// `None` unless all the names are imported and one flag is enough.
     pub fn flag_for(&self, names: &[&str]) -> Option<String> {
         let mut full_names = Vec::new();
         for name in names {
@@ -200,8 +201,9 @@ impl RepositoryFile {
         }
     }
 
-    /// Returns what a search copies for a name. If `annotations` is `None`, the search copies statements only as they
-    /// are. It then does not merge several imports of one name into one, so such a name is unusable.
+    /// Returns the definition or import that is to be copied when a function needs `name`. The caller is the search for
+    /// a function's dependencies. If `annotations` is `None`, the search copies statements only as they are. It then
+    /// does not merge several imports of one name into one, so such a name is unusable.
     pub(super) fn meaning(&self, name: &str, annotations: Option<Annotations>) -> Option<&BoundName> {
         let Some(annotations) = annotations else { return self.names.get(name) };
 

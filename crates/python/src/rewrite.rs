@@ -30,7 +30,7 @@ const REMOVED: char = '\0';
 type Edit = (Range<usize>, String);
 
 impl Module<'_> {
-    /// Returns the source without the parts that `removed` names.
+    /// Returns the source without the parts that are selected in `removed`.
     pub fn without(&self, removed: RemovedParts) -> String {
         let mut edits: Vec<Edit> = Vec::new();
         if removed.comments {
@@ -82,7 +82,7 @@ impl Module<'_> {
     }
 
     /// Returns the source with `change` applied to its string literals: to all of them, or only to those in `raise`
-    /// statements. `change` gets a plain literal with its quotes, and each piece of text of an f-string without them.
+    /// statements. `change` gets a plain literal with its quotes, and each piece of text of an f-string without quotes.
     pub fn with_texts(&self, change: &dyn Fn(&str) -> String, only_raised: bool) -> String {
         let mut edits = Vec::new();
         let mut is_in_raise = false;
@@ -170,7 +170,8 @@ fn without_removal_marks(text: &str) -> String {
             }
             follows_removed_line = is_emptied;
         } else if follows_removed_line && line.trim().is_empty() {
-            // A blank line is superfluous at the start of the text, after another one, and at the start of a block.
+            // A blank line is superfluous at the start of the text, after another blank line, and at the start of a
+            // block.
             let separates_code = kept.last().is_some_and(|last| !last.trim().is_empty() && !last.ends_with(':'));
             if separates_code {
                 kept.push(line);

@@ -27,7 +27,8 @@ const SCOPE_CAPACITY: usize = 14;
 /// Facts about a top-level statement, including nested code.
 #[derive(Debug, Default)]
 pub(super) struct StatementFacts<'a> {
-    /// The global names that the statement reads, without its own names and builtins. The value is true if the read is
+    /// The global names that the statement reads, except builtins and the names that the statement defines itself. The
+    /// value is true if the read is
     /// *eager*: it happens when the statement runs, and not only when a function is called later.
     pub free_names: BTreeMap<Name<'a>, bool>,
     /// The builtins that the statement reads.
@@ -148,8 +149,8 @@ impl<'a> ScopeVisitor<'a> {
         *self.current().reads.entry(name).or_default() |= is_eager;
     }
 
-    /// Sets what a name refers to in the current scope. The first declaration counts, so that an earlier `global` wins
-    /// over an import.
+    /// Sets what a name refers to in the current scope. The first declaration counts, so a name that was declared
+    /// `global` stays global when it is imported later.
     fn declare(&mut self, name: &'a str, binding: Binding) {
         let name = self.mangle(name);
         if !self.is_in_module_scope() {
@@ -185,7 +186,8 @@ impl<'a> ScopeVisitor<'a> {
         self.pass_reads_outwards(inner);
     }
 
-    /// Hands each name that a finished scope reads but does not bind to the scope in which Python looks for it next.
+    /// Takes the names that the finished scope `inner` reads but does not bind. Each is recorded as a read of the
+    /// enclosing scope in which Python looks for the name next.
     fn pass_reads_outwards(&mut self, inner: Scope<'a>) {
         // Inner scopes do not see the names of a class around them, so the search skips classes. The exception is
         // `__class__`, which the class provides itself.

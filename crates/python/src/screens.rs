@@ -9,7 +9,8 @@ use super::{
     presentation::syntax::Nodes, scope::defined_names, statement::is_import, stdlib, with_module,
 };
 
-/// Parameters that example inputs cannot contain.
+/// Parameters for which no value can be written in an example call, because they need an object of the surrounding
+/// application.
 const UNWRITABLE_PARAMETERS: &[&str] = &["self", "cls", "request"];
 
 /// With these builtins, a function can read its arguments without naming them.
@@ -45,7 +46,7 @@ const TIME_PARSERS: &[&str] =
     &["numpy.datetime64", "pandas.Period", "pandas.Timestamp", "pandas.date_range", "pandas.to_datetime"];
 const TEXTS_FOR_NOW: &[&str] = &["'now'", "\"now\"", "'today'", "\"today\""];
 
-/// Members of `random` that draw no number themselves.
+/// Members of `random` that only manage the state of a generator, and do not produce random numbers.
 const RANDOM_STATE_MEMBERS: &[&str] = &["random.Random", "random.getstate", "random.seed", "random.setstate"];
 
 /// Whether a program reads `__module__`. Its value depends on where the program runs.
@@ -109,7 +110,8 @@ impl Bindings<'_, '_> {
             return Some(format!("`{name}` reads {what}"));
         }
 
-        // This quick check spares most statements the closer look below.
+        // Most statements use no package that can read from outside. This quick check skips the slower analysis for
+        // them.
         let mut imports = facts.free_names.keys().filter_map(|name| self.imported(name));
         if !imports.any(|imported| has_external_members(&imported)) {
             return None;

@@ -1,4 +1,5 @@
-//! Finds *seeds*: functions and methods from which a model can derive new functions. A seed need not be able to run.
+//! Finds *seeds*: functions and methods from which a model can derive new functions. A seed does not have to be
+//! runnable on its own.
 
 use ruff_python_ast::{
     self as ast, CmpOp, Expr, Stmt,
@@ -50,8 +51,9 @@ impl Module<'_> {
     }
 }
 
-/// Returns a hash that is equal for functions whose bodies differ only in comments, docstrings and layout. So a
-/// collected function has the same hash as its seed.
+/// Returns a hash that is equal for functions whose bodies differ only in comments, docstrings and layout. Such
+/// functions form a *family*. A function that is collected for execution thus has the same hash as the seed made from
+/// the same definition.
 ///
 /// The hash is that of the last function called `name`, or of the last function of the program if none has this name.
 pub fn family_of(program: &str, name: &str) -> Option<String> {

@@ -1,4 +1,5 @@
-//! Decodes source files as CPython does.
+//! Decodes source files as CPython does. A *coding line* is a comment such as `# coding: latin-1` that declares the
+//! encoding of its file.
 
 use std::borrow::Cow;
 
@@ -73,8 +74,9 @@ pub fn normalize(text: &str) -> Cow<'_, str> {
 /// The characters come from `code_pages.txt`, because `encoding_rs` follows web browsers, whose tables differ from
 /// Python's.
 fn code_page(name: &str) -> Option<Vec<Option<char>>> {
-    // Emacs appends the kind of line ends to the name, as in `latin-1-unix`. With a `_` at the end of the name, one
-    // prefix matches both forms, but not another encoding such as `iso_8859_15`.
+    // Emacs appends the kind of line ends to the name, as in `latin-1-unix`. A `_` is appended to the name here, so
+    // that a prefix such as `iso_8859_1_` matches the name with and without that suffix, but does not match
+    // `iso_8859_15`.
     let terminated_name = format!("{name}_");
     let is_latin_1 =
         ["latin_1_", "iso_8859_1_", "iso_latin_1_"].iter().any(|prefix| terminated_name.starts_with(prefix));

@@ -1,4 +1,5 @@
-//! Recognises code that belongs to another version of Python: Python 2, or a version newer than the sandbox has.
+//! Recognises code that belongs to another version of Python: Python 2, or a version newer than the Python in the
+//! sandbox that executes the code.
 
 use ruff_python_ast::{ExprCall, PythonVersion};
 use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
@@ -47,7 +48,8 @@ pub fn too_new_for(source: &str, version: &str) -> Option<String> {
     let target = PythonVersion { major: 3, minor: minor_digits.parse().ok()? };
     let options = ParseOptions::from(Mode::Module).with_target_version(target);
 
-    // The source is parsed again inside `with_module`, because only there the stack is large enough for a deep program.
+    // The source is parsed again inside `with_module`, because `with_module` provides a stack that is large enough for
+    // a deeply nested program.
     let first_unsupported =
         || parse_unchecked(source, options).unsupported_syntax_errors().first().map(ToString::to_string);
     with_module(source, |_| first_unsupported()).ok()?

@@ -1,4 +1,5 @@
-//! Runs a stage as a filter over JSON Lines. The output is in the order of the input.
+//! Runs one stage of the pipeline as a filter over JSON Lines, without queues. Each line is a *record*, which the stage
+//! either passes or rejects. The output is in the order of the input.
 
 use std::{io::Write, path::Path, pin::pin, sync::Arc, time::Duration};
 
@@ -60,7 +61,7 @@ pub struct Reading<'a, T> {
     pub stop: CancellationToken,
 }
 
-/// A line of the input whose record may start.
+/// A line of the input that has got a *slot*: one of the `concurrency` permits to process a record.
 struct InputLine {
     /// The number of the line, from 1.
     number: u64,
@@ -241,7 +242,8 @@ async fn process_with_retries<S: Stage>(
         }
     }
 
-    // The flag `is_mendable` only travels between the stages. It is cleared, so that the rejection does not show it.
+    // The flag `is_mendable` is internal information for later stages. It is cleared, so that it does not appear in the
+    // written rejection.
     let function = records::Function { is_mendable: false, ..record.function().clone() };
     Ok(poison_rejection(S::NAME, &function.id, &function).into())
 }

@@ -39,7 +39,8 @@ pub enum QueueError {
     /// The broker refuses, and would refuse again: wrong password, missing permission, or a queue with other arguments.
     #[error("{0}")]
     Refused(String),
-    /// Another process holds the lock of this role. Trying again helps only after that process has ended.
+    /// Another process holds the lock that allows only one process of this kind, such as one `sink`, for each run.
+    /// Trying again helps only after that process has ended.
     #[error("another process works on this run: it holds the lock `{0}`; a different run needs another --run")]
     Taken(String),
     /// The node of a cluster has no replica of a stream, and so cannot read it. Only an administrator can add one.
@@ -127,6 +128,7 @@ pub trait Receipt: Send + Sync {
     /// Puts the message back into the queue.
     fn requeue(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>>;
 
-    /// Moves a message that belongs to no item to the dead letters.
+    /// Moves the message to the queue of dead letters. This is for a message that cannot be matched to any item of the
+    /// run.
     fn dead_letter(self: Box<Self>, reason: String) -> BoxFuture<'static, Result<(), QueueError>>;
 }

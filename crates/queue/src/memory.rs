@@ -1,6 +1,8 @@
 //! The queues of `case2code run`, within one process.
 //!
 //! Their messages are lost if the process dies. The next run then collects all unfinished items again.
+//!
+//! The *sink* is the last step of the pipeline, which reads the queue of outcomes and writes the output.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -50,7 +52,7 @@ impl MemoryChannel {
         }
     }
 
-    /// Appends a message whose space is taken already.
+    /// Appends a message. The caller must have reserved space for the message already.
     fn push(&self, message: Message) {
         self.waiting.lock().push_back(message);
         self.ready.add_permits(1);
@@ -101,8 +103,8 @@ impl MemoryQueue {
     /// Creates the queues. Those for functions, inputs and outcomes hold at most `capacity` messages each,
     /// unacknowledged ones included.
     ///
-    /// The other queues have no limit. Repairs go back to an earlier stage, so with a limit on them, two stages could
-    /// each wait for space in the queue of the other.
+    /// The other queues have no limit. Requests to repair inputs go back to an earlier stage. If their queue had a
+    /// limit, two stages could each wait for space in the queue of the other.
     pub fn with_capacities(capacity: impl Fn(QueueName) -> usize) -> Self {
         let messages_in_work = watch::Sender::new(0);
 

@@ -1,4 +1,8 @@
 //! The names of the queues that each run has, and what each queue holds.
+//!
+//! A *role* is a use of a model: writing inputs, reviewing, or solving a sample as the blind reader. The *sink* writes
+//! the output. A *coordinator* is the process that drives a run, and *standing* workers serve every run on their
+//! broker.
 
 use std::fmt;
 
@@ -13,7 +17,7 @@ pub enum QueueName {
     Outcomes,
     /// Records that come back to the model. Workers process them before new functions.
     Repairs,
-    /// Questions for the reviewer that a worker with another role has passed on.
+    /// Questions for the reviewer that were forwarded by a worker which does not serve the reviewer's role.
     Reviews,
     /// Prompts that a worker with another role has passed on to the blind reader, which is the model that tries to
     /// solve a sample without seeing its function.

@@ -104,12 +104,12 @@ pub trait Stage: Send + Sync + 'static {
         async { Ok(()) }
     }
 
-    /// The servers that could answer a record. `None` if it can go to no other servers than those of this process.
+    /// The servers that could answer a record. `None` if the record can be sent only to the servers of this process.
     fn servers_for(&self, _input: &Self::Input) -> Option<ServerChoice> {
         None
     }
 
-    /// The queue for a record that this worker must leave to others. `None` if it processes the record.
+    /// The queue for a record that this worker must leave to others. `None` if this worker processes the record itself.
     fn belongs_in(&self, _input: &Self::Input) -> Option<QueueName> {
         None
     }
@@ -141,7 +141,8 @@ pub trait Stage: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// The names of the roles that the worker serves with a model.
+    /// The names of the roles for which the worker has a model. A *role* is a use of a model: writer, reviewer or
+    /// reader.
     fn roles(&self) -> Vec<String> {
         Vec::new()
     }

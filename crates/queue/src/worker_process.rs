@@ -1,4 +1,4 @@
-//! The start that worker-llm and worker-exec have in common: logs, flags, metrics and signals.
+//! The start-up code that the programs worker-llm and worker-exec have in common: logs, flags, metrics and signals.
 //!
 //! Without `--run`, a worker is a *standing* worker, which serves every run on its broker. With `--run`, it is part of
 //! the old fleet and serves only that run.
@@ -92,7 +92,7 @@ impl WorkerProcess {
         parse(&self.matches)
     }
 
-    /// Returns the settings of the run that `--run` names. `None` for a standing worker.
+    /// Returns the broker settings of the run that was given with `--run`. `None` for a standing worker.
     pub fn own_run(&self) -> Option<&BrokerSettings> {
         let broker = &self.args.broker;
         if broker.run.is_some() { Some(broker) } else { None }
@@ -100,8 +100,8 @@ impl WorkerProcess {
 
     /// Serves every run on the broker until the process is stopped.
     ///
-    /// `planned_flags` names the flags whose values come from the plan of each run. If the user has given one of them
-    /// to the worker, it is ignored with a warning.
+    /// `planned_flags` lists the flags whose values come from each run's *plan*, the settings that the run announces.
+    /// If the user has given one of them to the worker, it is ignored with a warning.
     pub async fn serve_all_runs(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
         let ignored_flags = planned_flags.iter().map(String::as_str).chain(["profile", "parts", "part"]);
         settings::warn_of(ignored_flags, "without --run; give it to `case2code run --fleet`");

@@ -21,7 +21,8 @@ pub struct EvaluationRequest {
     pub cpu_limit_ms: Option<u64>,
 }
 
-/// What an evaluation does with a program. Each `examples` is Python code that builds the list of that name.
+/// What an evaluation does with a program. Each field `examples` holds Python code that builds a list named `examples`,
+/// with the arguments of the calls.
 #[derive(Clone, Debug, PartialEq)]
 #[expect(missing_docs, reason = "the variants explain their fields")]
 pub enum Work {
@@ -29,7 +30,8 @@ pub enum Work {
     Once(Calls),
     /// Calls the function twice on all examples, the second time under different conditions.
     Twice { examples: String, style: CallStyle },
-    /// Executes the function as a run does, with its lines and mutants, but without a search for further inputs.
+    /// Executes the function as the pipeline does. This measures line coverage and runs the *mutants*, which are copies
+    /// of the program with one small change. It does not search for further inputs.
     Measure { examples: String },
     /// Runs the program as a script. No function is called.
     Script { stdin: String, options: ScriptOptions },
@@ -76,7 +78,7 @@ pub struct ScriptOptions {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CallStyle {
-    /// Like the published evaluation script, which has its own names in the same module as the program.
+    /// Like the published evaluation script, which defines its own variables in the same Python module as the program.
     Published,
     /// As in all other executions: nothing but the program can change the program's names.
     #[default]

@@ -1,4 +1,7 @@
 //! The record of a function that has run.
+//!
+//! A *reviewer* is a model that judges the function and its calls. The reviewer may *drop* calls, so that no sample
+//! uses them. It may *mend* the function, which means to fix a bug, or *rewrite* it without changing its results.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -40,7 +43,8 @@ pub struct ExecutedFunction {
     /// Set if the finished sample's own answer fails the sample's examples. The text says where.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mismatch: Option<String>,
-    /// The variants of a function with switches (`--variants`). Each has its own calls, so `executions` is empty then.
+    /// With `--variants`, a function has *switches*, which are options that change its behaviour. Each variant is the
+    /// function with one setting of the switches. Each variant has its own calls, so `executions` is empty then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Box<crate::variants::Variants>>,
     /// If a reviewer has mended a bug in a collected function, this is the record of the function with the bug.
@@ -105,7 +109,8 @@ impl ExecutedFunction {
 
         let mut executions = Vec::with_capacity(rewrite_executions.len());
         for (rewritten, original) in rewrite_executions.into_iter().zip(&self.executions) {
-            // The rewrite has not run on calls that were dropped before. Marks are always those of the original.
+            // The rewrite has not run on calls that were dropped before. The `mark`, which is the review's decision
+            // about a call, is always taken from the original.
             let execution = rewritten.unwrap_or_else(|| original.clone());
             executions.push(Execution { mark: original.mark, ..execution });
         }

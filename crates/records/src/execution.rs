@@ -25,17 +25,17 @@ pub struct Execution {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub context_lines: Vec<u32>,
     /// Indices of the [mutants](Mutant) that this input kills, which means that their result differs. In old records,
-    /// which have no `origin`, the list may lack a mutant that five earlier inputs kill.
+    /// which have no `origin`, a mutant may be missing from the list if five earlier inputs have already killed it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub killed: Vec<u32>,
-    /// Where the input comes from. Formats 1 and 2 do not say it.
+    /// Where the input comes from. Records in versions 1 and 2 of the format lack this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
     /// What the call did besides returning. This is recorded only by the second execution, which checks that the
     /// results are stable.
     #[serde(default, skip_serializing_if = "Effects::is_empty")]
     pub effects: Effects,
-    /// What the review has made of the call. Null for an ordinary one.
+    /// What the review has decided about the call. Null for an ordinary call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<Mark>,
 }
@@ -100,8 +100,8 @@ impl Effects {
     }
 }
 
-/// A copy of the program with one small change. If the mutant has the same results on all examples, these do not show
-/// which of the two programs is meant.
+/// A copy of the program with one small change. If the mutant has the same results as the program on all examples, then
+/// the examples cannot distinguish the two.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mutant {
     /// The line of [`Function::program`](crate::Function::program) that is different, counted from 1.

@@ -2,6 +2,8 @@
 //!
 //! A *standing* worker keeps running and serves any run. The coordinator of a run repeats an [`Announcement`] with the
 //! run's [`Plan`], and each worker answers with a [`Report`]. One worker's work on one announcement is an *assignment*.
+//!
+//! A *coordinator* is the process that drives a run. A *role* is a use of a model: writer, reviewer or reader.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +27,8 @@ pub struct Plan<Writing = Value, Execution = Value> {
     pub execution: Execution,
 }
 
-/// What a coordinator says again and again while it runs. It is also the permission to spend.
+/// The message that a coordinator repeats while its run is active. It also permits workers to send paid requests to a
+/// model.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Announcement {
@@ -38,7 +41,8 @@ pub struct Announcement {
     pub account: String,
     /// The run's plan. `None` for `serve`, `eval` and `solve`, whose programs run with the workers' own limits.
     pub plan: Option<Plan>,
-    /// Tells this plan and its numbering of the items from earlier ones. Each message has it in place of the run's id.
+    /// Distinguishes this plan, and its numbering of the items, from earlier plans. Each message carries this id in
+    /// place of the run's id.
     pub plan_id: String,
     /// Whether the plan is fixed, and its work may begin. Until then, workers only make offers.
     pub is_fixed: bool,
@@ -110,7 +114,8 @@ pub enum WorkerState {
     /// The worker does not know yet.
     #[default]
     Starting,
-    /// The worker can follow the plan. The value has what the plan may have left open, such as the model's name.
+    /// The worker can follow the plan. The value is the worker's *offer* for the settings that the plan may have left
+    /// open, such as the model's name.
     Offers(Value),
     /// The worker cannot follow the plan, for this reason.
     Refuses(String),

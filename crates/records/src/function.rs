@@ -32,7 +32,7 @@ pub struct RawCode {
     /// With `--derive`: if the row is a sample of an earlier run, what the new function inherits from it.
     #[serde(skip)]
     pub ancestor: Option<Ancestor>,
-    /// With `--derive`: whether `content` is a subject in words, and no code.
+    /// With `--derive`: whether `content` is a topic described in words, instead of code.
     #[serde(skip)]
     pub is_subject: bool,
     /// If the row was written by `case2code collect`, this is its function, without `id` and `meta`.
@@ -69,8 +69,8 @@ pub struct Function {
     /// How the function differs from its file. This is set only if it was a method, or has lost annotations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extraction: Option<Box<Extraction>>,
-    /// Whether a reviewer may mend this collected function. The flag is set only while the function travels
-    /// between the workers. Stored outcomes never have it.
+    /// Whether the reviewing model may *mend* this collected function, which means to fix a bug in it. The flag is set
+    /// only while the function travels between the workers. Stored outcomes never have it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_mendable: bool,
 }
@@ -124,9 +124,9 @@ pub enum Origin {
     Model,
     /// The blind reader, a model that sees only the prompt, has asked for its result.
     Question,
-    /// The function's generator has made it.
+    /// The function's *generator*, a small program that returns random inputs, has made it.
     Generator,
-    /// The builtin writer wrote it.
+    /// The builtin writer, which infers inputs from the code without a model, wrote it.
     Rules,
     /// It is a changed copy of another input.
     Search,

@@ -1,4 +1,7 @@
 //! The example inputs of a function, and how they were written.
+//!
+//! The *writer* is what writes the inputs: usually a model, or else the *builtin writer*, which infers inputs from the
+//! function's code.
 
 use std::fmt;
 
@@ -32,10 +35,10 @@ fn is_zero(number: &u32) -> bool {
     *number == 0
 }
 
-/// Inputs that go back to the writer, because they all failed or show too little.
+/// Inputs that go back to the writer, because they all failed or reveal too little of the function's behaviour.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RepairRequest {
-    /// The inputs to repair. Their `repairs_left` still counts the requested repair.
+    /// The inputs to repair. The repair that is requested here has not been subtracted from their `repairs_left` yet.
     #[serde(flatten)]
     pub inputs: GeneratedInputs,
     /// What went wrong. The model reads this text.

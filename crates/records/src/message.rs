@@ -1,4 +1,7 @@
 //! Messages between stages. A [`Message`] contains a record and everything about its delivery.
+//!
+//! An *item* is one function, or one rejected row, of a run. The *collector* is the first stage, which finds and
+//! numbers the items. The *sink* receives the finished items and writes the output.
 
 use std::{collections::BTreeSet, fmt};
 
@@ -121,7 +124,8 @@ impl Message {
     pub fn function(&self) -> Option<Function> {
         // The body is either a function itself, or a record that contains one.
         let function = self.decode().or_else(|_| Function::collected_in(&self.body)).ok()?;
-        // The flag only travels between the workers, and must not be stored in a rejection.
+        // The flag `is_mendable`, which allows a reviewing model to fix a bug, is meant only for the workers, and must
+        // not be stored in a rejection.
         Some(Function { is_mendable: false, ..function })
     }
 }
@@ -162,8 +166,9 @@ pub struct RunClosed {
     pub items: u64,
 }
 
-/// Control message: the collector has changed, so the numbers of the items no longer hold. The sink writes its open
-/// shards as they are, and replies with an [`Inventory`]. Repeating the request changes nothing.
+/// Control message: the collector now selects items differently, so the earlier numbers of the items are no longer
+/// valid. The sink writes its open shards as they are, and replies with an [`Inventory`]. Repeating the request changes
+/// nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InventoryRequest {
     /// The run.

@@ -1,4 +1,7 @@
 //! The traits that records share, and the names of record types in messages.
+//!
+//! A *record* is the data about one function that passes from stage to stage. The *sink* writes the output. A
+//! *coordinator* is the process that drives a run, and a *standing* worker serves every run on its broker.
 
 use std::fmt;
 
@@ -99,8 +102,8 @@ impl RecordType {
 
     /// Whether it is a control message, which is about the run and not about an item.
     pub fn is_control(self) -> bool {
-        // Control messages from worker-exec are refused. `LlmReport` is among them, so that worker-exec cannot report
-        // spending. Its own `ExecReport` is not.
+        // Control messages from worker-exec are refused. `LlmReport` counts as a control message, so that worker-exec
+        // cannot report spending. `ExecReport` does not count as one, because worker-exec must be able to send it.
         matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed | Self::InventoryRequest | Self::LlmReport)
     }
 }

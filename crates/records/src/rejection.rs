@@ -67,7 +67,8 @@ impl RawRejection {
 }
 
 impl Rejection {
-    /// In `detail`, this text precedes the flag with which the item would not have been rejected for this reason.
+    /// In `detail`, this text precedes the command-line flag with which the item would not have been rejected for this
+    /// reason.
     pub const FLAG_HINT: &str = "; allowed with ";
     /// In `detail`, this text precedes the name of the benchmark that has the function.
     pub const BENCHMARK: &str = " in the benchmark ";
@@ -77,8 +78,9 @@ impl Rejection {
         self.detail.rsplit_once(Self::FLAG_HINT).map(|(_, flag)| flag)
     }
 
-    /// Whether the collector has made this rejection, so that collecting again would repeat it at no cost. A derived
-    /// function may fail the same checks, but does not count, because a model was paid to write it.
+    /// Whether this rejection was made by the *collector*, the stage that finds functions in the input, so that
+    /// collecting again would repeat it at no cost. A derived function may fail the same checks, but does not count,
+    /// because a model was paid to write it.
     pub fn is_of_collector(&self) -> bool {
         self.stage == StageName::Collect && self.record.get("lineage").is_none()
     }
@@ -116,7 +118,8 @@ impl Rejection {
 
     /// Rejects the function that `record` is about.
     pub fn of(record: &impl Record, reason: Reason, detail: impl Into<String>) -> Self {
-        // The flag only travels between the workers, and must not be stored in a rejection.
+        // The field `is_mendable`, which allows a reviewing model to fix a bug, is meant only for the workers, and must
+        // not be stored in a rejection.
         let function = crate::Function { is_mendable: false, ..record.function().clone() };
         Self::new(&function.id, reason, detail, &function)
     }
@@ -146,7 +149,7 @@ impl FlagCounts {
         }
     }
 
-    /// The flags that would help most, each with the number of rejections that name it.
+    /// The flags that would help most, each with the number of rejections that mention that flag.
     pub fn largest(self) -> Vec<(String, u64)> {
         let mut flags: Vec<_> = self.by_flag.into_iter().collect();
         flags.sort_by_key(|(_, count)| Reverse(*count));

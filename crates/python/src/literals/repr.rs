@@ -1,5 +1,6 @@
 //! Compares Python values by their `repr`. An object may have any text as its `repr`, so the text is not parsed. The
-//! module `tokens` reads it token by token, and `rewrite` gives equal values the same text.
+//! module `tokens` splits the text into tokens. The module `rewrite` makes it *canonical*: it sorts sets and dicts, so
+//! that equal values have the same text.
 
 mod rewrite;
 mod tokens;
@@ -67,14 +68,14 @@ impl Value {
     }
 }
 
-/// Whether both tokens are floats that differ at most by the tolerance. It is relative to the larger number, or
-/// absolute if both are below 1.
+/// Whether both tokens are floats that differ at most by the tolerance. The tolerance is relative to the larger number,
+/// or absolute if both numbers are below 1.
 pub(crate) fn is_near(left: &str, right: &str, tolerance: f64) -> bool {
     let (Some(left), Some(right)) = (finite_float(left), finite_float(right)) else { return false };
     (left - right).abs() <= tolerance * left.abs().max(right.abs()).max(1.0)
 }
 
-/// Returns the value of a token that is a finite float, and no integer.
+/// Parses a token as a finite float. Returns `None` for any other token, including an integer.
 fn finite_float(token: &str) -> Option<f64> {
     let is_integer = token.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
     if is_integer {

@@ -14,7 +14,7 @@ pub fn length(text: &str) -> Option<usize> {
             return Some(offset + 1);
         }
 
-        // A backslash hides the next byte.
+        // Skip the backslash and the byte that it escapes, which may be a quote.
         offset += 2;
     }
 }

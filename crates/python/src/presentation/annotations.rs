@@ -1,4 +1,4 @@
-//! Removes the annotations that name something undefined.
+//! Removes the type annotations that refer to undefined names from a Python program.
 
 use ruff_python_ast::{Expr, Stmt};
 use ruff_text_size::{Ranged, TextLen, TextRange};
@@ -55,7 +55,7 @@ pub(super) fn quoted_names(annotation: &Expr) -> Names {
     }
 }
 
-/// Removes the blocks `if TYPE_CHECKING:`, and the annotations that name something undefined. The imports from
+/// Removes the `if TYPE_CHECKING:` blocks, and the annotations that refer to undefined names. The imports from
 /// `__future__` are removed too, unless a remaining annotation may fail when Python evaluates it.
 pub(super) fn without_undefined(module: &Module) -> String {
     let source = module.source;
@@ -133,13 +133,14 @@ impl AnnotationCheck<'_> {
         is_global && !self.defined_so_far.contains(&name)
     }
 
-    /// Whether a forward reference in the annotation names something that is never defined.
+    /// Whether a forward reference in the annotation contains a name that is never defined.
     fn has_dangling_reference(&self, annotation: &Expr) -> bool {
         quoted_names(annotation).iter().any(|name| !is_builtin(name) && !self.defined_anywhere.contains(&name.as_str()))
     }
 }
 
-/// Whether a part of an annotation may fail although its names exist, such as `'A' | None` or `array[int]`.
+/// Whether a part of an annotation may raise an exception when Python evaluates it, although all its names are defined.
+/// Examples are `'A' | None` or `array[int]`.
 fn may_fail(part: &Expr, imports: &[ImportItem]) -> bool {
     // `|` fails on a string, and on the functions `any` and `callable`, which people mistake for types.
     let is_no_type = |side: &Expr| side.is_string_literal_expr() || matches!(variable(side), Some("any" | "callable"));

@@ -13,7 +13,7 @@ pub(super) fn with_usual_blank_lines(module: &Module) -> String {
     layout.write()
 }
 
-/// Asks for two blank lines around top-level definitions, none between imports, and one after them.
+/// Sets two blank lines around top-level definitions, none between imports, and one after the last import.
 fn space_top_level(layout: &mut LineLayout, module: &Module) {
     for pair in module.statements.windows(2) {
         let previous = pair[0].node;
@@ -26,7 +26,8 @@ fn space_top_level(layout: &mut LineLayout, module: &Module) {
     }
 }
 
-/// Asks for no blank line at the start of a function or class, and for one around the definitions inside it.
+/// Sets no blank line at the start of the body of a function or class, and one blank line around each definition in
+/// that body.
 fn space_bodies(layout: &mut LineLayout, module: &Module) {
     for statement in Nodes::of_module(module).statements {
         let body = match statement {
@@ -59,7 +60,7 @@ struct LayoutLine<'a> {
     text: &'a str,
     /// Whether the line continues a string from the line before. Such a line must stay as it is.
     is_in_string: bool,
-    /// `None` if no rule fixes the number.
+    /// The number of blank lines to write before this line, or `None` if no rule of PEP 8 has set it.
     blank_lines_before: Option<usize>,
 }
 
@@ -86,8 +87,8 @@ impl<'a> LineLayout<'a> {
         self.later_line_starts.partition_point(|start| *start <= offset.to_usize())
     }
 
-    /// Fixes the number of blank lines before a statement and the comments directly above it. The first rule for a line
-    /// wins.
+    /// Sets the number of blank lines before a statement, or before its comments if it has some directly above it. A
+    /// number that was already set for that line is kept.
     fn set_blank_lines_before(&mut self, statement: &Stmt, count: usize) {
         let is_comment = |line: &LayoutLine| !line.is_in_string && line.text.trim_start().starts_with('#');
         let mut index = self.line_index(statement.start());

@@ -28,7 +28,7 @@ pub fn constants(program: &str) -> Vec<Constant> {
         let mut found = scalar_literals(&nodes);
         found.retain(|(range, _)| !skipped.iter().any(|skipped_range| skipped_range.contains_range(*range)));
         found.sort_by_key(|(range, _)| range.start());
-        // `-3` contains the literal `3`, which is no constant of its own.
+        // `-3` contains the literal `3`, which must not be listed as a second constant.
         found.dedup_by(|(range, _), (previous_range, _)| previous_range.contains_range(*range));
 
         found.into_iter().map(|(range, value)| Constant { offset: range.start().into(), value }).collect()
@@ -124,8 +124,8 @@ fn docstrings_and_inner_variables(module: &Module) -> HashSet<TextRange> {
     variables.chain(docstrings.copied()).collect()
 }
 
-/// Returns the numbers of a rewrite that its original lacks, other than 0, 1 and 2. Each comes with its bytes in the
-/// rewrite.
+/// Returns the numbers that occur in `rewrite`, a rewritten version of the program `original`, but not in `original`.
+/// The numbers 0, 1 and 2 are ignored. Each number comes with its byte range in `rewrite`.
 pub fn new_numbers(rewrite: &str, original: &str) -> Vec<(String, Range<u32>)> {
     let mut known: Vec<String> = numbers_in(original).into_iter().map(|(number, _)| number).collect();
     known.extend(["0", "1", "2"].map(String::from));
@@ -135,7 +135,7 @@ pub fn new_numbers(rewrite: &str, original: &str) -> Vec<(String, Range<u32>)> {
     numbers
 }
 
-/// Returns the source of each number without its underscores, and its bytes in the program.
+/// Returns the source of each number without its underscores, and its byte range in the program.
 fn numbers_in(program: &str) -> Vec<(String, Range<u32>)> {
     let numbers = with_module(program, |module| {
         let numbers = Nodes::of_module(module).expressions.into_iter().filter_map(Expr::as_number_literal_expr);

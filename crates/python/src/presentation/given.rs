@@ -1,4 +1,7 @@
 //! Finds the *given* code of a program: the code that its prompt must show, because nobody can infer it from examples.
+//!
+//! The *prompt* asks a model to write one function of the program from *examples*, which are calls with their results.
+//! That function is called "the function" here, and the other top-level functions are its *helpers*.
 
 use std::{collections::BTreeSet, ops::Range};
 
@@ -22,7 +25,7 @@ use crate::{Module, Statement, literals::Literal, statement::is_import, stdlib::
 pub struct Given {
     /// Code that runs on its own, without the function. Empty if nothing is needed.
     pub source: String,
-    /// The bytes of the given statements in the program, without imports.
+    /// The byte ranges of the given statements in the program, without imports.
     pub bytes: Vec<Range<u32>>,
     /// The names of the given functions.
     pub helpers: Vec<String>,
@@ -46,13 +49,15 @@ fn given_in(module: &Module, name: &str, examples: &[&str], with_helpers: bool) 
 
     let mut given = Given::default();
     let mut literals = GivenLiterals::new(module, &needed);
-    // The first limit is the lower one, so more regular expressions are shown with the helpers.
+    // A regular expression is shown if it is longer than this limit. `MAX_PATTERN_CHARS` is the lower limit, so more
+    // regular expressions are shown when the helpers are shown.
     let max_pattern_chars = if with_helpers { MAX_PATTERN_CHARS } else { MAX_INNER_PATTERN_CHARS };
     for (index, statement) in module.statements.iter().enumerate() {
         if chosen.contains(&index) || is_import(statement.node) {
             given.add_statement(statement.node, module.source);
         } else if let Stmt::FunctionDef(hidden_function) = statement.node {
-            // Of a function that is not shown, the uninferable literals are shown as top-level constants.
+            // This function stays hidden. Those of its literals that nobody can infer from examples are shown as
+            // top-level constants.
             let body = Nodes::of(&hidden_function.body);
             for (literal, kind) in uninferable_literals(&body, &patterns, max_pattern_chars) {
                 let assignment = body.assignment_of(literal);
@@ -105,8 +110,8 @@ struct ShowableStatement<'m, 'a> {
     is_wanted: bool,
 }
 
-/// Returns the indices of the top-level statements that are wanted, or that bind a `needed` name. The names that these
-/// statements read and define become needed too.
+/// Returns the indices of the top-level statements that are wanted, or that bind a `needed` name. Every name that a
+/// chosen statement reads or defines is added to `needed`, which can cause more statements to be chosen.
 fn choose_statements(
     module: &Module,
     def: &StmtFunctionDef,
@@ -235,8 +240,8 @@ impl<'m, 'a> GivenLiterals<'m, 'a> {
     }
 }
 
-/// Returns the source of a literal for a top-level assignment. It loses the indentation of its function if that keeps
-/// its value.
+/// Returns the source of a literal for a top-level assignment. The indentation of the enclosing function is removed,
+/// unless that would change the value of the literal.
 fn standalone(source: &str, literal: &Expr) -> String {
     let text = &source[literal.range()];
     let line = source.line_str(literal.start());

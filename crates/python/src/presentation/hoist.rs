@@ -1,5 +1,6 @@
-//! Lets an answer use the tables that its prompt gives. A *table* is a literal that the prompt's code assigns to a
-//! name, such as `PRICES = {'a': 1, 'b': 2}`.
+//! Rewrites the program in a sample's answer so that it refers by name to the tables that the sample's prompt shows,
+//! instead of repeating them. A *table* is a literal that the prompt's code assigns to a name, such as
+//! `PRICES = {'a': 1, 'b': 2}`.
 
 use ruff_python_ast::{Expr, ExprDictComp, ExprGenerator, ExprListComp, ExprSetComp, Stmt, StmtFunctionDef};
 use ruff_source_file::LineRanges;
@@ -17,8 +18,9 @@ const READING_METHODS: [&str; 6] = ["count", "get", "index", "items", "keys", "v
 /// The functions that only read their arguments.
 const READING_FUNCTIONS: &str = "cycle dict enumerate join len list max min reversed set sorted sum tuple zip";
 
-/// Moves the tables that the code `given` defines out of the functions of `program`. Each table is then defined at the
-/// top level, and the functions use its name. A table that a function may change stays where it is.
+/// Moves tables out of the functions of `program`. `given` is the code that the prompt shows, and only the tables that
+/// it defines are moved. Each table is then defined at the top level, and the functions use its name. A table that a
+/// function may change stays where it is.
 pub fn hoisted(program: &str, given: &str) -> String {
     let mut text = program.to_owned();
     for table in tables_in(given) {
@@ -36,7 +38,7 @@ struct GivenTable {
 }
 
 impl GivenTable {
-    /// Whether the table itself cannot be changed. Its rows may still be.
+    /// Whether the table itself cannot be changed. Its *rows*, the collections inside it, may still be mutable.
     fn is_immutable(&self) -> bool {
         matches!(self.value, Literal::Str(_) | Literal::Bytes(_) | Literal::Tuple(_))
     }
@@ -70,7 +72,8 @@ fn tables_in(given: &str) -> Vec<GivenTable> {
     tables.unwrap_or_default()
 }
 
-/// Replaces the copies of one table, and defines the table before the first function that has one.
+/// Replaces each literal that equals the table (a *copy*) with the table's name, and defines the table before the first
+/// function that has such a copy.
 fn with_table(module: &Module, table: &GivenTable) -> String {
     if module.binds(&table.name) {
         return module.source.to_owned();
@@ -169,8 +172,8 @@ impl<'a> HoistingFunction<'_, 'a> {
         (expression.range(), self.table.name.clone())
     }
 
-    /// Returns the lines of a statement, if it has them to itself and is one of several directly in the function's
-    /// body.
+    /// Returns the lines of a statement, if they can be deleted. They must hold nothing else, and the statement must be
+    /// directly in the function's body and not the only statement there.
     fn removable_lines(&self, statement: TextRange) -> Option<TextRange> {
         let source = self.module.source;
         let lines = source.full_lines_range(statement);

@@ -13,12 +13,12 @@ pub(super) struct ImportItem {
     /// The module after `from`, with the dots of a relative import.
     pub from: Option<String>,
     pub name: String,
-    /// `None` also if the alias only repeats the name.
+    /// The name after `as`. This is `None` if there is no alias, or if the alias only repeats `name`.
     pub alias: Option<String>,
 }
 
 impl ImportItem {
-    /// Returns the names of an import statement. Other statements have none.
+    /// Returns one item for each name that a statement imports. The list is empty if the statement is not an import.
     pub fn of(statement: &Stmt) -> Vec<Self> {
         let (from, items) = match statement {
             Stmt::Import(import) => (None, &import.names),
@@ -73,7 +73,7 @@ impl ImportItem {
 #[derive(Default)]
 pub(super) struct GlobalNames {
     pub imports: Vec<ImportItem>,
-    /// The names that statements other than imports bind.
+    /// The names that are bound by top-level statements other than imports.
     pub defined: Names,
 }
 

@@ -1,4 +1,4 @@
-//! Tidies the top-level imports of a program: gives them their usual names, and moves them to the top.
+//! Tidies the top-level imports of a program: removes private aliases such as `_re`, and moves them to the top.
 
 use ruff_text_size::{Ranged, TextRange, TextSize};
 
@@ -120,7 +120,8 @@ pub(super) fn at_the_top(module: &Module, kept: &Names) -> String {
         }
     }
 
-    // The insertion must be the first edit. It would be dropped after a removal that starts at the same offset.
+    // The insertion must be the first edit, because `edited` would drop it if it came after a removal that starts at
+    // the same offset.
     edits.insert(0, (TextRange::empty(docstring_end(module)), format!("\n\n{}\n", import_statements(moved))));
     edited(module.source, edits)
 }

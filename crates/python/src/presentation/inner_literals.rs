@@ -41,7 +41,7 @@ impl InnerLiteralKind {
 }
 
 /// Returns the uninferable literals in the `body` of a function. `patterns` are the regular expressions of the whole
-/// program. One of them is returned if it is longer than `max_pattern_chars`.
+/// program. A regular expression in `body` counts as uninferable if it is longer than `max_pattern_chars`.
 pub(super) fn uninferable_literals<'a>(
     body: &Nodes<'a>,
     patterns: &[&Expr],
@@ -66,7 +66,7 @@ pub(super) fn uninferable_literals<'a>(
         };
         if is_uninferable {
             found.push((expression, kind));
-            // The parts of a literal are given along with it.
+            // The literal is returned as a whole, so the literals nested inside it are skipped.
             skipped.push(range);
         }
     }
@@ -146,7 +146,8 @@ fn factor_operands(expression: &Expr) -> Vec<&Expr> {
     }
 }
 
-/// Returns the number of entries of a collection. It is 0 for one value that is repeated, and for other literals.
+/// Returns the number of entries of a collection. The result is 0 if all items are equal, as in `[0, 0, 0]`, and for a
+/// literal that is not a collection.
 fn entry_count(value: &Literal) -> usize {
     match value {
         Literal::List(items) | Literal::Tuple(items) | Literal::Set(items) => {

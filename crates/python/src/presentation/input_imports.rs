@@ -1,7 +1,8 @@
-//! Chooses the imports with which a model builds its inputs, and those that printed results need.
+//! Chooses the imports for the calls of a function. A model writes the *inputs*, which are the arguments of the calls
+//! and may need imports. The printed results, such as `np.array([1])`, may need imports too.
 //!
-//! A sample has one namespace for its program and its inputs. So no import of the inputs may rebind a name of the
-//! program.
+//! In a training sample, the program and its inputs share one namespace. So no import of the inputs may rebind a name
+//! of the program.
 
 use ruff_python_ast::Expr;
 use ruff_text_size::Ranged;
@@ -84,7 +85,8 @@ fn as_expression(import: &ImportItem) -> String {
     let module = import.module();
     let package = format!("__import__('{module}')");
 
-    // `__import__('a.b')` returns `a`, which is also what `import a.b` binds. Other imports need `.b` behind it.
+    // `__import__('a.b')` returns `a`, which is also what `import a.b` binds. For the other forms of import, `.b` must
+    // be appended to the call.
     let submodules = module.find('.').map_or("", |dot| &module[dot..]);
     if import.from.is_some() {
         format!("{package}{submodules}.{}", import.name)

@@ -36,7 +36,7 @@ pub(super) fn arranged(program: &str, kept: &Names) -> String {
     rewritten(&program, with_usual_blank_lines)
 }
 
-/// Removes the top-level statements of `source` that `other` has too, except imports.
+/// Removes from `source` each top-level statement that also occurs in the program `other`. Imports are kept.
 pub fn without_statements_of(source: &str, other: &str) -> String {
     let without_copies = |other: &Module| {
         let known: Vec<ComparableStmt> = other.statements.iter().map(|statement| statement.node.into()).collect();
@@ -52,8 +52,9 @@ pub fn without_statements_of(source: &str, other: &str) -> String {
 /// Removes the statements of `source` that define a name of `program` a second time, if they are classes or were copied
 /// from `rewrite`.
 ///
-/// A model may give `source` and a `rewrite` of the program in one answer. Code that is read from such an answer comes
-/// with the definitions that it needs from any block, so `source` can contain parts of the rewrite.
+/// One answer of a model may contain both `source` and `rewrite`, a new version of the program. When code is extracted
+/// from an answer, the definitions that it needs are copied from all code blocks of the answer. So `source` can contain
+/// parts of the rewrite.
 pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> String {
     let names_of_program = GlobalNames::of(program).defined;
     let names_not_from_rewrite = GlobalNames::of(&without_statements_of(source, rewrite)).defined;
@@ -69,7 +70,8 @@ pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> Stri
     })
 }
 
-/// Returns the tidy program without comments, and without the strings that stand alone as a comment would.
+/// Returns the program as the reviewing model sees it: tidied, without comments, and without strings that are
+/// statements of their own. Docstrings stay if `keeps_docstrings` is set.
 pub fn for_reviewer(program: &str, keeps_docstrings: bool) -> String {
     let removed = RemovedParts { comments: true, docstrings: !keeps_docstrings, annotations: false };
     let program = with_module(program, |module| module.without(removed)).unwrap_or_default();

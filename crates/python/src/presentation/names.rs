@@ -1,4 +1,5 @@
-//! Chooses names for the code that a prompt gives, so that no parameter and no local variable hides them.
+//! Chooses names for the global variables and helper functions that a prompt shows. The prompt asks for one function
+//! ("the function"), whose parameters and local variables must not shadow these names.
 
 use ruff_python_ast::{Stmt, StmtFunctionDef, token::TokenKind};
 use ruff_text_size::{Ranged, TextRange};
@@ -28,8 +29,8 @@ pub(super) fn take_free_name(base: &str, taken: &mut Names) -> String {
     name
 }
 
-/// Renames the global variables and helpers that a parameter or a local variable of the function hides, so that an
-/// answer can use them. Names that the `examples` mention stay.
+/// Renames each global variable or helper that is shadowed by a parameter or local variable of the function `name`, so
+/// that the function can refer to it. A name that occurs in the example calls `examples` is not changed.
 pub fn unshadowed(program: &str, name: &str, examples: &[&str]) -> String {
     rewritten(program, |module| {
         let Some(function_statement) = statement_of_function(module, name) else { return program.to_owned() };
@@ -76,8 +77,9 @@ fn has_local(statement: &Statement, name: &str) -> bool {
     statement.facts().local_names.iter().any(|local| local == name)
 }
 
-/// Returns the ranges where `name` means the global that `definition` binds. Returns `None` if renaming these is not
-/// safe, because the name is bound twice, or a statement may use it in two meanings.
+/// Returns the ranges where `name` refers to the global that `definition` binds. Returns `None` if renaming is not
+/// safe: another statement binds the name too, or a statement might use the name both for the global and for something
+/// else.
 fn global_occurrences<'a>(
     module: &Module<'a>,
     name: &str,

@@ -37,7 +37,8 @@ impl Renames {
         names.filter_map(|name| Some((name.range(), self.new_name(name)?))).collect()
     }
 
-    /// Wraps a generator of calls that returns the old names, so that it returns the new ones.
+    /// Wraps `generator`, the source of a Python function `generate` that returns the arguments of a call by parameter
+    /// name. The wrapper returns the same arguments under the new names.
     pub fn in_generator(&self, generator: &str) -> String {
         let pairs: Vec<_> = self.pairs().map(|(old, new)| (old.clone(), format!("'{new}'"))).collect();
         format!(
@@ -89,7 +90,8 @@ fn mask(module: &Module, name: &str) -> Option<(String, Renames)> {
     }
 
     let mut edits = Vec::new();
-    // The keywords for other functions stay, even if they are spelled like a parameter.
+    // In calls of other functions, the names of keyword arguments are not changed, even if they are spelled like a
+    // parameter.
     let mut kept_keywords: Vec<TextRange> = Vec::new();
     for call in Nodes::of_module(module).expressions.into_iter().filter_map(Expr::as_call_expr) {
         let keyword_edits = renames.in_keywords(call);
@@ -127,7 +129,8 @@ fn calls_masked_function(call: &ast::ExprCall, def: &StmtFunctionDef, body: &Nod
     def.range().contains_range(call.range()) && inner_functions.any(|inner| inner.name.as_str() == callee)
 }
 
-/// Whether the name of a variable can become a string, as in `f'{year=}'` and `locals()`, or an attribute of a class.
+/// Whether renaming a variable might change what the body does. A variable's name can become a string, as in
+/// `f'{year=}'` and `locals()`. If the body defines a class, the name can also become an attribute.
 fn depends_on_names(body: &Nodes) -> bool {
     let shows_names = |expression: &&Expr| match expression {
         Expr::FString(f_string) => {

@@ -1,5 +1,5 @@
-//! Gives the examples of a sample ordinary import statements. They take the place of calls of `__import__`, or come
-//! from a model's answer.
+//! Writes ordinary import statements for the example calls of a training sample. The statements either replace calls of
+//! `__import__`, or are copied from a model's answer.
 
 use ruff_python_ast::Expr;
 use ruff_text_size::{Ranged, TextRange};
@@ -13,10 +13,10 @@ use super::{
 };
 use crate::{AllowedImports, Module, imports_of, stdlib::is_builtin, with_module};
 
-/// People import names from these modules, rather than the module itself.
+/// For these modules, people usually write `from module import name` rather than `import module`.
 const IMPORTED_FROM: [&str; 6] = ["collections", "decimal", "fractions", "pathlib", "types", "uuid"];
 
-/// An import statement with more lines is not found in a model's answer.
+/// When a model's answer is searched for imports, a statement with more lines than this is ignored.
 const MAX_IMPORT_LINES: usize = 20;
 
 /// Replaces each `__import__('m').x` in `sources` with `m.x` or `x`. Returns the import statements that the sources
@@ -26,7 +26,8 @@ pub fn readable_imports(program: &str, sources: &mut [String]) -> String {
     globals.imports.retain(|import| !import.is_future() && !globals.defined.contains(import.bound_name()));
 
     for source in sources.iter_mut().filter(|source| source.contains("__import__")) {
-        // As the arguments of a call, both `1` and `a=1, b=2` parse.
+        // A source may be a value such as `1` or an argument list such as `a=1, b=2`. Wrapping it in a call lets both
+        // forms parse.
         let call = rewritten(&format!("f({source}\n)"), |module| without_import_calls(module, &mut globals));
         *source = call["f(".len()..call.len() - "\n)".len()].to_owned();
     }

@@ -68,7 +68,8 @@ impl<'a> Nodes<'a> {
         })
     }
 
-    /// Returns the expressions that functions of `re` get as their pattern, directly or through a variable.
+    /// Returns the expressions that are passed as the pattern to a function of the module `re`, directly or through a
+    /// variable.
     pub fn patterns(&self) -> Vec<&'a Expr> {
         let regex_names = RegexNames::imported_by(&self.statements);
         let calls = self.expressions.iter().copied().filter_map(Expr::as_call_expr);
@@ -213,7 +214,8 @@ pub fn assignment(statement: &Stmt) -> Option<(&str, &Expr)> {
     }
 }
 
-/// Whether the statement is a *remark*: a docstring, or a call that only writes a message. No example shows its effect.
+/// Whether the statement is a *remark*: a docstring, or a call that only writes a message. A remark has no effect on
+/// the results of a function.
 pub fn is_remark(statement: &Stmt) -> bool {
     let Stmt::Expr(ast::StmtExpr { value, .. }) = statement else { return false };
     let Expr::Call(call) = &**value else { return value.is_literal_expr() };
@@ -259,8 +261,8 @@ pub(super) fn name_tokens<'a>(module: &Module<'a>, range: TextRange) -> Vec<Name
         .collect()
 }
 
-/// Returns the names outside of strings in a text that need not parse, except those of attributes and keyword
-/// arguments.
+/// Returns the names that occur in a text, which does not have to be valid Python. Words inside strings, and the names
+/// of attributes and of keyword arguments, are skipped.
 pub(super) fn mentioned(mut text: &str) -> Names {
     let is_word_char = |c: char| c.is_alphanumeric() || c == '_';
     let mut names = Names::new();

@@ -1,4 +1,7 @@
 //! Recognises functions, parameters and arguments that teach nothing.
+//!
+//! A model is trained to infer a function from example calls, and a trivial function leaves nothing to infer. A
+//! *pattern* is a regular expression. A pattern is *given* if it is too long to infer, so that the prompt shows it.
 
 use ruff_python_ast::{Expr, ExprCall, Stmt, UnaryOp};
 use ruff_text_size::Ranged;
@@ -11,12 +14,13 @@ use crate::{Module, literals::Literal, statement::is_import, with_module};
 
 const APPLIES_ONE_OPERATOR: &str = "applies one operator to its parameters";
 
-/// This many `if` statements do not count as work, because any use of a regular expression may check its argument and
-/// its match.
+/// This many `if` statements do not count as work, because even a trivial use of a regular expression may have one
+/// check of the argument and one of the match.
 const MAX_GUARDS: usize = 2;
-/// A function that only applies given patterns has at most this many patterns and further operations together.
+/// A function whose patterns are all given is trivial if its number of patterns plus its number of other operations is
+/// at most this.
 const MAX_TRIVIAL_STEPS: usize = 2;
-/// The calls that any use of a regular expression has around it.
+/// The calls that routinely accompany a regular expression. They do not count as operations.
 const AROUND_PATTERNS: [&str; 17] = [
     "compile",
     "match",
@@ -156,7 +160,7 @@ fn is_plain_call(call: &ExprCall) -> bool {
 fn call_teaches_rule(call: &Expr, has_short_pattern: bool) -> bool {
     match last_name(call) {
         "sub" | "subn" | "findall" | "split" => has_short_pattern,
-        // Examples show the whole rule of a change of case, and tell it from the others.
+        // Examples fully show how a method changes the case of letters, and distinguish these methods from each other.
         "upper" | "lower" | "title" | "capitalize" | "swapcase" => true,
         "format" | "strftime" => Nodes::of_expression(call).expressions.into_iter().any(Expr::is_string_literal_expr),
         _ => false,

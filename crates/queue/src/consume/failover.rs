@@ -1,12 +1,15 @@
-//! Decides where a record goes that some LLM servers cannot answer. A function fails only if no server is left to try.
+//! Decides whether a record gets another attempt after some LLM servers could not answer its request. A *record* is a
+//! message about one Python function. Each worker has its own group of servers, so a record reaches other servers by
+//! being *passed on*: requeued for another worker. A *refusal* is a server's rejection of the request, as opposed to a
+//! timeout or a crash.
 
 use records::{fleet::MAX_TRIED_GROUPS, message::RetryHistory};
 use runtime::attempt::MAX_ATTEMPTS;
 
 use crate::stage::ServerChoice;
 
-/// A function fails after this many timeouts or errors of servers, even if a large fleet has servers that are untried.
-/// Each timeout takes minutes, and later shards wait for the function.
+/// A record is rejected after this many timeouts or server errors, even if some servers have not been tried. Each
+/// timeout takes minutes, and later output files (shards) wait for the record.
 const MAX_SERVER_FAILURES: u32 = 8;
 
 /// After a record was passed on this often, it is tried even on slow servers, because all others may be just as slow.
@@ -21,7 +24,7 @@ pub(super) fn passes_on(history: &RetryHistory, servers: &ServerChoice) -> bool 
     is_unpromising_here && servers.has_others(&history.failed_on)
 }
 
-/// Adds to the history of a record that this worker's servers have just failed on it. Returns the new history, or
+/// Updates the history of a record after this worker's servers have failed on that record. Returns the new history, or
 /// `None` if the record gets no further attempt.
 pub(super) fn after_failure(
     history: &RetryHistory,

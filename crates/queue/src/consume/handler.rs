@@ -1,5 +1,9 @@
-//! Takes one message from its delivery to its acknowledgement: has its record processed, publishes the result, and
-//! acknowledges the message. If a message comes again after its result was published, the work is not repeated.
+//! Takes one message from its delivery to its acknowledgement: passes its record to the processor, publishes the
+//! result, and acknowledges the message. If a message comes again after its result was published, the work is not
+//! repeated.
+//!
+//! A *loop* takes the messages of one run from the queues of a stage. A *suspect* is a record that may have crashed
+//! workers. Suspects wait in a separate queue, the *isolated* queue.
 
 use std::{
     collections::HashMap,
@@ -108,7 +112,7 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         }
     }
 
-    /// Makes all calls of [`Self::handle`] give up their records and requeue them.
+    /// Interrupts all running calls of [`Self::handle`]. Each call then requeues its record.
     pub fn requeue_unfinished(&self) {
         self.requeue_unfinished.cancel();
     }
@@ -126,7 +130,8 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         }
     }
 
-    /// Tries to publish until the loop is told to hurry. Returns whether the message was published.
+    /// Tries to publish until it succeeds or `ending.hurry` is cancelled, which asks the loop to shut down quickly.
+    /// Returns whether the message was published.
     async fn try_publish(&self, outgoing: &Outgoing) -> bool {
         let published = self.queue.publish_with_retry(outgoing.to, &outgoing.message, &self.ending.hurry).await;
         if let Err(error) = &published

@@ -1,4 +1,4 @@
-//! Takes the messages of one loop from its queues.
+//! Receives the messages for one *loop*, which is the part of a worker that processes the records of one run.
 //!
 //! One consumer receives *suspects*, which are records that may crash the worker. The other consumers receive ordinary
 //! records. A consumer's *prefetch* is the most messages that it holds at once. The prefetch cannot change, so
@@ -14,7 +14,7 @@ use crate::{Consumer, Delivery, Queue};
 /// A message that the loop has received.
 pub(super) struct ReceivedMessage {
     pub delivery: Delivery,
-    /// Whether it came from the isolated queue.
+    /// Whether the message came from the *isolated* queue, which holds the suspects.
     pub is_suspect: bool,
 }
 
@@ -48,8 +48,9 @@ impl<Q: Queue> Intake<Q> {
         }
     }
 
-    /// Starts and retires consumers, so that they hold about `capacity` messages of each queue, and never more than
-    /// `concurrency`.
+    /// Starts and retires (cancels) consumers, so that they hold about `capacity` messages of each queue, and never
+    /// more than `concurrency`. `capacity` is how many records the loop may process now, and `concurrency` is the fixed
+    /// upper limit of that number.
     pub async fn resize(&mut self, capacity: u16, concurrency: u16, worker_uptime: Duration) {
         if self.suspect_consumer.is_none() {
             if worker_uptime >= self.min_uptime_for_suspects {

@@ -1,6 +1,10 @@
 //! The loop that takes messages from the queues of a stage, and starts a task for each of them.
 //!
 //! A *suspect* is a record that may crash workers. The module `suspects` explains how such records are treated.
+//!
+//! A loop can be told to end in two ways. After `ending.finish`, it takes no more messages and waits for the records
+//! that have started. After `ending.hurry`, it waits for those records only for a grace period. A worker may run
+//! several loops, and one loop can *reserve* the worker to process a suspect alone.
 
 use std::{ops::ControlFlow, pin::pin, sync::Arc, time::Duration};
 
@@ -18,8 +22,8 @@ use super::{
 };
 use crate::{Delivery, Queue, stage::Stage};
 
-/// The longest time that the loop waits for a message or for a free slot, before it looks at the stage again. A loop
-/// that takes only suspects takes ordinary records too, once no suspect has come for this long.
+/// The longest time that the loop waits for a message or for a free slot, before it looks at the stage again. If a loop
+/// is accepting only suspects and none has come for this long, the loop starts to accept ordinary records too.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// How long a loop that must hurry waits for unfinished records, before it requeues them. Kubernetes gives a pod 30
@@ -154,8 +158,9 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         if suspects::crashes_of(&received.delivery) > 0 {
             self.process_alone(received.delivery).await;
         } else {
-            // No worker has died with this suspect since it was isolated. It is probably innocent, because a worker
-            // that is killed takes all its records with it. So it does not hold up the other records.
+            // No worker has died with this suspect since it was isolated. The record probably did not cause the earlier
+            // crashes, because a crash is counted against all records that the worker holds. So the suspect is
+            // processed together with other records.
             self.intake.take_all_records();
             self.start_beside_others(received).await;
         }
@@ -172,7 +177,7 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         }
     }
 
-    /// Processes a suspect while the worker processes nothing else, so that a crash shows that the suspect is guilty.
+    /// Processes a suspect while the worker processes nothing else, so that a crash shows that the suspect caused it.
     async fn process_alone(&mut self, delivery: Delivery) {
         let Some(permit) = self.reserve_worker().await else {
             return self.handler.requeue_suspect(delivery).await;

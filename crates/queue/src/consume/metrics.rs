@@ -18,7 +18,7 @@ pub struct StageMetrics {
     slots: IntGaugeVec,
 }
 
-/// Counts a record as in flight until it is dropped.
+/// A guard. Its record counts as in flight (being processed) until the guard is dropped.
 pub(super) struct InFlightRecord {
     gauge: IntGauge,
 }
@@ -75,7 +75,8 @@ impl StageMetrics {
             self.failed.with_label_values(&[stage.as_str(), reason]);
         }
 
-        // Every stage can reject a record as poison.
+        // Besides its own reasons, every stage can reject a record as *poison*: unreadable, or failing on every
+        // attempt.
         let rejection_reasons =
             Reason::ALL.iter().filter(|reason| reason.stage() == stage || **reason == Reason::Poison);
         for outcome in rejection_reasons.map(|reason| reason.as_str()).chain(outcomes.iter().copied()) {

@@ -1,6 +1,10 @@
 //! Processes the record of one message, and decides which message follows from it and where that message goes.
 //!
 //! The next message is a result, a rejection, or the same record for another attempt. Nothing is published here.
+//!
+//! A record with which several workers have died becomes a *suspect*, and is moved to the *isolated* queue. A record
+//! that cannot be read or keeps failing is rejected as *poison*. The *route* lists the queues that the stage reads and
+//! writes, and the *sink* is the process that writes the output of the run.
 
 use std::{
     sync::Arc,
@@ -99,8 +103,8 @@ impl<S: Stage> RecordProcessor<S> {
     /// Makes one attempt at a record, unless the record must be isolated, rejected, or left to another worker.
     async fn process(&self, message: &Message, crash_history: CrashHistory) -> Outgoing {
         let CrashHistory { is_suspect, crashes } = crash_history;
-        // An ordinary record may only have shared its workers with the guilty one, so it is isolated first. A suspect
-        // has had that chance.
+        // Too many workers have died with this record. For an ordinary record, another record in the same workers might
+        // have caused the crashes, so it is only isolated. A suspect was isolated already, so it is rejected.
         if crashes >= u64::from(MAX_ATTEMPTS) {
             return if is_suspect { self.reject_as_poison(message) } else { self.isolate(message) };
         }
@@ -211,8 +215,8 @@ impl<S: Stage> RecordProcessor<S> {
 
     /// Moves a record that this worker must not process to the queue in which it belongs.
     fn forward(&self, message: &Message, to: QueueName, is_suspect: bool) -> Outgoing {
-        // A suspect loses an attempt. Without that, it could crash the workers of the other queue, be isolated again,
-        // and go back and forth for ever.
+        // Forwarding a suspect counts as a failed attempt. Otherwise the suspect could crash the workers of the other
+        // queue, be isolated again, and go back and forth for ever.
         let failed_attempts = if is_suspect { message.attempt + 1 } else { message.attempt };
         if failed_attempts >= MAX_ATTEMPTS {
             return self.reject_as_poison(message);

@@ -1,7 +1,8 @@
 //! Divides the capacity of a worker among its loops. A worker has one loop for each run, or part of a run, that it
 //! serves.
 //!
-//! A loop can also *reserve* the whole worker, in order to process a record alone that may crash the process.
+//! A loop can also *reserve* the whole worker, in order to process one record while nothing else runs. That is done for
+//! a record that might crash the process.
 
 use std::{
     collections::BTreeSet,
@@ -32,7 +33,7 @@ pub struct Shares {
 
 /// How busy one loop is.
 struct LoopLoad {
-    /// The name of the run. All parts of a run have the same.
+    /// The name of the run. The loops for all parts of a run have the same name here.
     run: String,
     records_in_work: AtomicUsize,
     record_finished: Notify,
@@ -53,7 +54,7 @@ pub struct Share {
 /// The right to process a record alone. Only one loop of a worker has it at a time.
 pub(super) type WorkerReservation = OwnedMutexGuard<()>;
 
-/// Counts a record as in work until it is dropped.
+/// A guard. Its record counts as *in work* (being processed) until the guard is dropped.
 pub(super) struct WorkPermit {
     load: Arc<LoopLoad>,
     _lock_guards: Box<dyn Send>,
@@ -140,7 +141,8 @@ impl Share {
         Arc::clone(&self.worker.reservation).try_lock_owned().ok()
     }
 
-    /// Whether a record is being processed alone, or is waiting for the other records to end so that it can be.
+    /// Whether a record is being processed alone, or is waiting for the other records to end so that it can be
+    /// processed alone.
     pub(super) fn is_worker_reserved(&self) -> bool {
         self.worker.work_lock.try_read().is_err()
     }

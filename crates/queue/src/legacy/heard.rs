@@ -3,6 +3,10 @@
 //!
 //! While one process reads the settings queue, the broker hides those messages from all other processes. So a single
 //! read may miss statements.
+//!
+//! A *statement* is a message in which a process describes its settings. In the *old fleet*, the processes are started
+//! for one run: `submit` publishes the input, workers process it, and a *sink* writes the output. A run may be split
+//! into *parts*, each with its own `submit` and sink.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +18,8 @@ use crate::{
     rabbitmq::{RabbitQueue, processes::MAX_MESSAGES},
 };
 
-/// A statement is forgotten when this many reads in a row have missed it. A single read may miss it only because
-/// another process is reading it.
+/// A statement is forgotten when this many reads in a row have missed it. One miss is not enough, because another
+/// process might just have been reading the statement.
 const MAX_MISSES: u32 = 2;
 
 /// Returns the latest statement of each process that has made one in the last seconds.
@@ -55,8 +59,8 @@ fn has_gaps(messages: &[BasicGetMessage]) -> bool {
     has_gap_between || has_gap_at_end
 }
 
-/// Whether the sender may make this statement. worker-exec may speak only for itself, so that code which breaks out of
-/// a sandbox cannot speak for a sink.
+/// Whether the sender may make this statement. The program worker-exec runs untrusted code, so its statements are
+/// accepted only if they describe a worker-exec. Code that breaks out of a sandbox then cannot pose as a sink.
 fn is_trustworthy(statement: &Statement, message: &BasicGetMessage) -> bool {
     let is_sent_by_worker_exec = message.exchange.as_str().ends_with(".worker-exec");
     let is_about_worker_exec =

@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// The most results that are read. A run has one result for each reviewer that it has tried.
+/// The most results that are read. A run has one result for each reviewing model that it has tested.
 const MAX_RESULTS: usize = 1_000;
 
 fn queue_name(run: &str) -> String {
@@ -36,7 +36,7 @@ fn queue_name(run: &str) -> String {
 /// is reading from the others.
 pub struct OncePerRun {
     queue: String,
-    /// Its connection holds the lock while it is open.
+    /// The lock is held for as long as the connection of this publisher is open.
     publisher: Publisher,
 }
 
@@ -50,7 +50,8 @@ impl OncePerRun {
         Ok(Self { queue, publisher: Publisher::on_default_exchange(connection) })
     }
 
-    /// Returns the result that is stored under `key`. If there is none, computes and stores it while the others wait.
+    /// Returns the result that is stored under `key`. If there is none, computes and stores the result while the other
+    /// workers wait for the lock.
     pub async fn get_or_compute<T: Serialize + DeserializeOwned>(
         &self,
         key: &Value,

@@ -1,11 +1,15 @@
 //! Compares the settings of a process with those of its run, at its start and from then on.
 //!
 //! Each process publishes a [`Statement`] about its settings to the queue `{run}.settings`. All parts of a run share
-//! that queue, and its messages expire soon. A worker publishes only while it differs or while other workers depend on
-//! it, so that the queue stays short however large the fleet is.
+//! that queue, and its messages expire soon. A worker publishes only while its settings differ from the run's, or while
+//! other workers need its settings to compare with, so that the queue stays short however large the fleet is.
 //!
 //! While one process reads the queue, the broker hides those messages from all other processes. So a process that must
 //! see all statements reads again and again until no other reader disturbs it, for about 8 seconds at most.
+//!
+//! The processes are `submit`, which publishes the input, the workers, and the *sink*, which writes the output. A run
+//! may be split into *parts*, each with its own `submit` and sink. A *claim* is a message that `submit` leaves on the
+//! broker to describe its run. A process *refuses* if it does no work because its settings differ.
 
 use std::{
     convert::Infallible,
@@ -139,7 +143,8 @@ impl SettingsWatch {
     /// Publishes the statement of this process once.
     pub async fn publish(&self) {
         let mut statement = self.current_statement();
-        // Other processes are told whether this one refuses now, and not whether it would.
+        // Inside this process, `refuses` means that it would stop if it found a difference. In the published statement,
+        // the flag is set only if the process has really found one.
         if statement.differences.is_empty() {
             statement.refuses = false;
         }
@@ -199,7 +204,7 @@ impl SettingsWatch {
         }
     }
 
-    /// Whether a `submit` with other settings began to start before this process, and is not yet accepted or refused.
+    /// Whether a `submit` with other settings was launched before this process, and is not yet accepted or refused.
     fn must_wait_for_other_submit(&self) -> bool {
         let statement = self.current_statement();
         let is_undecided = statement.refuses && statement.differences.is_empty();
@@ -270,7 +275,8 @@ impl SettingsWatch {
         if has_read_own_statement && !read.has_gaps { ReadQuality::Undisturbed } else { ReadQuality::Disturbed }
     }
 
-    /// Warns only while the broker is connected. If it cannot be read then, the process probably lacks a permission.
+    /// Warns only while the broker is connected. If the settings queue cannot be read despite a connection, the process
+    /// probably lacks a permission.
     fn warn_once_of_failed_read(&self, reason: &QueueError) {
         if !self.queue.is_connected() {
             return;

@@ -6,6 +6,10 @@
 //! - The settings for workers are those of the first worker whose result has reached a sink. Until there is such a
 //!   result, they are those of the worker that came first. Only workers of the same version are compared, so that an
 //!   upgrade may change defaults.
+//!
+//! In the *old fleet*, the processes are started for one run: `submit` publishes the input, workers process it, and a
+//! *sink* writes the output. A run may be split into *parts*, each with its own `submit` and sink. A *claim* is a
+//! message that `submit` leaves on the broker to describe its run.
 
 use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
@@ -104,7 +108,7 @@ pub struct Difference {
     pub own: String,
     /// The value of the run, as JSON.
     pub expected: String,
-    /// Names the process or the results that have the expected value.
+    /// A description of where the expected value comes from: a process, or the first results of the run.
     pub source: String,
 }
 
@@ -266,8 +270,8 @@ impl Statement {
         Some(&first_of_kind.settings)
     }
 
-    /// Whether another worker should have the same settings as this one. A worker that serves another role need not,
-    /// because it has another model.
+    /// Whether another worker should have the same settings as this one. A *role* is the purpose for which a model is
+    /// used, such as reviewing. A worker with another role has another model, so its settings may differ.
     fn is_same_kind(&self, program: &str, version: &str, settings: &Settings) -> bool {
         self.program == program && self.version == version && self.settings.get("role") == settings.get("role")
     }
@@ -307,8 +311,8 @@ impl Statement {
     }
 }
 
-/// Returns a copy of an identity that names its version of the rules for items. Runs of release 0.6.0 and older do not
-/// name it, and have version 1.
+/// Returns a copy of `identity` that always has an entry for the version of the rules that choose the run's items. Runs
+/// of release 0.6.0 and older lack that entry, and get version 1.
 fn with_item_rules(identity: &Settings) -> Settings {
     let mut identity = identity.clone();
     identity.entry(runtime::format::ITEM_RULES).or_insert(1.into());

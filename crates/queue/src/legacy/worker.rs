@@ -1,6 +1,9 @@
 //! A worker with `--run`. It serves only that run, with settings of its own.
 //!
 //! A run may be divided into *parts*, each with its own queues. The worker then has one loop for each part.
+//!
+//! The *sink* is the process that writes the output of the run. A *statement* is a message in which a process describes
+//! its settings, so that differences between processes are noticed.
 
 use std::{convert::Infallible, pin::pin, sync::Arc};
 
@@ -89,8 +92,8 @@ impl<'a> SingleRunWorker<'a> {
         let loops = PartLoops { run, parts, stamp, stage: &stage, route, concurrency, metrics };
         let work = async {
             loops.run_while_settings_agree(settings_watch.subscribe(), &stop).await;
-            // The loops also end at a spending limit, and the process then stays idle. If it ended, Docker or
-            // Kubernetes would start it again, and it would spend as much once more.
+            // The loops also end at a spending limit, and the process then stays idle. If the process exited, Docker or
+            // Kubernetes would restart it, and the new process would spend up to the limit again.
             self.process.stop.cancelled().await;
         };
         let problem = || reached_limit().or_else(|| stage.outage());
@@ -211,7 +214,8 @@ impl<S: Stage> PartLoops<'_, S> {
     }
 }
 
-/// Whether the worker with this statement may work. With `--same-settings`, it may not while its settings differ.
+/// Whether the worker with this statement may work. With `--same-settings`, a worker must not work while its settings
+/// differ from those of the run.
 fn may_work(statement: &Statement) -> bool {
     !statement.refuses || statement.differences.is_empty()
 }

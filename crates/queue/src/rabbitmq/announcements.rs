@@ -2,6 +2,9 @@
 //!
 //! Workers cannot find runs by themselves, because AMQP cannot list queues. A stream is used because it shows each
 //! message to every reader. A run is *live* while its coordinator keeps announcing it.
+//!
+//! A *coordinator* is the process that drives a run, and its *plan* has the settings of the run. A *standing* worker
+//! serves every run on its broker.
 
 use std::{
     collections::BTreeMap,
@@ -89,7 +92,8 @@ impl Announcements {
     pub async fn announce(&self, announcement: &Announcement) {
         let Err(error) = self.publish(announcement).await else { return };
 
-        // Only a coordinator announces a plan. A command such as `eval` has none, and logs no warning.
+        // Only a coordinator announces a plan. A command such as `eval` announces its queues without a plan, and logs
+        // no warning.
         if announcement.plan.is_some() && self.log_throttle.allows("announce") {
             tracing::warn!(%error, "cannot announce the run to the workers; trying again");
         }
@@ -115,8 +119,8 @@ impl Announcements {
             // After a request for a missing stream, the connection can never use that channel's number again. So the
             // next try gets a new connection.
             self.close().await;
-            // During an outage of the broker, silence says nothing about a coordinator. So each run gets the whole of
-            // `MAX_SILENCE` anew before it is forgotten.
+            // During an outage of the broker, silence says nothing about a coordinator. So the timer of each run is
+            // restarted, and the run is forgotten only after a further `MAX_SILENCE`.
             heard.restart_silence();
         }
     }
@@ -161,7 +165,8 @@ impl Announcements {
     }
 }
 
-/// Adds the announcements that come in quick succession to `heard`. Returns when the last message came, if any did.
+/// Adds the announcements that come in quick succession to `heard`. Returns the time at which the last message arrived,
+/// or `None` if no message arrived.
 async fn read_batch(deliveries: &mut Consumer, heard: &mut HeardRuns) -> Result<Option<Instant>, QueueError> {
     let started = Instant::now();
     let mut last_delivery = None;

@@ -1,4 +1,5 @@
-//! Sends requests to the workers or the sink of a run and receives their replies.
+//! Sends requests to the workers of a run, or to its *sink* (the process that writes the output), and receives their
+//! replies.
 //!
 //! Replies come to a queue that the broker deletes together with the caller's connection. The caller publishes its
 //! requests again after it has reconnected, and when they seem to be lost. So a worker may do the same work twice, and
@@ -58,8 +59,8 @@ pub struct Caller {
     request_queue: QueueName,
     pending: Arc<PendingRequests>,
     next_request_number: AtomicU64,
-    /// The name of the queue for replies. It is empty until that queue exists. Each time the reader sends a name, even
-    /// the same one, all pending requests are published again.
+    /// The name of the queue for replies. It is empty until that queue exists. Each time the `ReplyReader` sends a
+    /// name, even the same one, all pending requests are published again.
     reply_queue: watch::Receiver<String>,
     reader_task: JoinHandle<()>,
 }
@@ -173,8 +174,8 @@ impl ReplyReader {
 
         let mut silent_since = Instant::now();
         let mut checks = tokio::time::interval(CHECK_INTERVAL);
-        // Standing workers come only after they have heard the announcement that invites them to these queues. So the
-        // first check waits, and does not warn at once that there is no worker.
+        // Workers that serve all runs connect to these queues only after they have read an announcement of the run. So
+        // the first check waits, and does not warn at once that there is no worker.
         checks.reset_after(announcements::INTERVAL);
         let log_throttle = LogThrottle::default();
 
@@ -227,7 +228,8 @@ impl ReplyReader {
         }
     }
 
-    /// Warns if no worker takes the requests, and has them published again if they seem to be lost.
+    /// Warns if no worker takes the requests, and tells the caller to publish the requests again if they seem to be
+    /// lost.
     async fn check_requests(
         &self,
         reply_queue: &ShortString,

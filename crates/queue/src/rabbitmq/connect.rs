@@ -35,7 +35,8 @@ impl RabbitQueue {
     pub async fn connect_with_lock(settings: &BrokerSettings, role: LockedRole) -> Result<Self, Failure> {
         let queue = Self::connect_and_list(settings, role.as_str(), Some(role)).await?;
 
-        // A `run --fleet` receives the outcomes too. It holds no lock, but owns the run.
+        // The sink must be the only reader of the outcomes, and a `run --fleet` reads them too. That command does not
+        // take the sink's lock, so it is detected as the owner of the run instead.
         if role == LockedRole::Sink && queue.has_owner().await? {
             let owner_queue = queue.topology().queue(QueueName::Owner).to_string();
             return Err(connection_failure(settings, QueueError::Taken(owner_queue)));
@@ -79,8 +80,9 @@ impl RabbitQueue {
             BrokerConnection::new(&settings.amqp_url, format!("{role} {purpose}"), Some(topology.clone()), lock)
         };
 
-        // The broker may block a connection that publishes. Acknowledgements use another one, so that they never wait.
-        // A lock is held by the connection with which its role works: `submit` publishes, and the sink consumes.
+        // The broker may block a connection that publishes. Acknowledgements use another connection, so that they never
+        // wait. A program holds its lock on the connection that does its main work: the publishing one for `submit`,
+        // and the consuming one for the sink.
         let is_submit = locked_role == Some(LockedRole::Submit);
         let is_sink = locked_role == Some(LockedRole::Sink);
         let publish_connection = prepare_connection("publish", is_submit)?;

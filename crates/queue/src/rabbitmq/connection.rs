@@ -31,7 +31,8 @@ const BROKER_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long [`reach_any_node`] waits for each node.
 const REACH_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A load balancer chooses a node at random. This many connections are taken to be enough to meet each of its nodes.
+/// A load balancer chooses a node at random. This many connections are assumed to be enough to reach each of its nodes
+/// at least once.
 const TRIES_BEHIND_BALANCER: usize = 8;
 
 /// The index of the node that this process has last reached. A new connection tries that node first, so a lost node
@@ -109,10 +110,10 @@ impl BrokerConnection {
         self.nodes.len().max(TRIES_BEHIND_BALANCER)
     }
 
-    /// Closes the connection after everything that was sent on it. If this fails, the broker may have missed the last
-    /// messages.
+    /// Closes the connection once the broker has received everything that was sent on it. If this fails, the broker may
+    /// have missed the last messages.
     pub async fn close(&self) -> Result<(), QueueError> {
-        // The lock is held until the connection is closed, so that no new one is opened meanwhile.
+        // The mutex `current` stays locked until the connection is closed, so that no new one is opened meanwhile.
         let mut current = self.current.lock().await;
         match current.take() {
             Some(connection) if is_open(&connection) => with_timeout(connection.close(200, "done".into())).await,

@@ -139,7 +139,7 @@ impl<'a> Subscription<'a> {
 
             let Ok(next) = waited else {
                 // Nothing has come for `IDLE_TIMEOUT`. The subscription ends so that the caller starts a new one, but
-                // only if no message is in work, because its acknowledgement needs this channel.
+                // only if no message is still being processed, because acknowledging such a message needs this channel.
                 if has_no_receipts(&self.channel) {
                     let _ = with_timeout(self.channel.close(200, "idle".into())).await;
                     return;
@@ -219,8 +219,8 @@ impl<'a> Subscription<'a> {
         join_all(requeueing).await;
     }
 
-    /// Keeps the channel open, so that its messages can still be acknowledged. Closes the channels that were retired
-    /// earlier and are no longer needed.
+    /// Keeps the channel open, so that its messages can still be acknowledged. Such a channel is *retired*. Also closes
+    /// the channels that were retired earlier and have no unacknowledged message left.
     async fn retire_channel(&self) {
         let mut retired_channels = self.queue.shared.retired_channels.lock().await;
 

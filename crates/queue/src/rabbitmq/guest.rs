@@ -3,6 +3,9 @@
 //!
 //! The name of these queues may also be used by other guests, by a run, or by workers with `--run`. So a guest deletes
 //! the queues only if nobody else uses them.
+//!
+//! A *standing* worker serves every run that is announced on its broker. A guest *invites* these workers by announcing
+//! its queues as if they were those of a run.
 
 use std::{convert::Infallible, time::Duration};
 
@@ -89,7 +92,8 @@ impl Guest {
         let queue = &self.queue;
         let has_other_guest = queue.processes().await?.iter().any(|process| process.program == PROGRAM);
 
-        // There are three signs of a run: the claim of its `submit`, its coordinator, and its published status.
+        // There are three signs of a run: the message with which its `submit` claims the queues, a `run --fleet` that
+        // owns the run, and a published run status.
         let has_run = claim::is_claimed(queue).await?
             || queue.has_owner().await?
             || queue.depth(QueueName::Progress).await?.ready > 0;
@@ -117,7 +121,7 @@ impl Guest {
     }
 }
 
-/// Creates an invitation, which is an announcement without a plan.
+/// Creates an invitation, which is an announcement without a plan (the settings of a run).
 fn invitation_to(queue: &RabbitQueue) -> Announcement {
     let name = queue.topology().exchange().to_string();
     Announcement { run: name.clone(), name, ..Announcement::default() }

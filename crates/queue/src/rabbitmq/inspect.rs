@@ -93,7 +93,7 @@ impl RabbitQueue {
     }
 
     /// Returns the first message of a queue. A queue that seems empty is read several times, because another process
-    /// may just be reading its only message.
+    /// might be reading the queue's only message at that moment, which hides the message.
     async fn first_message(&self, name: QueueName) -> Result<Option<Delivery>, QueueError> {
         for pause_ms in REREAD_PAUSES_MS {
             if let Some(message) = self.read(name, 1).await?.pop() {

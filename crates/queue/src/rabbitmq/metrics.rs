@@ -7,7 +7,8 @@ use runtime::telemetry::Collectors;
 
 use crate::{QueueError, QueueName};
 
-/// Counts and times the messages that a process publishes, and counts those that it holds. Clones share the counters.
+/// Counts and times the messages that a process publishes, and counts the messages that the process has received but
+/// not yet acknowledged. Clones share the counters.
 #[derive(Clone, Debug)]
 pub struct BrokerMetrics {
     publishes: IntCounterVec,

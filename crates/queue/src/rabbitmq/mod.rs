@@ -1,5 +1,6 @@
 //! The queues of a fleet, implemented with RabbitMQ 3.10 to 4.x. [`RabbitQueue`] stands for the queues of one run. Its
-//! methods fill several of these modules.
+//! methods are spread over several of the modules below. A *coordinator* is the process that drives a run, and a
+//! *standing* worker serves every run on its broker.
 //!
 //! Connecting:
 //!
@@ -36,8 +37,8 @@
 //! - [`processes`]: the status of each process
 //! - [`alarm`]: whether the broker blocks publishers
 //!
-//! The AMQP library, lapin, can recover connections by itself. That is off, because it can make a publish hang for
-//! ever.
+//! The AMQP library, lapin, can recover connections by itself. That feature is disabled, because it can make a call to
+//! publish hang for ever.
 
 pub mod alarm;
 pub mod announcements;
@@ -101,7 +102,7 @@ pub struct RabbitQueue {
 /// What the clones of a [`RabbitQueue`] share.
 struct SharedQueueState {
     amqp_url: String,
-    /// How the list of runs names this run.
+    /// This run's entry in the broker's list of runs.
     listed: ListedRun,
     /// `None` for a process without a lock.
     locked_role: Option<LockedRole>,
@@ -122,7 +123,7 @@ struct SharedQueueState {
 }
 
 impl RabbitQueue {
-    /// Closes the connections after everything that was sent on them.
+    /// Closes the connections once the broker has received everything that was sent on them.
     pub async fn try_close(&self) -> Result<(), QueueError> {
         let SharedQueueState { publisher, consume_connection, other_parts, .. } = &*self.shared;
         let (publish_closed, consume_closed, _) =

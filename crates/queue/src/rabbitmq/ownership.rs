@@ -1,4 +1,5 @@
-//! Makes one coordinator at a time the owner of a run.
+//! Ensures that a run has only one *coordinator* at a time, which is the process that drives the run. That process is
+//! the *owner* of the run.
 //!
 //! The queue `.owner` gives all its messages to a single consumer, and that consumer owns the run. But AMQP 0-9-1 does
 //! not tell a consumer whether it is the chosen one. So each *candidate* consumes from the queue and publishes pings to
@@ -133,7 +134,8 @@ impl OwnerCandidate {
         }
     }
 
-    /// Takes part in the contest on a new channel. Returns when none of our pings has come back for a whole lease.
+    /// Opens a new channel, and competes for the ownership on that channel. Ends once none of our pings has come back
+    /// for the length of `LEASE`.
     async fn subscribe_once(&self, is_resubscribing: bool) -> Result<(), QueueError> {
         // The owner reads outcomes on the same connection, so it loses the ownership and the outcomes together.
         let connection = self.queue.shared.consume_connection.get().await?;

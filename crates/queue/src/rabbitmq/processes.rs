@@ -45,13 +45,14 @@ pub struct ProcessStatus {
     has_ended: bool,
 }
 
-/// The resources with which a standing worker serves one run. All fields are empty while it does not serve that run.
+/// The resources that a *standing* worker, one that serves every run on its broker, uses for one run. All fields are
+/// empty while it does not serve that run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WorkerResources {
     /// How many records it can use at once.
     pub capacity: usize,
-    /// The roles that it serves with a model.
+    /// The roles for which it has a model. A *role* is a use of a model: writer, reviewer or reader.
     pub roles: Vec<String>,
     /// Its LLM servers.
     pub servers: Vec<ServerLoad>,
@@ -59,8 +60,8 @@ pub struct WorkerResources {
 
 /// Returns the name of this machine or container.
 pub fn host() -> String {
-    // The name of the pod is preferred, because the host name does not tell the pods of worker-exec apart. They all get
-    // the same one, since the programs in their sandboxes can read it.
+    // The name of the pod is preferred, because the host name does not tell the pods of worker-exec apart. These pods
+    // are all given the same host name, because the programs in their sandboxes can read that name.
     let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
     host.unwrap_or_default().trim().to_owned()
 }

@@ -1,7 +1,8 @@
 //! Publishes messages and waits until the broker confirms them.
 //!
-//! Each channel publishes one message at a time. With two, a lost message could look confirmed: lapin assigns a
-//! returned message to whichever confirmation comes next on the channel (`acknowledgement.rs` of version 4.12).
+//! Each channel publishes one message at a time. With two messages at once, a lost message could look confirmed. The
+//! broker returns a message that no queue takes, and the AMQP library lapin attaches the returned message to whichever
+//! confirmation comes next on the channel (`acknowledgement.rs` of version 4.12).
 
 use std::{sync::Arc, time::Duration};
 
@@ -134,8 +135,9 @@ impl Publisher {
     ) -> Result<(), PublishProblem> {
         let mandatory = if_unroutable == IfUnroutable::Fail;
         let options = BasicPublishOptions { mandatory, ..BasicPublishOptions::default() };
-        // Tests count how often a failpoint is passed. Statuses and other messages that are not mandatory come at any
-        // time, and would shift that count.
+        // A *failpoint* is a place where a test can inject a fault, and tests count how often it is reached. Only
+        // mandatory messages reach these failpoints. Statuses and other messages are published at any time, and would
+        // shift the count.
         let pass_failpoint = |name: &str| {
             if mandatory {
                 failpoint::pass(name);

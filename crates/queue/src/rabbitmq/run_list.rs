@@ -58,7 +58,7 @@ struct RunListEntry {
 }
 
 impl ListedRun {
-    /// Returns the run or part that these settings name.
+    /// Returns the run, or the part of a run, that is selected in `settings`.
     pub fn of(settings: &BrokerSettings) -> Self {
         Self { run: settings.run.clone().unwrap_or_default(), parts: settings.parts, part: settings.part.unwrap_or(0) }
     }
@@ -144,8 +144,8 @@ async fn read_from_node(connection: &Connection) -> Result<BTreeSet<ListedRun>, 
     replay(&mut all_entries, offset_of(&entry_near_end)).await
 }
 
-/// Applies the entries in their order, until they pause at or after `offset_near_end`. Returns the runs that have
-/// queues.
+/// Applies the entries in their order. Reading ends once an entry at or after `offset_near_end` has arrived and no
+/// further entry follows within `SETTLING_TIME`. Returns the runs that have queues.
 async fn replay(entries: &mut Consumer, offset_near_end: Option<i64>) -> Result<BTreeSet<ListedRun>, QueueError> {
     let incomplete = || QueueError::Unavailable("the broker has not sent the whole list of runs".into());
     let mut runs = BTreeSet::new();

@@ -63,8 +63,8 @@ pub struct Topology {
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
-    /// Whether a coordinator has announced the run. The queues are then neither declared nor checked, because many
-    /// workers connect at once.
+    /// Whether a *coordinator*, the process that drives a run, has announced this run to the workers. The queues are
+    /// then neither declared nor checked, because many workers connect at once.
     pub is_announced: bool,
     /// Whether to go on if the broker refuses to say whether the run exists. Only worker-exec has so few rights.
     pub may_be_unseen: bool,
@@ -99,8 +99,8 @@ impl Topology {
         format!("{}.{name}", self.run).into()
     }
 
-    /// The queue in which the processes of the old fleet state their settings. All parts of a run share it, so that a
-    /// process with a wrong `--parts` is noticed.
+    /// The queue in which the processes of the old fleet (`submit`, `sink` and workers with `--run`) publish their
+    /// settings. All parts of a run share it, so that a process with a wrong `--parts` is noticed.
     pub fn settings_queue(&self) -> ShortString {
         format!("{}.settings", without_part_suffix(&self.run)).into()
     }
@@ -110,8 +110,8 @@ impl Topology {
         format!("{}.{role}.lock", self.run)
     }
 
-    /// Declares the exchanges and all queues. A process that must not or may not create them only checks that they
-    /// exist.
+    /// Declares the exchanges and all queues. If `must_exist` is set, or if the process lacks the permission to create
+    /// them, this only checks that they exist.
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
         if self.is_announced {
             return Ok(());
@@ -126,8 +126,8 @@ impl Topology {
         // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
         let checked = self.check_all(connection).await;
         if is_access_refused(&checked) && self.may_be_unseen {
-            // From RabbitMQ 4.2.6 on, worker-exec may not even check that the queues exist. It goes on without the
-            // check, and its consuming and publishing fail until they do.
+            // From RabbitMQ 4.2.6 on, worker-exec is not even permitted to check that the queues exist. It goes on
+            // without the check, and its consuming and publishing fail until the queues exist.
             return Ok(());
         }
         checked

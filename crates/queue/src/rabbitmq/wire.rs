@@ -1,4 +1,4 @@
-//! Converts messages to AMQP properties and back. The body is the record as JSON, the property `type` names the type of
+//! Converts messages to AMQP properties and back. The body is the record as JSON, the property `type` holds the type of
 //! the record, and headers contain the rest of the message.
 //!
 //! A record of 2 KiB or more is compressed with zstd, unless it is a request or a reply.
@@ -38,8 +38,8 @@ const MAX_WORKERS: usize = 8;
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
-/// The schema of a message whose body is compressed with zstd. Releases up to 0.4.0 move such a message to the dead
-/// letters.
+/// The *schema* (version of the message format) of a message whose body is compressed with zstd. Releases up to 0.4.0
+/// move such a message to the dead letters.
 const COMPRESSED_SCHEMA: u32 = SCHEMA + 1;
 const COMPRESSION_LEVEL: i32 = 1;
 
@@ -108,7 +108,7 @@ pub fn copy_properties(properties: &BasicProperties, dead_letter_reason: Option<
     let mut headers = FieldTable::default();
     for (name, value) in properties.headers().iter().flat_map(|headers| headers.inner()) {
         let is_written_by_broker = name.as_str().starts_with("x-");
-        // The broker would send copies of the message to the queues that these headers name.
+        // The broker would send copies of the message to the queues that are listed in these headers.
         let names_further_queues = matches!(name.as_str(), "CC" | "BCC");
         if !is_written_by_broker && !names_further_queues {
             headers.insert(name.clone(), value.clone());

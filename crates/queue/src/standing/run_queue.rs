@@ -2,6 +2,9 @@
 //!
 //! - The worker receives only the messages of the plan that it follows, and requests that expect a reply.
 //! - Before a result is published, a report tells the coordinator the *usage*, which is what the results have cost.
+//!
+//! A *standing* worker serves every run on its broker. The *coordinator* is the process that drives a run, and the
+//! *plan* has the run's settings. A *report* is a worker's periodic message to the coordinator.
 
 use std::sync::{
     Arc,
@@ -30,7 +33,8 @@ pub(super) struct RunQueue {
     plan_id: Option<String>,
     report_type: RecordType,
     make_report: Arc<dyn Fn() -> Report + Send + Sync>,
-    /// Locked while a report is being published. So the results that finish meanwhile share the next report.
+    /// Locked while a report is being published. All results that finish meanwhile wait for the lock, and one further
+    /// report then covers the usage of all of them.
     confirmed_report: Arc<Mutex<ConfirmedReport>>,
     /// How many reports [`Self::report_usage`] has begun. This count gives each of them its number.
     begun_reports: Arc<AtomicU64>,
@@ -86,8 +90,8 @@ impl RunQueue {
         let begun_before_this_call = self.begun_reports.load(Ordering::SeqCst);
         let mut confirmed = self.confirmed_report.lock().await;
         if confirmed.number > begun_before_this_call {
-            // While this call waited for the lock, another call made a report. Its number shows that it was begun after
-            // this call, so it includes our usage.
+            // While this call waited for the lock, another call made a report. The number of that report shows that the
+            // report was begun after this call started, so it includes our usage.
             return Ok(());
         }
 

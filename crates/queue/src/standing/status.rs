@@ -1,5 +1,8 @@
 //! The status of an *assignment*, which is the work of one standing worker for one run. The coordinator gets this
 //! status as a report, and `case2code status` gets it as part of the status of the process.
+//!
+//! A *standing* worker serves every run on its broker. The *coordinator* is the process that drives a run, and the
+//! *plan* has the run's settings.
 
 use std::{
     convert::Infallible,
@@ -27,7 +30,7 @@ pub(super) struct AssignmentStatus<R: Resources> {
     report_template: Report,
     /// Each change of the state is reported at once.
     pub state: watch::Sender<WorkerState>,
-    /// Empty until the worker is able to follow the plan.
+    /// The stage that was built for the run's plan, with its concurrency. Empty until the worker has built that stage.
     pub follower: OnceLock<Follower<R::Stage>>,
     pub metrics: Arc<RunMetrics<R::Metrics>>,
     pub account: R::Account,
@@ -59,7 +62,8 @@ impl<R: Resources> AssignmentStatus<R> {
         if let Some(Follower { stage, concurrency, .. }) = self.follower.get() {
             report.capacity = stage.capacity().min(*concurrency);
             report.failing_servers = stage.failing_servers();
-            // An outage counts as a refusal only while the stage takes no records at all.
+            // The report says that the worker refuses the run only if the outage keeps the stage from taking any
+            // records.
             if let Some(outage) = stage.outage()
                 && stage.is_down()
             {
@@ -77,7 +81,8 @@ impl<R: Resources> AssignmentStatus<R> {
         loop {
             let queues_are_deleted = matches!(queue.publish_report().await, Err(QueueError::Unknown(_)));
             if queues_are_deleted && ending.finish.is_cancelled() {
-                // The run is finished or given up, so nobody needs the results that are left.
+                // The run is finished or given up, so nobody needs the results that are left. Cancelling `hurry` tells
+                // the work to stop waiting for them.
                 ending.hurry.cancel();
             }
 

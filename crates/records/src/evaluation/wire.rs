@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{CallStyle, Calls, EvaluationRequest, ScriptOptions, Work};
 use crate::{Function, is_false};
 
-/// How the JSON spells [`Calls::is_scored`]: `examples` starts with this line.
+/// The JSON has no field for [`Calls::is_scored`]. If that flag is set, `examples` starts with this line instead.
 const SCORED: &str = "# case2code: scored by value\n";
 
 /// A request with the fields that it has in JSON. Each kind of [`Work`] uses only some of them.

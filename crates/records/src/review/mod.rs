@@ -1,8 +1,8 @@
 //! The review of an executed function: what goes to the model, what comes back, and what the record keeps of it.
 //!
 //! Two models take part. The *reviewer* judges the function and its calls, and writes a *generator* of random inputs.
-//! The *blind reader* sees only the prompt, tries to write the function, and asks for calls that the prompt leaves
-//! open.
+//! The *blind reader* sees only the prompt, tries to write the function, and asks for the results of calls that it
+//! cannot infer from the prompt. The function that it writes is the *blind attempt*.
 
 pub(crate) mod judgement;
 pub(crate) mod record;
@@ -30,7 +30,7 @@ pub struct Submitted {
 /// An executed function on its way back to the model.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReviewRequest {
-    /// The record so far. The model does not see it, but only `question`.
+    /// The record so far. The model does not see this record. It sees only `question`.
     #[serde(flatten)]
     pub executed: ExecutedFunction,
     /// What to ask.
@@ -64,8 +64,8 @@ pub struct Additions {
     pub calls: Vec<Call>,
     /// See [`Opinion::invalid`].
     pub invalid: Vec<usize>,
-    /// A generator that works, but whose inputs vary too little. It is the fallback if neither the model nor the rules
-    /// can widen it.
+    /// A generator that works, but whose inputs vary too little. This generator is used if neither the model nor the
+    /// built-in heuristics can make its inputs more varied.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub narrow_generator: Option<String>,
 }
@@ -104,7 +104,8 @@ pub enum Question {
     Attempt(String),
     /// Judge these calls of the reader, and the function once more.
     Questions(Listing),
-    /// Judge only these calls: the finds of the search, or calls on which a blind attempt differs.
+    /// Judge only these calls: those that the search for further inputs has found, or those on which a blind attempt
+    /// has another result than the function.
     Calls(Listing),
 }
 

@@ -1,5 +1,5 @@
-//! Reads the most common literals quickly, without building a syntax tree. It gives up on everything else, such as
-//! escapes, sets and comments. The caller then asks the parser.
+//! Reads the most common literals quickly, without building a syntax tree. For any other text, such as one with
+//! escapes, sets or comments, the result is `None`. The caller then uses the full Python parser.
 
 use super::Literal;
 use crate::literals::repr::next_token;
@@ -75,7 +75,7 @@ impl LiteralReader<'_> {
         Some(BracketItems { items, has_trailing_comma })
     }
 
-    /// Skips white space. If `sign` comes next, skips it too and returns true.
+    /// Skips white space. If the punctuation character `sign` comes next, skips that character too and returns true.
     fn skip(&mut self, sign: char) -> bool {
         self.rest = self.rest.trim_start_matches([' ', '\n']);
         let Some(after_sign) = self.rest.strip_prefix(sign) else { return false };

@@ -31,7 +31,8 @@ pub fn to_source(repr: &str) -> Cow<'_, str> {
     }
 }
 
-/// Writes each `defaultdict` as the equal dict, because the `repr` of its factory is no source.
+/// Writes each `defaultdict` as the equal dict, because the `repr` of its factory, such as `<class 'list'>`, is not
+/// valid Python.
 pub fn with_plain_dicts(repr: &str) -> Cow<'_, str> {
     if !repr.contains("defaultdict(") {
         return repr.into();
@@ -39,7 +40,7 @@ pub fn with_plain_dicts(repr: &str) -> Cow<'_, str> {
 
     let mut text = String::new();
     let mut rest = repr;
-    // For each open parenthesis, this has the text that is written when it closes.
+    // For each open parenthesis, this stack holds the text to write at the matching closing parenthesis.
     let mut closings = Vec::new();
     while let Some(token) = next_token(rest) {
         rest = &rest[token.len()..];
@@ -74,7 +75,7 @@ fn rewritten(repr: &str, form: ReprForm) -> Option<String> {
 
     let mut rest = repr;
     while !rest.is_empty() {
-        // Sorting takes time for each level. The `repr` of a hostile object may have thousands.
+        // Each level of nesting is sorted separately, and the `repr` of a hostile object may have thousands of levels.
         if writer.open_brackets.len() > MAX_DEPTH {
             return None;
         }
@@ -163,8 +164,8 @@ fn sort_entries(text: &mut String, separators: &[usize]) {
     text.push_str(&sorted);
 }
 
-/// Orders numbers by value, and everything else behind them by its text. The entries of dicts are ordered by their
-/// keys.
+/// Compares two entries. Numbers come first, ordered by value. All other entries follow, ordered by their text. The
+/// entries of dicts are ordered by their keys.
 fn compare_entries(left: &str, right: &str) -> Ordering {
     let number_of = |entry: &str| entry.split(':').next().and_then(|key| key.parse::<f64>().ok());
     let by_number = match (number_of(left), number_of(right)) {

@@ -2,7 +2,7 @@
 
 use crate::literals::strings;
 
-/// The names in literals and in calls of builtin types.
+/// The names that `is_literal` accepts: three constants, and the builtin types that a `repr` may call.
 const LITERAL_NAMES: [&str; 8] = ["True", "False", "None", "set", "frozenset", "float", "bytearray", "complex"];
 
 /// Deeper nesting is not read. CPython's parser stops at 200.
@@ -78,7 +78,7 @@ pub fn is_literal(text: &str) -> bool {
     rest.is_empty() && depth == 0
 }
 
-/// Splits the `repr` of a dict whose keys are strings into each key and the `repr` of its value.
+/// Splits the `repr` of a dict whose keys are strings into pairs. Each pair holds a key and the `repr` of its value.
 pub fn split_dict(repr: &str) -> Option<Vec<(String, String)>> {
     let mut rest = repr.trim().strip_prefix('{')?.strip_suffix('}')?;
     let mut pairs = Vec::new();
