@@ -1,4 +1,8 @@
 //! The last record of the pipeline: a row of the dataset.
+//!
+//! A *collected* function comes from a source file, and a *derived* one was written by a model. A derived function
+//! may have *switches*, which are options that turn its *rules*, or parts of its behaviour, on and off. Each
+//! *setting* of the switches gives one *variant* of the function.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};
@@ -109,7 +113,7 @@ fn without_variant(id: &str) -> &str {
     }
 }
 
-/// The task of a row that names none.
+/// The default for a row without the column `task`.
 fn induction() -> String {
     "induction".to_owned()
 }
@@ -162,7 +166,7 @@ pub struct Measures {
     pub parameters: Vec<String>,
     /// Number of statements that can run, nested ones included.
     pub lines: u32,
-    /// Number of branches. Each body and each exception handler is one, and so is the way that skips a body.
+    /// Number of branches. Each body and each exception handler is one, and so is the path that skips a body.
     pub branches: u32,
     /// Share of `lines` that the examples reach together. Null if lines were not measured.
     pub coverage: Option<f64>,
@@ -195,7 +199,7 @@ pub struct Traits {
     pub reviewed: bool,
     /// Whether prompt and completion show the model's rewrite in place of `code`.
     pub rewritten: bool,
-    /// How a model has fared that saw only the prompt.
+    /// The result of a model that tried to solve the task from the prompt alone.
     pub blind_attempt: Attempt,
     /// Python source that runs after `code` and defines `generate(rng)`. That function takes a `random.Random`, and
     /// returns the keyword arguments of one call.

@@ -1,4 +1,5 @@
-//! Keeps track of the input files that could not be read in full, so that a run's summary can name them.
+//! Keeps track of the input files that could not be read in full, so that the report at the end of a run can list
+//! them. A *rejection* is the record of an item that the run has left out, with the reason.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,7 @@ impl UnreadFiles {
     /// Only this many files are kept.
     const MAX_FILES: usize = 20;
 
-    /// Notes the file of a rejection, if it was unreadable or too large.
+    /// Records the file that a rejection refers to, if that file was unreadable or too large.
     pub fn add(&mut self, rejection: &Rejection) {
         let is_unread = match rejection.reason {
             Reason::Unreadable => true,

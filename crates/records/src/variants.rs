@@ -2,6 +2,8 @@
 //!
 //! A model derives a function with *switches* from existing code, its *seed*. Each switch turns a part of the function
 //! on or off, and has a sentence that describes it. Each setting of the switches gives one *variant* of the function.
+//!
+//! A part that a switch turns on is called a *rule*. The *blind reader* is a model that sees only a variant's prompt.
 
 use serde::{Deserialize, Serialize};
 
@@ -38,7 +40,8 @@ pub enum SwitchQuestion {
     Review { draft: Draft, evidence: String },
     /// Answer the prompt of this variant, without seeing the function.
     Attempt { draft: Draft, variant: Box<Variant>, prompt: String },
-    /// Add to the sentences what the blind reader could not tell. `evidence` has the reader's notes and mistakes.
+    /// Add to the sentences what the blind reader could not infer from them. `evidence` has the reader's notes and
+    /// mistakes.
     Clarify { draft: Draft, evidence: String },
 }
 
@@ -53,7 +56,7 @@ pub struct Draft {
     pub is_mended: bool,
     /// Whether a review has accepted the function.
     pub is_reviewed: bool,
-    /// How a model has fared that saw only the prompt of a variant.
+    /// The result of the blind reader's attempt at one variant.
     pub attempt: Attempt,
 }
 
@@ -95,8 +98,8 @@ pub struct Variant {
     pub shown: usize,
     /// The number of the variant's mutants, which are copies with one small change.
     pub mutants: u32,
-    /// The number of mutants that the shown calls tell from the variant. Any other mutant differs at most on a
-    /// [wide](crate::Mark::Wide) call.
+    /// The number of mutants whose result differs from the variant's on at least one shown call. Any other mutant
+    /// differs at most on a [wide](crate::Mark::Wide) call.
     pub killed: u32,
     /// A hash of the variant's results on the calls that all settings of its function are tried on.
     pub behaviour: String,

@@ -5,6 +5,9 @@
 //! - `HASH/NAME/`: a copy of some files. `HASH` stands for their URLs and versions, so changed files get a new copy.
 //! - `files/HASH`: a hard link to each downloaded file, through which the copies share their files.
 //! - `last-HASH`: a symbolic link to the last copy of a URL.
+//!
+//! *The Hub* is the Hugging Face Hub. A run *in parts* is shared by several processes, each of which keeps its status
+//! and a backup of its state in `parts/`. A *shard* is a numbered group of finished results.
 
 use std::{
     fs, io,
@@ -147,8 +150,8 @@ fn leave_out_large_folders(url: &str, found: &Found) -> Vec<&'static str> {
     large_folders
 }
 
-/// Downloads the needed files into one folder of the cache. Returns that folder, or the file if the URL names a single
-/// one.
+/// Downloads the needed files into one folder of the cache. Returns that folder, or the file if the URL refers to a
+/// single file.
 fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cache: &Path) -> Result<PathBuf, Failure> {
     let mut objects: Vec<&Object> =
         found.objects.iter().filter(|object| !is_volatile(name_in(found, object))).collect();
@@ -215,14 +218,15 @@ fn has_files_of_parts(found: &Found) -> bool {
     found.objects.iter().any(|object| is_in_parts(name_in(found, object)))
 }
 
-/// Whether a run may rewrite a file every few seconds. Such a file is never downloaded.
+/// Whether this is one of the files that an unfinished run keeps rewriting, possibly every few seconds. Such a file
+/// is never downloaded.
 fn is_volatile(name: &str) -> bool {
     if !is_in_parts(name) {
         return false;
     }
 
     match name.split_once(".backup/") {
-        // Of a backup, readers need only the journals and the wording, which is TOML.
+        // Of a backup, readers need only the journals and the TOML file with the wording of the prompts.
         Some((_, name_in_backup)) => !name_in_backup.starts_with("journal-") && !name_in_backup.ends_with(".toml"),
         None => name.ends_with(".status.json") || name.ends_with(".usage.json"),
     }

@@ -1,8 +1,8 @@
 //! Reads a remote object like a file.
 //!
-//! The object is fetched in *blocks*. Each block is fetched completely, so that a slow reader keeps no connection open.
-//! A block that continues another one is twice as large. So a reader that stops early has fetched little, and a reader
-//! that goes on needs few requests.
+//! The object is fetched in *blocks*. Each block is fetched completely, so that a slow reader keeps no connection
+//! open. A block that begins where a cached block ends is twice as large as that block, up to a limit. So a reader
+//! that stops early has fetched little, and a reader that goes on needs few requests.
 
 use std::{
     collections::VecDeque,
@@ -27,8 +27,8 @@ const MAX_GAP_BYTES: u64 = 8 << 10;
 pub struct ObjectFile {
     object: Object,
     position: u64,
-    /// The ranges that the Parquet reader will read. This stays unset for other formats, and while it reads the
-    /// metadata.
+    /// The ranges that the Parquet reader will read. This stays unset for other formats, and while the Parquet reader
+    /// is still reading the metadata.
     plan: ReadPlan,
     /// The cached blocks, beginning with the one that was used last.
     blocks: VecDeque<CachedBlock>,
@@ -87,7 +87,7 @@ impl ObjectFile {
         Ok(block.bytes.slice(offset..))
     }
 
-    /// Removes the block that has the position from the cache.
+    /// Finds the cached block that contains the current position, removes it from the cache, and returns it.
     fn take_cached_block(&mut self) -> Option<CachedBlock> {
         let index = self.blocks.iter().position(|block| (block.start..block.end()).contains(&self.position))?;
         self.blocks.remove(index)
@@ -135,7 +135,8 @@ impl ObjectFile {
         self.position.min(tail_start.max(previous_cached_end.unwrap_or(0)))
     }
 
-    /// Follows the planned ranges from the position on, as long as the gaps between them are small.
+    /// Returns the end of the next block. The block covers the planned ranges from the current position on, as long
+    /// as the gaps between them are small.
     fn planned_end(&self, plan: &[Range<u64>], end_limit: u64) -> u64 {
         let first_unread = plan.partition_point(|range| range.end <= self.position);
 

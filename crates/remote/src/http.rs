@@ -12,7 +12,7 @@ use url::Url;
 use crate::RemoteResult;
 
 /// A connection has failed if nothing arrives on it for this long.
-const STALL: Duration = Duration::from_secs(30);
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_REDIRECTS: usize = 10;
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const MAX_PAUSE: Duration = Duration::from_secs(15);
@@ -54,7 +54,7 @@ impl Retries {
         Self { left: 14, ..Self::few() }
     }
 
-    /// Whether the server has failed every time.
+    /// Whether no retry is left.
     pub fn are_used_up(&self) -> bool {
         self.left == 0
     }
@@ -139,7 +139,8 @@ pub(crate) async fn get(
             }
         };
 
-        // The Hub's limit on an account's downloads is final, whatever the status is.
+        // Once an account has reached the download limit of the Hugging Face Hub, retrying does not help, whatever
+        // the status is.
         if header_text(response.headers(), "x-error-code") == "EgressLimitReached" {
             return Ok(response);
         }
@@ -200,8 +201,8 @@ fn build_client() -> RemoteResult<Client> {
     Client::builder()
         .tls_certs_merge(authorities)
         .redirect(Policy::none())
-        .connect_timeout(STALL)
-        .read_timeout(STALL)
+        .connect_timeout(STALL_TIMEOUT)
+        .read_timeout(STALL_TIMEOUT)
         .user_agent(concat!("case2code/", env!("CARGO_PKG_VERSION")))
         .build()
         .map_err(describe)

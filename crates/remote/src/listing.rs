@@ -1,4 +1,5 @@
-//! Finds the objects that a URL names. The *key* of an object is its path in its bucket or repository.
+//! Finds the *objects*, or remote files, that a URL refers to. The *key* of an object is its path in its bucket or
+//! repository.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -110,8 +111,8 @@ async fn list(address: &ObjectUrl, key: &Key, folder: &Key) -> object_store::Res
     Ok(listed.into_iter().map(to_object).collect())
 }
 
-/// Keeps those of the listed objects that `key` names. As with local files, an object with exactly this name comes
-/// before a pattern.
+/// Keeps the listed objects that match `key`. As with local files, `key` is treated as a pattern only if no object
+/// has exactly this name.
 fn select(url: &str, mut objects: Vec<Object>, key: &str) -> Result<Found, Failure> {
     if objects.iter().any(|object| object.key == key) {
         objects.retain(|object| object.key == key);
@@ -163,7 +164,7 @@ impl Found {
     }
 }
 
-/// Returns the outermost folder above an object that matches a pattern, with its `/`.
+/// Among the folders that contain the object `key`, returns the outermost one that matches the pattern, with its `/`.
 fn matching_folder<'k>(pattern: &Pattern, first_wildcard: usize, key: &'k str) -> Option<&'k str> {
     let mut slashes = key.match_indices('/').map(|(position, _)| position).filter(|slash| *slash >= first_wildcard);
 

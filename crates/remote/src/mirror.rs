@@ -125,7 +125,7 @@ async fn fetch_from_web(mut url: Url, name: &str, max_bytes: usize) -> RemoteRes
     }
 }
 
-/// Reads chunks until they end, or until they are more than `max_bytes` together.
+/// Reads chunks until they end, or until their total size exceeds `max_bytes`.
 async fn read_up_to<E>(chunks: impl Stream<Item = Result<Bytes, E>>, max_bytes: usize) -> Result<Bytes, E> {
     let mut chunks = pin!(chunks.fuse());
     let mut bytes = Vec::new();

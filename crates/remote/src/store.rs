@@ -1,4 +1,4 @@
-//! Connects to the object store that a URL names: `s3://bucket/key`, `gs://bucket/key` or `file:///path`.
+//! Connects to the object store that a URL refers to: `s3://bucket/key`, `gs://bucket/key` or `file:///path`.
 
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
@@ -160,9 +160,9 @@ fn retry_config() -> RetryConfig {
 
 /// Returns the options of the HTTP client, with the user's own certificate authorities.
 ///
-/// A builder takes authorities only together with all other options of the client, which then replace those that it has
-/// read from the environment. So this reads the variables that begin with `prefix` again. `option_named` says which
-/// option a variable sets.
+/// A store's builder accepts certificate authorities only as part of a complete `ClientOptions`. That value replaces
+/// the options that the builder has read from the environment. So this reads the variables that begin with `prefix`
+/// again. `option_named` says which option a variable sets.
 fn client_options(prefix: &str, option_named: impl Fn(&str) -> Option<ClientConfigKey>) -> ClientOptions {
     let mut options = ClientOptions::new().with_allow_http(true);
 

@@ -1,8 +1,13 @@
 //! Learns from the blind reader what the prompt leaves open, and marks the calls that close these gaps.
 //!
-//! The reader answers the prompt with an *attempt*, and may add *questions*: calls whose results it cannot tell. If the
-//! attempt fits the shown examples and still differs from the function, the calls on which it differs are its
-//! *failed tests* and, among the fresh calls, its *counterexamples*.
+//! The reader answers the prompt with an *attempt*, and may add *questions*: calls whose results it cannot infer from
+//! the prompt. If the attempt fits the shown examples and still differs from the function, the calls on which it
+//! differs are its *failed tests* and, among the fresh calls, its *counterexamples*.
+//!
+//! The *blind reader* is a model that sees only the prompt. The *reviewer* is a model that sees the code and judges
+//! calls. *Fresh* calls are in no sample, and only test programs that a model writes. The *generator* is the
+//! reviewer's code for making calls. A call's *mark* says how a sample uses the call, and its *path* is the set of
+//! lines that it runs.
 
 use std::collections::BTreeSet;
 
@@ -102,8 +107,8 @@ fn to_counterexample(fresh_call: &Example) -> Option<NewCall> {
     })
 }
 
-/// Drops each call from the index `first_new` on that repeats a call in use. The earlier call takes over its role, so
-/// that no test is the same call as a question.
+/// Drops each call from the index `first_new` on that repeats a call in use. The earlier call may inherit the mark of
+/// the repeat, so that no test is the same call as a question.
 pub fn merge_repeats(executed: &mut ExecutedFunction, first_new: usize) {
     for index in first_new..executed.executions.len() {
         let (earlier_calls, later_calls) = executed.executions.split_at_mut(index);
@@ -117,7 +122,7 @@ pub fn merge_repeats(executed: &mut ExecutedFunction, first_new: usize) {
     }
 }
 
-/// Returns the mark that a call gets when it takes over the role of its repeat.
+/// Returns the mark that a call gets when a later call with the same input is merged into it.
 fn merged_mark(earlier: &Execution, repeat: &Execution) -> Option<Mark> {
     if repeat.mark == Some(Mark::Question) {
         return match earlier.mark {
@@ -193,7 +198,8 @@ pub fn drop_refused_calls(executed: &mut ExecutedFunction, listed: &[usize], kep
 }
 
 /// Replaces the temporary marks of an attempt by those that `assemble` reads, and records whether the prompt is still
-/// open. `is_judged` says whether the reviewer has judged the calls of the attempt.
+/// *open*, which means that the attempt differs on a call that was kept. `is_judged` says whether the reviewer has
+/// judged the calls of the attempt.
 pub fn set_final_marks(executed: &mut ExecutedFunction, is_judged: bool) {
     let review = executed.review.get_or_insert_default();
 
@@ -277,7 +283,8 @@ pub fn fallbacks(executed: &ExecutedFunction) -> Vec<ExecutedFunction> {
     fallbacks
 }
 
-/// Lets the unfair calls be tests again, so the prompt's new examples have to be enough for them.
+/// Lets the unfair calls be tests again. The examples that the prompt has gained must then be enough to predict their
+/// results.
 fn with_unfair_calls_as_tests(executed: &ExecutedFunction) -> ExecutedFunction {
     let mut fallback = executed.clone();
     for call in &mut fallback.executions {

@@ -1,4 +1,7 @@
 //! Turns a choice of calls into a job for the sandbox, and puts the results of that job into the function's record.
+//!
+//! A *mutant* is a copy of the function with one small change. A call *kills* a mutant if the mutant has another
+//! result on that call. A *generator* is code from the reviewing model that makes calls.
 
 use assemble::review::imports_of_model;
 use python::{dict_of, examples_code, literals::is_literal};
@@ -104,8 +107,9 @@ pub fn has_only_literals(call: &Call) -> bool {
     call.iter().all(|(_, source)| is_literal(source))
 }
 
-/// Makes the kills in `measured` refer to the `known` mutants. If no mutants are known yet, the measured ones become
-/// the known ones. The two lists can differ if a mutant has ended its process in one of the jobs.
+/// A call stores its kills as indices into a list of mutants. This converts the indices in `measured` to indices into
+/// the `known` list. If no mutants are known yet, the measured ones become the known ones. The two lists can differ
+/// if a mutant has ended its process in one of the jobs.
 pub fn renumber_kills(measured: &mut ExecutedFunction, known: &mut Option<Vec<Mutant>>) {
     if known.as_ref().is_none_or(Vec::is_empty) {
         known.clone_from(&measured.mutants);

@@ -5,8 +5,10 @@
 //! `executions`, but only marked as dropped. So an index keeps its meaning, and a dropped call is recognized if it
 //! comes again.
 //!
-//! On the calls of a generator, a mutant stops running after six kills. So `killed` may lack mutants that are easy to
-//! kill.
+//! The *reviewer* is a model that judges the function and its calls. It may write a *generator*, which is code that
+//! makes further calls. A call *kills* a mutant, a slightly changed copy of the function, if their results differ.
+//! Once six calls of a generator have killed a mutant, that mutant is not run again. So a call's list `killed` may
+//! lack mutants that are easy to kill.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,8 +32,9 @@ const MAX_ADDED_BYTES: usize = 4_000;
 /// All fresh calls together may have this many bytes, so that the record fits into a message.
 const MAX_FRESH_BYTES: usize = 200_000;
 
-/// The first invalid call on each path stays. Beyond those, this many more stay for each result: a prompt may need a
-/// second invalid call to show a limit, and a test needs a third.
+/// A call is *invalid* if it raises an exception, or if the reviewer says so. The first invalid call on each code
+/// path stays. Beyond those, this many more stay for each result: a prompt may need a second invalid call to show a
+/// limit, and a test needs a third.
 const MAX_FURTHER_INVALID: usize = 2;
 
 /// The lines that a call has run. Two calls with the same path have taken the same way through the program.
@@ -200,7 +203,8 @@ impl InvalidCallQuota {
 }
 
 /// If no generator has given ordinary calls, lets the reviewer's added calls become tests. If the prompt had to show
-/// them all, too few tests might be left. The reader's questions must still be shown.
+/// them all, too few tests might be left. The calls that the blind reader, a model that sees only the prompt, has
+/// asked about must still be shown.
 pub fn free_added_calls_for_tests(executed: &mut ExecutedFunction) {
     let has_generated_tests =
         in_use(executed).any(|call| call.origin == Some(Origin::Generator) && call.mark != Some(Mark::Wide));

@@ -13,8 +13,9 @@ use records::{
 
 use crate::batch::has_only_literals;
 
-/// Applies the collector's rules to a function of a program. It takes the program, the function's name and the value of
-/// `--imports`. The error has the reason of a rejection, and a sentence.
+/// Checks a function of a program in the same way as the collector, which extracts functions from source files. It
+/// takes the program, the function's name and the value of `--imports`. The error has the reason of a rejection, and
+/// a sentence.
 pub type Collect = fn(&str, &str, &[String]) -> Result<Function, (Reason, String)>;
 
 const MAX_INTENT_CHARS: usize = 1_200;
@@ -36,7 +37,8 @@ pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedI
         find_new_function(&answer, &calls, &seed.function).map_err(|problem| unusable_answer(problem, generation))?;
     let collected =
         collect(&written.program, &written.name, &seed.imports).map_err(|(reason, problem)| match reason {
-            // Only a secret keeps its own reason. For all others, the collector's reason moves into the sentence.
+            // A rejection for a secret in the code keeps its reason. Any other rejection becomes `NotDerived`, and
+            // its original reason goes into the message.
             Reason::Secret => (reason, problem),
             _ => (Reason::NotDerived, format!("{reason}: {problem}")),
         })?;
@@ -104,8 +106,8 @@ fn with_identity_of_seed(function: Function, seed: &Seed, intent: String) -> Fun
     Function { id, validation, meta, lineage: Some(Box::new(lineage)), ..function }
 }
 
-/// The code block with the calls may also hold the function and its tests, which must not run again. If the calls need
-/// nothing else of that block, they are written anew without it.
+/// The code block with the calls may also hold the function and its tests, which must not run again. If all arguments
+/// are literals, this returns a new block that has only the calls. Otherwise it returns the block unchanged.
 fn only_the_calls(block: String, calls: &[Call]) -> String {
     let calls_stand_alone = !calls.is_empty() && calls.iter().all(has_only_literals);
     let has_other_statements = with_module(&block, |module| module.statements.len() > 1).unwrap_or(false);

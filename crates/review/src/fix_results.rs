@@ -1,7 +1,8 @@
 //! Compares the results of a fix with those of the original function, and decides whether the fix is acceptable.
 //!
-//! The reviewer only claims that there is a bug. A fix must change the result of some call, must agree with the tests
-//! of the project, and must not make any call worse.
+//! The *reviewer* is the model that has reported a bug and written the fix. Its claim is not taken on trust. A fix
+//! must change the result of some call, must agree with the tests of the project that the function comes from, and
+//! must not make any call worse.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +32,8 @@ pub fn changed_calls(
     fix: &ExecutedFunction,
     bug_description: &str,
 ) -> Result<Vec<Call>, String> {
-    // The empty texts stand for the function's code and name, which are optional. Only its results are given.
+    // The two empty strings stand for the function's code and name, which are optional. The comparison is set up from
+    // the original's results alone.
     let equality = Equality::new("", "", original.iter().filter_map(returned_value), DEFAULT_TOLERANCE);
     let original_returns_none = original.iter().any(|call| returned_value(call) == Some("None"));
 
@@ -123,8 +125,8 @@ fn returns_expected(call: &Execution, expected: &str) -> bool {
 }
 
 /// Refuses a fix that returns a kind of result which the original never returns, and which no test of the project
-/// expects. A new kind is allowed if the original returns no values at all, or if the reviewer says that its type is
-/// the bug.
+/// expects. A new kind is allowed if the original returns no values at all, or if the reviewer says that the bug is a
+/// result of the wrong type.
 fn check_kinds_of_results(original: &[Execution], fix: &ExecutedFunction, bug_description: &str) -> Result<(), String> {
     let mut known_kinds = kinds_of_results(original);
     if known_kinds.is_empty() || bug_description.to_lowercase().contains(WRONG_TYPE) {

@@ -2,6 +2,9 @@
 //!
 //! A *wide* call goes beyond the examples, for example with longer inputs, so it can only be a test. A *fresh* call is
 //! in no sample, and only tests the programs that a model writes during the review.
+//!
+//! A *generator* is code from the reviewing model that makes calls. Its calls that are not wide are *ordinary*. A
+//! call *kills* a mutant, a slightly changed copy of the function, if their results differ.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,14 +21,15 @@ use crate::{
 /// This many calls become examples, and further ones only if they are the first to kill a mutant.
 const WANTED_CALLS: usize = 30;
 
-/// Each mutant should be killed by two examples to show, and by two to test an answer with.
+/// Four examples should kill each mutant: two that the prompt can show, and two that can test an answer.
 const WANTED_KILLS: usize = 4;
 
 /// This many calls should take each path through the function. A call that raises is not wanted beyond that number.
 const WANTED_PER_PATH: usize = 3;
 
-/// What a candidate gains for each kill of a mutant that still lacks kills, and for each call that its path still
-/// lacks. For comparison, it gains 1 for a result that no example has yet.
+/// A candidate scores this many points for each mutant that it kills and that has fewer than `WANTED_KILLS` kills,
+/// and for each call by which its path falls short of `WANTED_PER_PATH`. For comparison, it scores 1 for a result
+/// that no example has yet.
 const VALUE_OF_WANTED: f64 = 4.0;
 
 /// The cost of an example is the length of its input plus this.
@@ -34,7 +38,8 @@ const BASE_COST_BYTES: usize = 80;
 /// At most this many wide calls join the record.
 const WIDE_CALLS: usize = 24;
 
-/// At most this many ordinary calls join the record in order to make the wide ones fair.
+/// At most this many ordinary calls join the record in order to show special cases that only tests would have
+/// otherwise. See `take_precedents`.
 const MAX_PRECEDENTS: usize = 4;
 
 /// Returns further wide calls, whose arguments have longer names in them. They are made for each place in the arguments
@@ -253,8 +258,8 @@ pub fn remove_generator(executed: &mut ExecutedFunction, reason: &str) {
     review.refused_generator = Some(reason.to_owned());
 }
 
-/// Changes the source of the generator so that it never makes one of its dropped calls again. Episodes draw their tests
-/// from the generator, and must not test such calls.
+/// Changes the source of the generator so that it never makes one of its dropped calls again. Episodes, the tasks in
+/// which a model chooses its own calls, take their tests from the generator and must not test such calls.
 pub fn make_generator_avoid_dropped_calls(executed: &mut ExecutedFunction) {
     let dropped: BTreeSet<&Call> = calls::dropped(executed)
         .filter(|call| call.origin == Some(Origin::Generator) && has_intended_outcome(call))

@@ -1,7 +1,8 @@
 //! Checks the calls that a generator makes, and their results. Each error tells the model what is wrong.
 //!
-//! A generator is Python code from the reviewer. Its function `generate` makes *ordinary* calls, which may become
-//! examples. Its function `generate_wide` makes *wide* calls, which go beyond the examples and can only be tests.
+//! A generator is Python code from the *reviewer*, the model that judges a function and its calls. Its function
+//! `generate` makes *ordinary* calls, which may become examples. Its function `generate_wide` makes *wide* calls,
+//! which go beyond the examples and can only be tests.
 
 use std::{collections::BTreeSet, ops::Range};
 
@@ -14,7 +15,8 @@ use crate::{
     calls::{self, has_intended_outcome, returned_value},
 };
 
-/// The review draws one call for each of these seeds. Episodes use higher ones.
+/// The review *draws* one call for each of these random seeds, which means that it runs the generator once. Episodes,
+/// the tasks in which a model chooses its own calls, use higher seeds.
 pub const SEEDS: Range<u64> = 0..200;
 
 /// At most one in this many calls may fail, crash the function or have a new type.
@@ -24,8 +26,8 @@ const CALLS_PER_FAULT: usize = 10;
 /// enough.
 const MIN_DIFFERENT: usize = 10;
 
-/// At most this many calls are *screened*: they run with the mutants, and may become examples. The others only test
-/// answers.
+/// At most this many calls are *screened*: they also run on the mutants, which are slightly changed copies of the
+/// function, and may become examples. The others only test answers.
 const MAX_SCREENED: usize = 90;
 
 /// A longer call is too long to read in a prompt, so it is not screened.
@@ -37,7 +39,7 @@ const MAX_CALL_BYTES: usize = 4_000;
 /// If a generator has no wide calls, `stretched` adds some for each parameter with at most this many values.
 const STRETCHED_VALUES: usize = 6;
 
-/// The runner's `draw.py` reports a value that has no source with these words.
+/// The runner's `draw.py` reports with these words that a value cannot be written as Python source.
 const NO_DATA: &str = "a generator can pass only data";
 
 /// The calls of a generator that are worth running.
@@ -153,8 +155,8 @@ pub fn is_unavoidable(problem: &str, executed: &ExecutedFunction) -> bool {
     problem.contains(NO_DATA) && calls::in_use(executed).all(|call| !has_only_literals(&call.arguments))
 }
 
-/// Names the parameters for which the calls of a generator have too few values to tell a rule from a list of cases.
-/// Returns `None` if there are no such parameters.
+/// Describes the *narrow* parameters. The generator gives them so few different values that tests could not
+/// distinguish a general solution from one that lists the cases. Returns `None` if there are no such parameters.
 pub fn describe_narrowness(source: &str, calls: &[NewCall], program: &str) -> Option<String> {
     let valid_inputs = wide::inputs_sentence(source).unwrap_or_default();
     let arguments = calls.iter().map(|call| &call.arguments);

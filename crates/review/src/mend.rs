@@ -3,6 +3,9 @@
 //!
 //! A *witness* is a call that shows the bug. Before the fix runs, the witnesses are the calls that the reviewer has
 //! named. Afterwards, they are the calls whose results the fix has changed.
+//!
+//! The *reviewer* is the model that judges a function. The *mended* function is the function with the fix applied.
+//! The *collector* is the stage that extracts functions from source files and checks them.
 
 use assemble::{Assembler, assemble};
 use python::{AllowedImports, CanonicalFunction};
@@ -33,7 +36,8 @@ pub fn store_proposed_fix(executed: &mut ExecutedFunction, opinion: &Opinion) {
     review.witnesses = witnesses;
 }
 
-/// Returns the calls that the reviewer names, and those that it was just asked about.
+/// Returns the calls that the reviewer has given as evidence of the bug, and the calls that it was just asked to
+/// judge.
 fn possible_witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
     let entries = opinion.examples.as_deref().and_then(python::entries).unwrap_or_default();
     let mut witnesses: Vec<Call> = entries.into_iter().flatten().take(MAX_NAMED).collect();
@@ -118,8 +122,8 @@ pub fn mended_or_original(mut mended: ExecutedFunction, assembler: &Assembler) -
         return mended.unmended(problem);
     }
 
-    // The original of a collected function stays in the record. Nobody needs that of a function which a model has
-    // derived.
+    // The original of a collected function stays in the record. If a model wrote the function, the version with the
+    // bug is not needed, and is removed.
     let is_derived = mended.function.lineage.is_some();
     if is_derived {
         mended.original = None;

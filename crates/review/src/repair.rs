@@ -1,4 +1,7 @@
 //! Decides which inputs go back to the model for repair, and describes their problem to it.
+//!
+//! A *mutant* is a copy of the function with one small change. An input *kills* a mutant if the two have different
+//! results on that input. A mutant that no input kills *survives*, or is *alive*.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +20,7 @@ const MAX_FAILURES_SHOWN: usize = 3;
 const MAX_MUTANTS_SHOWN: usize = 3;
 
 /// Each input and each error message in the description is cut to this length.
-const MAX_CHARS: usize = 300;
+const MAX_QUOTED_CHARS: usize = 300;
 
 /// Other inputs cannot avoid these errors, because a name or a module does not exist.
 const ERRORS_OF_THE_FUNCTION: [&str; 3] = ["NameError", "ModuleNotFoundError", "ImportError"];
@@ -58,8 +61,8 @@ pub fn request_for(
     Some(RepairRequest { inputs: inputs.clone(), problem, keep: some_input_works })
 }
 
-/// Returns the request for the calls of a derived function whose answer had none. It does not use up one of the
-/// repairs.
+/// Returns the request to send when a model has written a new function but no calls for it. This request does not use
+/// up one of the repairs.
 pub fn request_for_missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> {
     // Answering the request costs one repair, so one is added in advance.
     let inputs = GeneratedInputs { repairs_left: inputs.repairs_left + 1, ..inputs };
@@ -184,7 +187,7 @@ fn describe_failure(execution: &Execution) -> Option<String> {
 /// Returns the text as one line of limited length.
 fn shortened(text: &str) -> String {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    match line.char_indices().nth(MAX_CHARS) {
+    match line.char_indices().nth(MAX_QUOTED_CHARS) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line,
     }

@@ -2,6 +2,9 @@
 //!
 //! A rewrite must agree with the original on the calls in use and on fresh calls. On other inputs it may differ. Each
 //! error says why a rewrite is refused.
+//!
+//! The *reviewer* is the model that judges a function. The calls *in use* are those that have not been dropped.
+//! *Fresh* calls are further calls that are in no sample.
 
 use python::{
     AllowedImports, Module, dict_of, examples_code, imports_of,
@@ -16,7 +19,8 @@ use crate::batch::renumber_kills;
 /// A rewrite may be twice as long as the original, plus this many bytes.
 const SPARE_BYTES: usize = 1_000;
 
-/// Finds the new version of the record's function in a model's program, with the code that it needs of that program.
+/// Finds the new version of the record's function in a model's program, together with the helpers and imports that
+/// the function needs.
 pub fn function_of(program: &str, executed: &ExecutedFunction) -> Result<Function, String> {
     let original = &executed.function;
     if program.len() > 2 * original.program().len() + SPARE_BYTES {
@@ -42,7 +46,8 @@ pub fn function_of(program: &str, executed: &ExecutedFunction) -> Result<Functio
     Ok(function)
 }
 
-/// Takes the function with the original's name and parameters out of a module. It must pass the collector's screens.
+/// Takes the function with the original's name and parameters out of a module. The function must pass the same checks
+/// as one that is collected from a source file.
 fn extract_function(module: &Module, original: &Function, allowed: &AllowedImports) -> Result<Function, String> {
     let definition = match module.definitions().into_iter().rfind(|definition| definition.name == original.name) {
         Some(definition) if definition.parameters == original.parameters => definition,
@@ -201,8 +206,8 @@ fn adds_effects(old: &Execution, new: &Execution) -> bool {
     starts_printing || changes_further_argument
 }
 
-/// A number that the original lacks may be a limit that no fresh call reaches, as in `items[:12]`. So some call must
-/// kill a mutant of each new number.
+/// A number that the original lacks may be a limit that no fresh call reaches, as in `items[:12]`. So for each new
+/// number, some call must give another result in a *mutant*, a copy of the rewrite in which that number is changed.
 fn check_new_numbers(rewrite: &Rewrite, original: &Function) -> Result<(), String> {
     let Some(mutants) = &rewrite.mutants else { return Ok(()) };
     let killed_indices = rewrite.executions.iter().flatten().flat_map(|call| &call.killed);

@@ -1,5 +1,9 @@
 //! The types that the [`Machine`](crate::Machine) takes and returns. It takes a [`Record`] and an [`Event`], and
 //! returns a [`Step`].
+//!
+//! The *reviewer* is a model that judges a function and its calls. It may write a *generator*, which is code that
+//! makes calls. The *blind reader* is a model that sees only the prompt. A *mutant* is a copy of the function with
+//! one small change. *Fresh* calls are in no sample, and only test programs that a model writes.
 
 use std::ops::Range;
 
@@ -61,7 +65,7 @@ impl Record {
 pub enum Phase {
     /// The model has been asked this. A message of 0.4.0 or older does not say what, and has `None`.
     Asked(Option<Asked>),
-    /// The mutants run on these calls, for a function that ends without a usable review or with a fault.
+    /// The mutants run on these calls. This happens if the review was unusable, or has found a fault in the function.
     #[strum(serialize = "Measuring")]
     RunningFinalMutants(CallBatch),
     /// This generator makes its calls. The reviewer's additions wait, so that they can run together with those calls.
@@ -133,7 +137,7 @@ pub struct CandidateGenerator {
     pub(crate) source: String,
     /// Whether the model may still be asked for a better generator.
     pub(crate) may_be_repaired: bool,
-    /// Whether rules may still add wide calls to it.
+    /// Whether the generator may still be extended, without a model, to make calls that go beyond the examples.
     pub(crate) may_be_stretched: bool,
 }
 
@@ -217,7 +221,8 @@ pub enum ModelStep {
     Derive(Box<Seed>),
     /// Write better inputs. They come back as [`Event::Written`].
     Repair(Box<RepairRequest>),
-    /// Answer a question about a function with switches. The crate `variants` takes the answer.
+    /// Answer a question about a function with switches, which are options that turn parts of it on or off. The crate
+    /// `variants` takes the answer.
     Switches(Box<records::variants::SwitchRequest>),
     /// Answer a question of the review. The answer comes back as [`Event::Answered`].
     Review(Box<ReviewRequest>),

@@ -1,6 +1,8 @@
 //! Decides who writes the inputs of a function: the model, or the rules of the [`builtin`] writer.
 //!
 //! `worker-llm` carries these steps out. The [`Machine`](crate::Machine) then goes on with the written inputs.
+//!
+//! In this file, *the rules* always means that built-in writer, which makes inputs without a model.
 
 use assemble::review::is_hopeless;
 use records::{Function, GeneratedInputs, Generation, RepairRequest, StageDecision, WriteMethod};
@@ -45,7 +47,7 @@ pub enum WriteStep {
         /// The function that needs inputs.
         function: Box<Function>,
         /// Whether the model may *decline* the function, which means to say that it is of no use instead of writing
-        /// inputs. Only a model that also reviews does so.
+        /// inputs. This happens only in runs in which the model also reviews functions.
         may_decline: bool,
         /// The inputs that the rules have written, if they are worth keeping in case the model gives none.
         fallback: Option<Box<GeneratedInputs>>,
@@ -65,7 +67,8 @@ pub fn begin(function: Function, rules: Rules, seed: u64) -> WriteStep {
     if rules.go_first(&function)
         && let StageDecision::Pass(inputs) = builtin::write(&function, seed)
     {
-        // If these inputs turn out to be too weak, the one repair brings the function to the model.
+        // If these inputs turn out to be too weak, they are sent back for repair once, and `repair` then asks the
+        // model for new ones.
         return WriteStep::Written(Box::new(StageDecision::Pass(GeneratedInputs { repairs_left: 1, ..inputs })));
     }
 

@@ -81,7 +81,8 @@ impl IdentityFormat {
             return;
         }
 
-        // Format 1 stored this screen under `skip_filters`, so its `without_screens` never has it.
+        // A *screen* is a check that can reject a function. Format 1 listed the screen `context_too_long` under
+        // `skip_filters`, so its `without_screens` never contains that name.
         if let Some(Value::Array(screens)) = now.get_mut("without_screens") {
             screens.retain(|screen| screen != "context_too_long");
         }
@@ -116,12 +117,14 @@ pub(crate) fn keep_names(settings: &mut Map<String, Value>, first_format: u64) {
     }
 }
 
-/// Adds the version of the rules for items if it is missing. Runs of 0.6.0 and older lack it, and have version 1.
+/// Adds the setting `ITEM_RULES` if it is missing. Its value is the version of the rules by which a run's input
+/// becomes items of work. Runs of 0.6.0 and older lack it, and have version 1.
 pub(crate) fn add_item_rules(settings: &mut Map<String, Value>) {
     settings.entry(ITEM_RULES).or_insert(json!(1));
 }
 
-/// Whether the input files are identified by their bytes. Format 1 did that, and a run that began in it goes on so.
+/// Whether the input files are identified by their bytes. Format 1 did that, and a run that began in format 1 keeps
+/// doing so.
 pub(crate) fn has_content_hashes(stored: &Map<String, Value>) -> bool {
     stored.get("inputs").is_some_and(Value::is_array)
 }

@@ -10,16 +10,16 @@ use std::{
 
 /// The window covers this share of the time so far. It leaves out the beginning, because the first results take longer.
 const WINDOW_SHARE: f64 = 0.75;
-/// The window is kept to this length, so that the rate follows a fleet that grows or shrinks.
+/// The window is kept to this length, so that the rate adapts when workers are added or removed.
 const MAX_WINDOW: Duration = Duration::from_secs(30 * 60);
 /// A shorter window says nothing about the rate.
 const MIN_WINDOW: Duration = Duration::from_secs(5);
 /// A window with fewer results says nothing about the rate.
 const MIN_RESULTS: u64 = 8;
-/// Results come in waves at first, and a window within one wave would give a wrong rate. So the window must be at least
-/// as long as the wait for the first result was. A longer wait counts only as this long.
+/// Results come in waves at first, and a window within one wave would give a wrong rate. So the window must be at
+/// least as long as the wait for the first result was. This constant is the upper limit of that required length.
 const MAX_WAVE_TIME: Duration = Duration::from_secs(60);
-/// A shorter pause is never a standstill.
+/// A *standstill* is a pause between results that is too long to be normal. A pause shorter than this is never one.
 const MIN_STANDSTILL: Duration = Duration::from_secs(30);
 /// A longer pause is a standstill, unless results are so rare that such pauses are normal.
 const MAX_PAUSE: Duration = Duration::from_secs(5 * 60);

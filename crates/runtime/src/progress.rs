@@ -13,7 +13,7 @@ use crate::pace::Pace;
 const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 const LOG_INTERVAL: Duration = Duration::from_secs(30);
 /// After this time without progress, the line says what the work waits for.
-const STALL: Duration = Duration::from_secs(4);
+const MIN_IDLE_TO_SHOW_SERVICE: Duration = Duration::from_secs(4);
 
 /// A progress bar that disappears when dropped.
 #[derive(Debug)]
@@ -41,7 +41,7 @@ impl ProgressDisplay {
         Self { bar, state, _logging: logging }
     }
 
-    /// Names what the work waits for if it stands still, such as "the model".
+    /// Sets the name of the service, such as "the model", that the bar shows as the cause when no progress is made.
     pub fn waits_for(&self, service: Option<&'static str>) {
         self.state.lock().service = service;
     }
@@ -122,7 +122,7 @@ impl WorkProgress {
         self.total = total;
     }
 
-    /// The total, or else an estimate that the work has not overtaken.
+    /// The total, or else the estimate, as long as the estimate is greater than `done`.
     fn expected_total(&self) -> Option<u64> {
         self.total.or(self.estimate.filter(|estimate| *estimate > self.done))
     }
@@ -137,7 +137,7 @@ impl WorkProgress {
 
     /// The service that the work waits for, if it has stood still for long enough to say so.
     fn awaited_service(&self, now: Instant) -> Option<&'static str> {
-        if self.idle_time(now) >= STALL { self.service } else { None }
+        if self.idle_time(now) >= MIN_IDLE_TO_SHOW_SERVICE { self.service } else { None }
     }
 
     /// The text of the bar, such as `31/70 items  1.0/s  39s left`.

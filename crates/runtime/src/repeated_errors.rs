@@ -34,7 +34,8 @@ struct ErrorHistory {
 }
 
 impl ErrorHistory {
-    /// Whether the error has been repeated for some time, and has not stayed away for much longer than its last pause.
+    /// Whether the error is still occurring: it has been repeated for some time, and the time since its last message
+    /// is not much longer than the gap between its last two messages.
     fn goes_on(&self, now: Instant) -> bool {
         let has_lasted = self.last - self.first >= MIN_DURATION;
         let is_recent = now - self.last < MIN_DURATION + 2 * self.pause;
@@ -42,7 +43,7 @@ impl ErrorHistory {
     }
 }
 
-/// The latest text of each error that goes on, with its fields.
+/// The latest text of each error that is still occurring, with its fields.
 pub fn current() -> Vec<String> {
     let mut texts = Vec::new();
     for history in LOGGED.lock().values() {
@@ -60,7 +61,7 @@ pub fn end(message: &str) {
     LOGGED.lock().retain(|_, history| !history.text.starts_with(message));
 }
 
-/// Whether any error that goes on is logged with the level "error", and not only as a warning.
+/// Whether any error that is still occurring is logged with the level "error", and not only as a warning.
 pub fn is_failing() -> bool {
     LOGGED.lock().values().any(|history| history.is_error && history.goes_on(Instant::now()))
 }

@@ -19,7 +19,7 @@ const FIRST_SCRAPE_TIME: Duration = Duration::from_secs(35);
 /// After the last scrape is noted, its response needs some time to be sent.
 const RESPONSE_TIME: Duration = Duration::from_millis(500);
 
-/// Tells the clients that fetch the metrics apart.
+/// Identifies a client that fetches the metrics.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Peer {
     pub address: IpAddr,
@@ -32,7 +32,8 @@ struct Scraper {
     /// The time between its last two scrapes. `None` if it has come only once.
     interval: Option<Duration>,
     known: KnownSeries,
-    /// Whether its last scrape has got 0 in place of a count.
+    /// A counter is reported as 0 the first time that Prometheus sees it. This is true if the client's last scrape
+    /// had such a 0 in place of the true value, so that the client needs another scrape.
     lacks_counts: bool,
 }
 

@@ -1,4 +1,5 @@
-//! Draws calls from a *generator*: code by a model that makes the arguments of one call from a random seed.
+//! Draws calls from a *generator*: code that a model has written, and that makes the arguments of one call from a
+//! random seed. To *draw* a call is to run the generator with one seed.
 //!
 //! The generator runs in a process of its own, so that it cannot change a true result of the function. It returns the
 //! arguments as source code, and they later run like any other call.
@@ -21,10 +22,11 @@ const REPEATED_DRAWS: usize = 24;
 const UNSTABLE: &str = "the same seed gives other calls in another process: it depends on the order of a set, on the clock, \
                         on earlier calls, or on randomness besides `rng`";
 
-/// After this many seeds that have ended their process, the remaining seeds are not tried.
+/// A seed can make the generator hang or crash, which ends its process. Once this many processes have ended so, the
+/// remaining seeds are skipped.
 const MAX_LOST_PROCESSES: usize = 12;
 /// The CPU limit of a generator's second and later processes. Only the first process gets the full limit.
-const SHORT_LIMIT: Duration = Duration::from_millis(50);
+const CPU_LIMIT_AFTER_RESTART: Duration = Duration::from_millis(50);
 
 /// The draws of a generator, or the reason why the generator is of no use.
 type GeneratorResult = Result<Draws, String>;
@@ -96,7 +98,7 @@ impl Pool {
                 draws.push(Err(problem));
             }
 
-            job.cpu_limit = job.cpu_limit.min(SHORT_LIMIT);
+            job.cpu_limit = job.cpu_limit.min(CPU_LIMIT_AFTER_RESTART);
         }
 
         draws.truncate(seeds.len());

@@ -29,8 +29,8 @@ const MAX_STEP_TIMEOUTS: u32 = 2;
 impl Executor {
     /// Runs a program of an evaluation.
     ///
-    /// # Errors
-    /// The sandbox failed. A program that fails is an answer.
+    /// # Errors The sandbox failed. A program that fails is not an error: its failure is described in the returned
+    /// answer.
     pub async fn evaluate(&self, request: &EvaluationRequest) -> Result<EvaluationAnswer, StageError> {
         let function = &request.function;
         if runtime::failpoint::breaks_sandbox(&function.code) {
@@ -156,7 +156,8 @@ impl Executor {
         Ok((0..count).map(returned_text).collect())
     }
 
-    /// Executes a function with its lines and mutants, but adds no inputs. Returns `None` if the function is rejected.
+    /// Runs a function on the given examples, and measures its line coverage and which *mutants* (slightly changed
+    /// copies of the function) give other results. Adds no inputs. Returns `None` if the function is rejected.
     async fn measure(&self, function: &Function, examples: &str) -> Result<Option<ExecutedFunction>, StageError> {
         let inputs = GeneratedInputs {
             function: function.clone(),
@@ -179,7 +180,8 @@ fn job_kind(style: CallStyle) -> JobKind<'static> {
 /// The answer about a program that ran in one process. If a call ended the process, the calls after it are missing.
 fn single_run(report: ProcessReport, style: CallStyle) -> SingleRun {
     let problem = report.problem();
-    // A `failure` is a problem that the process has reported itself. Any other problem has ended it unannounced.
+    // `problem` describes anything that went wrong. `report.failure` is set only if the process itself has reported
+    // the problem. Otherwise the process was ended before it could report anything.
     let was_ended_early = problem.is_some() && report.failure.is_none();
     let hit_limit = was_ended_early && matches!(report.exit.outcome(), Outcome::Limit(_));
 

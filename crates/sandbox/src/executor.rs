@@ -1,7 +1,7 @@
 //! Runs a function on its example inputs and records the outcomes.
 //!
-//! This file starts and describes the [`Executor`]. The module `execute` has the steps for one function, and `record`
-//! turns their results into a record.
+//! This file has the constructor and the accessors of the [`Executor`]. The module `execute` has the steps for one
+//! function, and `record` turns their results into a record. A *fleet* is a deployment with separate workers.
 //!
 //! The result of a call must depend on the program alone:
 //!
@@ -83,7 +83,8 @@ impl Executor {
     /// Returns an executor that uses the same sandboxes, with the limits and checks of `settings`. A limit that is higher
     /// than this executor's own stays at the lower value.
     pub fn narrowed(&self, settings: &ExecSettings) -> Self {
-        // A worker may have more packages than the run asks for. The records of the run name only the requested ones.
+        // A worker may have more packages than the run asks for. Only the requested packages are listed in the run's
+        // records.
         let mut info = self.info();
         let modules = settings.loaded_modules();
         info.packages.retain(|package, _| modules.iter().any(|module| package_of(module) == package));

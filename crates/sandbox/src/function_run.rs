@@ -52,7 +52,8 @@ impl Pool {
         self.run_carefully(id, job.clone()).await
     }
 
-    /// Runs all calls in one process, as an urgent job: first with the short limit, and if need be with the full one.
+    /// Runs all calls in one process, as an *urgent* job, which is one whose answer a client waits for: first with
+    /// the short limit, and if need be with the full one.
     pub(crate) async fn run_once(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let job = Job { is_urgent: true, ..job.clone() };
 
@@ -181,7 +182,7 @@ impl RunInParts {
     fn add_process(&mut self, report: ProcessReport, remaining: &mut Vec<usize>) {
         let ProcessReport { calls: mut new_calls, exit, .. } = report;
 
-        // Calls count only as long as they come in the requested order.
+        // Keep the calls up to the first one that is not in the requested order.
         let in_order = new_calls.iter().zip(&*remaining).take_while(|(call, index)| call.index == **index).count();
         new_calls.truncate(in_order);
         remaining.drain(..in_order);
@@ -237,8 +238,9 @@ fn reason_to_repeat(job: &Job<'_>, sharing: Sharing, report: &ProcessReport) -> 
     if job.is_urgent && report.exit.cause == ExitCause::WallLimit {
         return None;
     }
-    // An extended script can kill itself, which looks like a fault of the machine. It is not repeated, because all
-    // other programs would have to wait while it runs alone.
+    // An *extended* script is one with extra rights, files or a memory limit of its own. It can kill itself, which
+    // looks like a fault of the machine. It is not repeated, because all other programs would have to wait while it
+    // runs alone.
     if job.script().is_some_and(|script| script.is_extended) {
         return None;
     }

@@ -24,7 +24,8 @@ pub enum JobKind<'a> {
     Script(ScriptJob<'a>),
     /// A round of the search for inputs, which [`Job::mutants`] describes. See the runner's `search.py`.
     Search,
-    /// A generator runs after the program. See the runner's `draw.py`.
+    /// The program runs, and then a *generator*, which is code that makes the arguments of a call from a seed. See
+    /// the runner's `draw.py`.
     Draw {
         /// The source code of the generator.
         generator: &'a str,
@@ -80,8 +81,8 @@ pub struct Job<'a> {
     /// Whether the process sends each result at once. The results of earlier calls are then known even if a later call
     /// ends the process. Sending all results together is faster.
     pub is_unbuffered: bool,
-    /// Whether somebody waits for the answer. Then a program that sleeps for too long is not repeated while all others
-    /// wait.
+    /// Whether somebody waits for the answer. If so, a program that hits the wall-clock limit is not retried, because
+    /// a retry runs alone and makes all other programs wait.
     pub is_urgent: bool,
     /// See [`records::Calls::is_timed`]. The process of a timed job does not report inputs that are plain literals.
     pub is_timed: bool,
@@ -113,7 +114,7 @@ pub struct ScriptJob<'a> {
     pub is_extended: bool,
 }
 
-/// The part of a job that is about mutants.
+/// The part of a job that is about *mutants*, which are copies of the function with one small change.
 #[derive(Clone, Debug, Default)]
 pub struct MutantJob {
     /// The program with all mutants.

@@ -101,8 +101,8 @@ impl ExecMetrics {
         Ok(metrics)
     }
 
-    /// Creates the counter of each label. A counter that appears only with its first event would hide that event from
-    /// Prometheus' function `rate()`.
+    /// Creates the counter of each label in advance, with the value 0. A counter that appears only with its first
+    /// event would hide that event from Prometheus' function `rate()`.
     fn start_counters_at_zero(&self) {
         for (_, label) in EXIT_CAUSES {
             self.programs.with_label_values(&[label]);

@@ -63,7 +63,7 @@ pub struct Pool {
     shared: Arc<SharedPool>,
     /// One task for each slot.
     tasks: Arc<AsyncMutex<JoinSet<()>>>,
-    /// The memory limit of the programs that run through this value. See [`Self::with_memory`].
+    /// The memory limit of the programs that are started through this handle to the pool. See [`Self::with_memory`].
     memory_bytes: u64,
 }
 
@@ -103,8 +103,9 @@ struct QueuedJob {
 }
 
 impl Pool {
-    /// Creates a pool of at most `slots` sandboxes. They open when they are needed, except for `first`, which is open.
-    /// Without `slots`, the pool uses all sandboxes that the backend has, or else one for each core.
+    /// Creates a pool of at most `slots` sandboxes. They open when they are needed, except for `first`, which is
+    /// open. If `slots` is `None`, the pool uses all sandboxes that the backend has. If the backend creates sandboxes
+    /// on demand, the pool uses one for each core.
     pub fn new(
         backend: Arc<dyn Backend>,
         first: Session,

@@ -1,7 +1,8 @@
 //! Runs the scripts that clients send to the server's endpoint `/run_code`. See `docs/server.md`.
 //!
-//! A *plain* script runs with the rights of a function, which is fastest. An *extended* script also gets files, packages,
-//! timers, threads and child processes. Neither kind can look up user names, or execute files that it has written.
+//! A *plain* script runs with the same restricted rights as the functions of a dataset, which is fastest. An
+//! *extended* script also gets files, packages, timers, threads and child processes. Neither kind can look up the
+//! names of users, or execute files that it has written.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -58,7 +59,8 @@ impl Executor {
     async fn run_in_rounds(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let exceeded_limit = self.pool.scripts().exceeded_limit(job);
 
-        // A quick run comes first, unless this script is already known to have exceeded a limit.
+        // A quick run, which has a very short time limit, comes first, unless this script is already known to have
+        // exceeded a limit.
         if exceeded_limit.is_zero()
             && let Some(report) = self.pool.run_quickly(job).await?
             && report.is_restricted
@@ -159,7 +161,8 @@ fn return_code_of(report: &ProcessReport, summary: &str) -> Option<i32> {
         return None;
     }
 
-    // An extended script reports its return code in the first line of its summary.
+    // An extended script reports its return code in the first line of its *summary*, the text that its process sends
+    // about the return code and the files.
     let reported_code = summary.split('\n').next().and_then(|line| line.parse().ok());
     Some(reported_code.unwrap_or(report.exit.return_code()))
 }

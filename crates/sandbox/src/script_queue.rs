@@ -1,7 +1,8 @@
 //! Decides which slow script runs next.
 //!
-//! Nobody can tell an endless loop from a slow script. So a script that needs more than a quick run starts again in
-//! *rounds*, each with a longer time limit than the one before. Scripts in earlier rounds go first.
+//! Nobody can tell an endless loop from a slow script. So each script first gets a *quick run*, which has a very
+//! short time limit. A script that needs more time starts again in *rounds*, each with a longer time limit than the
+//! one before. Scripts in earlier rounds go first.
 
 use std::{
     collections::HashMap,
@@ -38,7 +39,7 @@ pub struct ScriptQueue {
 /// The number of scripts in each round.
 #[derive(Default)]
 struct RoundCounts {
-    /// The number of slots in the pool.
+    /// The number of *slots* in the pool of sandboxes, which is how many programs can run at the same time.
     slots: usize,
     /// The scripts that are waiting or running.
     present: [usize; ROUNDS],
@@ -50,7 +51,8 @@ impl RoundCounts {
     fn has_room(&self, round: usize) -> bool {
         let pool_has_room = self.running.iter().sum::<usize>() < self.slots * 3 / 4;
         let round_has_room = self.running[round] < self.slots.div_ceil(2);
-        // The first round needs only one of the two kinds of room, while the later ones need both.
+        // A script in the first round may start if either the round or the pool has room. Later rounds need room in
+        // both.
         if round == 0 {
             return round_has_room || pool_has_room;
         }

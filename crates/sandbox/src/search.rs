@@ -1,10 +1,10 @@
-//! Measures how well the inputs of a function determine it, and searches for further inputs.
+//! Measures how well the inputs of a function distinguish it from similar functions, and searches for further inputs.
 //!
 //! A *mutant* is a copy of the function with one small change. An input *kills* a mutant if the mutant has another result
 //! for it than the function. The *written* inputs are those that the function has before the search.
 //!
-//! [`inputs::search`] plans the search in *rounds*, each of which is a list of inputs to try. This module has the rounds
-//! run in sandboxes, and collects what they have found.
+//! [`inputs::search`] plans the search in *rounds*, each of which is a list of inputs to try. This module runs the
+//! rounds in sandboxes, and collects what they have found.
 
 mod round_runner;
 
@@ -57,7 +57,7 @@ pub struct SearchFindings {
 
 /// What is known about an input that the search has added.
 pub struct AddedInput {
-    /// Whether rules have guessed the input, or the search has derived it from another one.
+    /// Whether the built-in input writer has guessed the input, or the search has derived it from another one.
     pub origin: Origin,
     /// The mutants that the input kills.
     pub killed: KilledMutants,
@@ -87,10 +87,10 @@ pub async fn search(
         search.keep_only(indices);
     }
 
-    // The search changes the inputs in two cases: from `Extent::Survivors` on it adds some, and if rules have guessed
-    // them, the slow ones are dropped afterwards. In all other cases the inputs are final, so the calls can run now and
-    // share their process with the search. They cannot run in that process after the search, because a mutant may
-    // change the imported modules.
+    // The search changes the inputs in two cases: from `Extent::Survivors` on it adds some, and if the built-in input
+    // writer (the *rules*) has guessed them, the slow ones are dropped afterwards. In all other cases the inputs are
+    // final, so the calls can run now and share their process with the search. They cannot run in that process after
+    // the search, because a mutant may change the imported modules.
     let are_inputs_final = extent < Extent::Survivors && !are_inputs_from_rules;
     let calls = if are_inputs_final { runner.begin_with_calls().await? } else { None };
 
@@ -175,7 +175,8 @@ fn collect_findings(mut search: Search<'_>, mutants: &[Mutant], mut measured_mut
     }
 }
 
-/// An observation numbers the killed mutants among all mutants. This returns their positions among the measured ones.
+/// An observation identifies each killed mutant by its index in the list of all mutants. This converts these indices
+/// to positions in `measured_mutants`.
 fn renumber_kills(observation: &Observation, measured_mutants: &[usize]) -> KilledMutants {
     let position_among_measured = |mutant: &u32| measured_mutants.binary_search(&(*mutant as usize)).ok();
     observation.killed.iter().filter_map(position_among_measured).map(|position| position as u32).collect()
@@ -203,7 +204,8 @@ pub async fn slow_calls(pool: &Pool, id: &str, job: &Job<'_>, first_index: usize
         return Ok(Vec::new());
     }
 
-    // Only a program with mutants counts its steps. So one mutant is made, although this round does not run it.
+    // The code that counts a call's steps, its measure of work, is only added to a program together with mutants. So
+    // one mutant is made, although this round does not run it.
     let Some(Mutants { program, has_state, .. }) = mutants_of(job.program, job.function_name, 1, &mut Random::of(id))
     else {
         return Ok(Vec::new());

@@ -1,4 +1,6 @@
 //! One open sandbox: sends jobs to `sandbox-init`, the program that supervises the sandbox, and reads what it sends back.
+//!
+//! A *job* is the work of one process in the sandbox. A *frame* is one message from `sandbox-init`.
 
 use std::{
     collections::BTreeMap,
@@ -83,7 +85,8 @@ impl Session {
         let program = "def double(x):\n    return [x, x * 2]\n";
         let job = Job::new("double", program, "examples = [dict(x=21)]", Duration::from_secs(2));
 
-        // The box keeps the types of the callers' futures shallow. The compiler limits how deeply they may nest.
+        // The compiler limits how deeply the types of futures may nest. Boxing this future keeps its callers below
+        // that limit.
         let reports = timeout(CHECK_DEADLINE, self.run(&job.message(), 1).boxed()).await;
         let reports = reports.context("a health check did not finish")??;
 
@@ -124,7 +127,7 @@ impl Session {
     }
 
     /// Runs several programs one after another. `messages` holds their jobs. Sending all of them at once lets the
-    /// sandbox start the next program without waiting for this process.
+    /// sandbox start the next program without waiting for the next job to arrive.
     ///
     /// # Errors
     /// The sandbox is broken and must not be used again. This says nothing about the programs.

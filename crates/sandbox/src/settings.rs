@@ -194,8 +194,8 @@ impl ExecSettings {
         self
     }
 
-    /// Returns the modules of `--imports`. If they need numpy and do not name it, numpy is put first, because the values
-    /// of pandas and scipy are numpy's arrays.
+    /// Returns the modules of `--imports`. If the list has pandas or scipy but not numpy, numpy is added at the
+    /// front, because the values of pandas and scipy are numpy's arrays.
     pub(crate) fn loaded_modules(&self) -> Vec<String> {
         let mut modules = self.output.imports.clone();
         let has_package = |package: &str| modules.iter().any(|module| package_of(module) == package);

@@ -1,4 +1,4 @@
-//! The field `counts` of `run.json`.
+//! The field `counts` of the `run.json` that `select` writes: how many samples were read, removed and kept.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -18,7 +18,7 @@ pub struct SelectionCounts {
     pub inputs: Vec<(String, u64)>,
     /// The conditions in their order. A sample counts for the first one that it fails.
     pub removed: Vec<Removal>,
-    /// Repeated samples that were removed with their pass rate and their answers.
+    /// Samples that were removed as repeats although they had a pass rate and answers, which are lost with them.
     pub repeated_with_answers: u64,
     /// Samples that are kept.
     pub samples: u64,
@@ -33,7 +33,8 @@ pub struct SelectionCounts {
     /// Kept samples whose file or model has an absolute path as its name.
     #[serde(skip)]
     pub with_local_path: u64,
-    /// Kept samples that are variants.
+    /// Kept samples that are *variants*. A function with *switches* has options that turn parts of it on or off, and
+    /// each combination of them is one variant.
     pub variants: u64,
     /// The number of functions with switches that the variants belong to.
     pub functions_with_switches: u64,
@@ -57,7 +58,7 @@ pub struct Removal {
     pub condition: String,
     /// Number of samples that it has removed.
     pub rows: u64,
-    /// The number of removed samples that have no value in a column that the condition names.
+    /// The number of removed samples that have no value in a column that is used in the condition.
     pub without_value: u64,
 }
 

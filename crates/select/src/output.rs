@@ -1,4 +1,6 @@
-//! Writes the samples that are kept, and what `solve` has written about them.
+//! Writes the samples that are kept, and the rows that belong to them in the tables of `solve`, the command that lets
+//! a model answer samples. An *input* is a dataset to select from. An *episode* is a task in which a model chooses
+//! its own calls.
 
 use std::{
     collections::HashMap,
@@ -53,7 +55,7 @@ impl<R: Row> SplitWriter<R> {
     }
 }
 
-/// For the hash of the id of each kept sample, its new id if it has one.
+/// Maps the hash of each kept sample's old id to its new id, or to `None` if the id is unchanged.
 type KeptIds = HashMap<u64, Option<Box<str>>>;
 
 /// All tables of the output.

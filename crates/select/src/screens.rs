@@ -1,6 +1,8 @@
 //! The *screens*: conditions that look at one sample alone, so that all cores can check them.
 //!
-//! Each screen has one or more *steps*, which are the lines of the summary that count removed samples.
+//! Each screen has one or more *steps*, each of which is one line with a count of removed samples in the report that
+//! `select` prints. An *input* is one of the datasets that samples are selected from. *Twins* are functions that have
+//! the same results.
 
 use std::cell::LazyCell;
 
@@ -112,8 +114,8 @@ impl Screens {
         for screen in &self.screens {
             match screen {
                 Screen::Sample(share) => {
-                    // `run --sample` and the wording of prompts also draw from a function's id. The prefix gives this
-                    // choice another seed, so that it is independent of theirs.
+                    // `run --sample` and the choice of a prompt's wording also use a function's id as their random
+                    // seed. The prefix gives this choice another seed, so that it is independent of theirs.
                     let mut random = Random::of(&format!("select {}", Sample::function_id_of(&sample.id)));
                     verdicts.push(failed_if(!random.with_probability(*share)));
                 }
@@ -161,8 +163,8 @@ fn invalid(condition: &str, problem: &str) -> Failure {
     Failure::Usage(format!("--where '{condition}': {problem}"))
 }
 
-/// The position of a benchmark that has the function. Looks at the program, at its original if it was mended, and at the
-/// answer, which may be a rewrite.
+/// The position of a benchmark that has the function. Looks at the program, at the original program if a bug in it
+/// was fixed, and at the answer, which may be a model's rewrite of the program.
 fn benchmark_with(sample: &Sample, benchmarks: &Benchmarks) -> Result<Option<usize>, Failure> {
     let mut programs = python::closed_python_blocks(&sample.completion);
     programs.extend([&sample.code, &sample.completion].map(String::clone));

@@ -1,7 +1,8 @@
 //! Passes the samples of all inputs through the conditions and limits, and writes those that are kept.
 //!
-//! The screens look at one sample alone, and run on all cores. The limits depend on the samples that were kept before,
-//! so they see the samples in order.
+//! An *input* is a dataset to select from. The *screens* are the conditions that look at one sample alone, and they
+//! run on all cores. The *limits*, such as `--max-per-function`, depend on the samples that were kept before, so they
+//! see the samples in order.
 
 use std::{collections::HashMap, path::Path};
 
@@ -82,7 +83,7 @@ impl<'a> Selector<'a> {
         })
     }
 
-    /// Writes the samples that are kept of the input at this position, and then their answers.
+    /// Selects from the input at this position. Writes the kept samples, and then their answers.
     pub fn copy_input(&mut self, position: usize, pass_rates: Option<&PassRates>) -> Result<(), Failure> {
         let input = &self.inputs[position];
         let mut samples = input.samples();
@@ -139,7 +140,8 @@ impl<'a> Selector<'a> {
             self.over_function_limit.add(is_for_empty_value);
             return Ok(());
         }
-        // This limit counts the samples that it removes itself.
+        // `twin_limit` caps the number of samples whose functions have the same results. It keeps its own count of
+        // removed samples.
         if !self.twin_limit.try_admit(sample) {
             return Ok(());
         }

@@ -14,8 +14,8 @@ use dataset::{
 use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Map, json};
 
-/// The settings that a selection takes from its first input that is an output folder. `solve` needs them to word a
-/// changed prompt like the others.
+/// The settings that a selection takes from its first input that is an output folder. When `solve` changes a prompt,
+/// it needs these settings to give that prompt the same wording as the others.
 const INHERITED: [&str; 7] =
     ["seed", "profile", "answer", "max_output_chars", "wording_file", "wording_text", "item_rules"];
 
@@ -62,7 +62,8 @@ impl SelectSettings {
         self.exclude.iter().map(|path| self.snapshots.get(path).unwrap_or(path).clone()).collect()
     }
 
-    /// The output has all columns of today, also if an older release wrote an input.
+    /// Returns the format and the columns of the output. The output has all current columns, even if an older release
+    /// wrote an input.
     pub(crate) fn layout(&self, inputs: &[Dataset]) -> Result<Layout, Failure> {
         let has_columns = self.format != Format::Reference;
         if self.chat == Some(true) && !has_columns {
@@ -83,7 +84,8 @@ impl SelectSettings {
         })
     }
 
-    /// Returns all that decides the output. A folder can only be continued with the same identity.
+    /// Returns the *identity* of the selection: all inputs and settings that affect the output. A folder can only be
+    /// continued with the same identity.
     pub(crate) fn identity(&self, inputs: &[Dataset], layout: Layout) -> Result<Identity, Failure> {
         if let Some(path) = self.exclude.iter().find(|path| !path.exists()) {
             return Err(Failure::Unavailable(format!("--exclude {}: no such file or folder", path.display())));

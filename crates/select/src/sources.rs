@@ -1,4 +1,6 @@
-//! Says how the inputs of a selection were made. A selection gets published, so it names no local folder.
+//! Says how the inputs of a selection were made. A *selection* is the output of `select`. It may be published, so it
+//! must not contain local paths. A *source* is the models and settings of one command that led to an input. An
+//! *identity* is the stored input and settings of a command.
 
 use std::{
     fmt::Write as _,
@@ -14,7 +16,7 @@ use serde_json::{Map, Value, json};
 /// The key of an identity under which [`of`] is stored.
 pub const KEY: &str = "sources";
 const MODELS: [&str; 3] = ["model", "reviewer_model", "reader_model"];
-/// The settings that shape samples. None of them holds a path or a key.
+/// The settings that shape samples. None of them holds a path or an API key.
 const SETTINGS: &[&str] = &[
     "command",
     "version",
@@ -62,7 +64,7 @@ pub(crate) fn public_name(path: &Path) -> String {
     path.file_name().map_or_else(|| ".".to_owned(), |name| name.to_string_lossy().into_owned())
 }
 
-/// Returns the name of a model without local folders, because a server may name its model by a path.
+/// Returns the name of a model without local folders, because a server may use a path as the name of its model.
 pub(crate) fn model_name(name: &str) -> String {
     if name.starts_with(['/', '.', '~']) { public_name(name.as_ref()) } else { name.to_owned() }
 }

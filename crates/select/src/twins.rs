@@ -1,7 +1,8 @@
 //! Recognises the same function, and its twins, in another dataset. Ids are no help, because two runs may share them.
 //!
-//! *Twins* are functions with the same `behaviour`, which is a hash of their results. A *family* is a collected function
-//! with all functions that are derived from it.
+//! *Twins* are functions with the same `behaviour`, which is a hash of their results. A *family* is a *collected*
+//! function, which comes from a source file, together with all functions that a model has *derived* from it. A
+//! *mended* function is one in which a model has fixed a bug.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -29,7 +30,8 @@ pub(crate) struct SampleKeys {
     is_derived: bool,
     /// The fingerprint of each function of the program. The last one is that of the sample, and the others are its helpers.
     functions: Vec<u64>,
-    /// For a mended function, the keys of the collected one. Another dataset may have that function, or another fix of it.
+    /// For a mended function, the keys of its version before the fix. Another dataset may have that function, or
+    /// another fix of it.
     original: Option<Box<Self>>,
 }
 
@@ -74,7 +76,7 @@ pub(crate) struct SampleSet {
     keys: HashSet<u64>,
     /// For the family of each sample, whether the set has a derived function of that family.
     families: HashMap<u64, bool>,
-    /// Whether some row does not say its behaviour.
+    /// Whether some row has no value in the column `behaviour`.
     pub lacks_behaviours: bool,
 }
 

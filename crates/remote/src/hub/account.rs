@@ -1,4 +1,4 @@
-//! Sends requests to the Hub with the user's token, and words the Hub's refusals.
+//! Sends requests to the Hugging Face Hub with the user's token, and turns the Hub's refusals into error messages.
 
 use std::sync::LazyLock;
 
@@ -19,7 +19,7 @@ pub(super) struct Account {
 }
 
 impl Account {
-    /// Fails if the environment forbids requests, or names no valid server.
+    /// Fails if the environment forbids requests, or if the server's address in the environment is invalid.
     pub fn get() -> RemoteResult<&'static Self> {
         static ACCOUNT: LazyLock<RemoteResult<Account>> = LazyLock::new(Account::from_environment);
         ACCOUNT.as_ref().map_err(Clone::clone)
@@ -46,8 +46,8 @@ impl Account {
         self.endpoint.origin() == url.origin()
     }
 
-    /// Sends a GET request. If the token is refused and has been replaced meanwhile, it is sent again with the new
-    /// token.
+    /// Sends a GET request. If the token is refused and has been replaced meanwhile, the request is sent again with
+    /// the new token.
     pub async fn request(
         &self,
         url: &Url,

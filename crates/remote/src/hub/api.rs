@@ -1,4 +1,5 @@
-//! Asks the Hub for commits and for lists of files.
+//! Asks the Hugging Face Hub for commits and for lists of files. A *revision* is a branch, a tag or a commit. A
+//! *pinned* commit is one that a run has saved, so that it reads the same files when it is continued.
 
 use std::sync::Arc;
 
@@ -99,7 +100,7 @@ impl HubUrl {
         self.get(&self.api_url("revision", revision, "")?).await
     }
 
-    /// Lists the files that the URL may name. The caller picks those that match.
+    /// Lists the files that might match the URL. The caller picks those that match.
     pub(crate) async fn list(&self, commits: &Commits) -> RemoteResult<Vec<Object>> {
         let commit = match commits.get(&self.name()) {
             Some(commit) => commit.clone(),

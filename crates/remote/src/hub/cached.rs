@@ -1,4 +1,5 @@
-//! Reads a dataset from the cache of the Hub's own client. That happens with `HF_HUB_OFFLINE`, or if the Hub is down.
+//! Reads a dataset from the cache of the Hugging Face Hub's own client. That happens with `HF_HUB_OFFLINE`, or if the
+//! Hub is down.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -108,8 +109,8 @@ impl HubUrl {
         }
     }
 
-    /// Whether the URL names this file or a folder above it. Dataset cards and hidden files do not count, because they
-    /// hold no code.
+    /// Whether the URL's path matches this file, or a folder that contains the file. Dataset cards and hidden files
+    /// do not count, because they hold no code.
     fn needs(&self, file: &str) -> bool {
         let is_card_or_hidden = file.ends_with(".md") || file.split('/').any(|name| name.starts_with('.'));
         if is_card_or_hidden {

@@ -1,4 +1,4 @@
-//! Reads ranges of a file on the Hub.
+//! Reads byte ranges of a file on the Hugging Face Hub.
 //!
 //! For a large file, the Hub redirects to a signed *link* on another server. Requests to the link do not count against
 //! the Hub's rate limit, so the link is used until it expires.
@@ -60,8 +60,8 @@ impl HubFile {
 
         loop {
             let missing = range.start + bytes.len() as u64..range.end;
-            // The link is put back only if it works. So after it has expired, the next round asks the Hub for a fresh
-            // one.
+            // The link is taken out of `self.link`, and stored again only if the request succeeds. So after the link
+            // has expired, the next iteration asks the Hub for a fresh one.
             let link = self.link.url.lock().take();
             let has_asked_hub = link.is_none();
             let response = request_range(account, &hub_url, link.as_ref(), &missing, &mut retries).await?;
@@ -106,7 +106,8 @@ impl HubFile {
         account.url(segments)
     }
 
-    /// Judges a response that is no success. It fails if the Hub itself refuses, or if fresh links do not help.
+    /// Decides whether to give up after an unsuccessful response. Returns an error if the Hub itself has refused, or
+    /// if too many fresh links were refused.
     fn fail_if_hopeless(
         &self,
         account: &Account,

@@ -3,6 +3,10 @@
 //! An attempt gives two kinds of *reader calls*: the calls that the reader asks about, and the calls on which its
 //! program differs from the function. These calls run, the reviewer judges them, and the prompt gains some of them. If
 //! the attempt has differed, the reader then gets the new prompt.
+//!
+//! The *blind reader* is a model that sees only the prompt, and its *attempt* is the program that it answers with.
+//! The *reviewer* is a model that sees the code, and may have written a cleaner version of it, the *rewrite*. A
+//! call's *mark* says how a sample uses the call, for example as a shown example or as a test.
 
 use assemble::review::{draft, listing};
 use inputs::search::Extent;
@@ -155,8 +159,8 @@ impl Machine {
         self.update_prompt(executed, kept)
     }
 
-    /// Lets the prompt gain the reader's calls that the reviewer has `kept`, and decides whether the reader tries
-    /// again. `kept` is `None` if the reviewer has not judged the calls.
+    /// Applies the reviewer's judgement of the reader's calls, adds some of the `kept` ones to the prompt, and
+    /// decides whether the reader tries again. `kept` is `None` if the reviewer has not judged the calls.
     pub(super) fn update_prompt(&self, mut executed: Executed, kept: Option<&[usize]>) -> Step {
         let listed = std::mem::take(&mut executed.review.get_or_insert_default().listed);
         let marks_before: Vec<_> = executed.executions.iter().map(|call| call.mark).collect();
@@ -190,8 +194,8 @@ impl Machine {
         self.run_calls_with_search(executed, Additions::default())
     }
 
-    /// With its new marks, the function gives no sample. Returns a version with fewer marks that gives one, or else the
-    /// record as it is.
+    /// Handles a function from which no sample can be built with its new marks. Returns a version with fewer marks
+    /// from which a sample can be built, or else the record as it is.
     fn rescue_sample(&self, executed: Executed) -> Executed {
         for fallback in attempt::fallbacks(&executed) {
             if draft(&fallback, &self.assembler).is_some() {

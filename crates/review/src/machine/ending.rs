@@ -2,6 +2,8 @@
 //!
 //! To try a fix, the original and the fix run on the same calls. If the results differ in an acceptable way, the
 //! *mended* function gets a review of its own, and then arrives here too. A function is mended only once.
+//!
+//! The *reviewer* is the model that judges a function. A *witness* is a call that shows the bug.
 
 use inputs::search::Extent;
 use records::{Execution, GeneratedInputs, ItemOutcome, reason::Reason};
@@ -15,7 +17,7 @@ use crate::{
 impl Machine {
     /// Takes every function whose earlier steps have ended without a rejection.
     pub(super) fn conclude(&self, mut executed: Executed) -> Step {
-        // The flag is only for the way between the workers, and must not be in a stored outcome.
+        // `is_mendable` is needed only in messages between the workers, and must not be in a stored outcome.
         executed.function.is_mendable = false;
 
         let is_mended = executed.original.is_some();
@@ -36,8 +38,8 @@ impl Machine {
         }
     }
 
-    /// Compares the results of a fix with those of the original, and begins the review of an acceptable fix. `fix` is
-    /// the detail of a rejection if the fix could not run.
+    /// Compares the results of a fix with those of the original, and begins the review of an acceptable fix. `fix`
+    /// holds the executed fix, or an error message if the fix could not run.
     pub(super) fn take_fix(
         &self,
         mut original: Executed,
@@ -104,7 +106,8 @@ fn refuse_fix(mut original: Executed, problem: String) -> Step {
     Step::Done(ItemOutcome::Executed(original))
 }
 
-/// Records where a sample's own answer has failed, if it has. A mended function that fails gives way to its original.
+/// Records where a sample's own answer has failed, if it has. If the answer of a mended function has failed, the
+/// original function is returned instead.
 pub(super) fn take_score(mut executed: Executed, mismatch: Option<String>) -> Step {
     let is_mended = executed.original.is_some();
     if is_mended && let Some(mismatch) = &mismatch {

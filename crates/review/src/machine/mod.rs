@@ -2,7 +2,7 @@
 //!
 //! The steps are methods of [`Machine`]. They are in these modules, in the order in which a function goes through them:
 //!
-//! 1. `written_inputs` runs the first inputs, and has them repaired if necessary.
+//! 1. `written_inputs` runs the first inputs, and asks the model to repair them if necessary.
 //! 2. `verdict` asks the reviewer.
 //! 3. `new_calls` runs the reviewer's calls, and those of its generator or of a search.
 //! 4. `comparison` checks the reviewer's rewrite. It also compares the attempts of the next step.
@@ -10,6 +10,10 @@
 //! 6. `ending` tries the reviewer's fix of a bug, and scores the answers of the finished samples.
 //!
 //! A method whose name starts with `take_` receives the result of a job or the answer to a question.
+//!
+//! A *job* is work for a sandbox, and a *question* is a request to a model. The *reviewer* is a model that judges the
+//! function and its calls. It may write a *generator*, which is code that makes calls, and a *rewrite*, which is a
+//! cleaner version of the function. The *blind reader* is a model that sees only the prompt.
 
 mod blind_reader;
 mod comparison;
@@ -60,7 +64,7 @@ impl Machine {
         let was_last_phase = matches!(record, Record::InReview(_, Phase::ScoringOwnAnswers));
 
         match self.take_event(record, event) {
-            // Wherever the steps before have ended, a function that is not rejected still goes through `ending`.
+            // Any step can end the review. Unless the function is rejected, it must then still go through `ending`.
             Step::Done(ItemOutcome::Executed(executed)) if !was_last_phase => self.conclude(executed),
             step => step,
         }

@@ -2,6 +2,11 @@
 //!
 //! A generator that fails a check goes back to the model once. Without a usable generator, a search adds calls. The
 //! reviewer then judges these *finds*.
+//!
+//! The *reviewer* is the model that judges a function, and a *generator* is its code for making calls. The *written*
+//! calls are the inputs that the function had before the review. A *wide* call goes beyond the examples, and can only
+//! be a test. A generator is *narrow* if its arguments vary too little. To *stretch* it is to add code for wide calls
+//! without asking a model.
 
 use assemble::review::{listing, reference};
 use inputs::{search::Extent, wide};
@@ -166,7 +171,8 @@ impl Machine {
     }
 }
 
-/// Runs the written calls, the added ones and those of the generator, with further ones that have longer names.
+/// Runs the written calls, the added ones and those of the generator, and further calls whose arguments contain
+/// longer names.
 fn run_calls_with_generator(
     executed: Executed,
     additions: Additions,
@@ -178,7 +184,8 @@ fn run_calls_with_generator(
 
     let mut with_longer_names = generated_calls::with_longer_names(&generator.source, &new, &executed);
     // A constructor in an argument may raise an exception for a longer name, and one input that cannot be built fails
-    // the whole job. If the generator cannot be repaired after that, only calls of literals are risked.
+    // the whole job. So if no repair of the generator is left, these calls are kept only if all their arguments are
+    // literals.
     if !generator.may_be_repaired {
         with_longer_names.retain(|call| has_only_literals(&call.arguments));
     }

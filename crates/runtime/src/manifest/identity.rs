@@ -27,14 +27,14 @@ const TEMPLATE_HASHES: [TemplateHash; 7] = [
 struct TemplateHash {
     /// The setting that holds the hash.
     key: &'static str,
-    /// The setting with which users name their own template. Without it, the built-in template is used.
+    /// The setting that holds the path of a user's own template. Without it, the built-in template is used.
     path_key: &'static str,
 }
 
 /// The input and the settings of a run. Each stage adds its own with [`Self::with`]. Those that concern the whole run
 /// are the [`IdentityFields`], and [`Self::read_as`] reads others.
 ///
-/// It is written as it was stored, also with settings that this version does not know.
+/// Serializing an identity writes exactly what was stored, including settings that this version does not know.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "Map<String, Value>", into = "Map<String, Value>")]
 pub struct Identity {
@@ -120,8 +120,9 @@ impl Identity {
         &self.settings
     }
 
-    /// Adds the settings of the run's sink. Those that the sink has stored replace the run's. Those that were only
-    /// added to it, because an older release lacked them, count only if the run has not stored them either.
+    /// Adds the settings of the run's *sink*, the process that writes the output. A setting that the sink has stored
+    /// replaces the run's. A default that was filled in, because the sink's release lacked that setting, is used only
+    /// if the run has not stored the setting either.
     pub(crate) fn with_sink(&self, sink: &Self) -> anyhow::Result<Self> {
         let mut settings = sink.settings.clone();
         settings.retain(|name, _| sink.stored.contains_key(name) || !self.stored.contains_key(name));
@@ -258,8 +259,8 @@ pub fn minor_version(version: &str) -> &str {
     version.match_indices('.').nth(1).map_or(version, |(end, _)| &version[..end])
 }
 
-/// Removes the settings of the sandbox from `now` that may change with a new build: the image, and the patch release of
-/// Python. Each sample names the environment in which it was made.
+/// Removes the settings of the sandbox from `now` that may change with a new build: the image, and the patch release
+/// of Python. Each sample records the environment in which it was made.
 fn forget_sandbox_build(now: &mut Map<String, Value>, before: &Map<String, Value>) {
     if minor_python_version(now) == minor_python_version(before) {
         now.remove("python");
@@ -282,7 +283,8 @@ fn forget_files_with_same_hash(now: &mut Map<String, Value>, before: &Map<String
     }
 }
 
-/// A run whose shards do not grow lacks this setting. It gets null, because a missing setting would not be compared.
+/// A run whose shards do not grow lacks the maximum shard size. This sets the value to null, because a missing
+/// setting would not be compared.
 fn add_missing_max_shard_size(settings: &mut Map<String, Value>) {
     settings.entry(MAX_SHARD_SIZE).or_insert(Value::Null);
 }

@@ -1,4 +1,6 @@
 //! The file `run.json`, which a command writes last. It says how the output was made, and what it holds.
+//!
+//! An *item* is one unit of a run's work, usually a function. Its *outcome* is its final result.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -25,7 +27,7 @@ pub struct Manifest<C> {
     /// Requests, tokens and cost, as the command reports them. Null if it has not counted them.
     #[serde(default)]
     pub usage: Value,
-    /// In a fleet: each set of settings that workers had.
+    /// If the run had separate worker processes, one entry for each distinct set of their settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub workers: Vec<WorkerCount>,
     /// The process that has finished the run. `solve` does not record it.

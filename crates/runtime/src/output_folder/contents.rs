@@ -2,6 +2,8 @@
 //!
 //! The rows of an output are in *part files*, which are called `part-NNNNN`. These have nothing to do with the *parts
 //! of a run*, which are the processes that share a run under `--parts`.
+//!
+//! An *identity* is the input and the settings of a run. A *sink* is the process that writes a run's results.
 
 use std::{
     ffi::OsString,
@@ -31,11 +33,11 @@ pub(super) const SINK_IDENTITY: &str = "sink.json";
 pub(super) const SOLVE_IDENTITY: &str = "solve.json";
 /// The state file with the identity of an unfinished `vary`.
 pub(super) const VARY_IDENTITY: &str = "vary.json";
-/// The state file that says that the folder has had visible files.
+/// The state file whose existence shows that output has been written to the folder. See `is_deleted`.
 pub(super) const HAS_OUTPUT: &str = "has-output";
 /// The file in a work folder that has the URL of its output. A work folder holds files until they are uploaded.
 pub const OUTPUT_MARK: &str = ".uploaded-to.json";
-/// The file in a work folder that names the start of the run that it belongs to.
+/// The file in a work folder that records which start of the run the folder belongs to.
 pub const START_MARK: &str = ".start.json";
 /// A folder with any of these files holds an evaluation.
 const EVALUATION_FILES: [&str; 3] = [".state/generation.json", ".state/identity.json", "verdicts.jsonl"];

@@ -1,4 +1,8 @@
 //! Opens, locks, resumes and finishes an output folder.
+//!
+//! The *identity* of a run is its input and all settings that change the output. A *sink* is the process that writes
+//! a run's results. A *shard* is a numbered group of results, whose files are called `part-NNNNN`. These *part files*
+//! have nothing to do with the parts of a run with `--parts`.
 
 use std::{
     fs,
@@ -142,7 +146,7 @@ impl OutputFolder {
         Ok(None)
     }
 
-    /// Fails if `run.json` counts samples, but all their files are gone.
+    /// Fails if `run.json` says that there are samples, but all their files are gone.
     fn ensure_has_samples(&self) -> Result<(), Failure> {
         let counts = read_manifest::<serde_json::Value>(&self.path)?.counts;
         let samples = counts["samples"].as_u64().unwrap_or(0);
@@ -223,7 +227,7 @@ impl OutputFolder {
         if file.exists() { fs::remove_file(file) } else { Ok(()) }
     }
 
-    /// Writes a file in one step.
+    /// Writes a file atomically.
     pub fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
         saved_state::replace(&self.path.join(name), text.as_bytes())?;
         if self.lock.is_some() {
@@ -242,7 +246,8 @@ impl OutputFolder {
     }
 
     fn remove_state(self) {
-        // The guard goes first, because it would take the deleted lock file for a lost folder.
+        // The guard is dropped first. Otherwise it would see that the lock file is deleted, and report the folder as
+        // lost.
         drop(self.guard);
         if self.lock.is_none() {
             return;
@@ -298,7 +303,7 @@ fn refusal(out: &Path, problem: &str) -> Failure {
     Failure::Usage(format!("{}: {problem}", as_flag(out)))
 }
 
-/// How messages name the folder.
+/// Returns the text that stands for the folder in messages.
 fn as_flag(out: &Path) -> String {
     format!("--out {}", out.display())
 }

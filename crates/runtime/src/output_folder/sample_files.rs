@@ -1,4 +1,5 @@
-//! Finds the files with samples that an argument names. A *table* is a file with rows, such as Parquet or JSON Lines.
+//! Finds the sample files at a path that the user has given. A *table* is a file with rows, such as Parquet or JSON
+//! Lines.
 
 use std::{
     io,
@@ -12,8 +13,9 @@ use super::{
 use crate::error::Failure;
 
 const TABLE_EXTENSIONS: [&str; 8] = ["parquet", "jsonl", "ndjson", "json", "arrow", "feather", "csv", "tsv"];
-/// The names of what the Python library `datasets` and our commands write beside the samples.
-const NO_SAMPLES: [&str; 11] = [
+/// Files and folders with these names hold no samples. The Python library `datasets` and our commands write them
+/// beside the samples.
+const OTHER_DATA: [&str; 11] = [
     "answers",
     "dataset_dict.json",
     "dataset_info.json",
@@ -58,7 +60,7 @@ pub struct SampleFiles {
 impl SampleFiles {
     /// Whether a file or folder with this path in a dataset is neither hidden, nor a cache, nor known to hold other data.
     pub fn may_hold_samples(path: &str) -> bool {
-        !path.split('/').any(|name| name.starts_with('.') || name.starts_with("cache-") || NO_SAMPLES.contains(&name))
+        !path.split('/').any(|name| name.starts_with('.') || name.starts_with("cache-") || OTHER_DATA.contains(&name))
     }
 
     /// Whether a file has the name of a table.

@@ -1,5 +1,6 @@
-//! The manifest of a shard has what a restart, `assemble` and `--exclude` need, so that they do not open its files. A
-//! shard is a range of consecutive items, and an item is a function, or a file or row of the input that has none.
+//! The manifest of a shard has what a restart, `assemble` and `--exclude` need, so that they need not open the
+//! shard's data files. A shard is a range of consecutive items, and an item is a function, or else a file or row of
+//! the input in which no function was found.
 //!
 //! A manifest has three sections, and a reader stops as soon as it has what it needs:
 //!

@@ -1,4 +1,7 @@
 //! A file to which lines of JSON are appended. It stays readable if the process crashes in the middle of a write.
+//!
+//! A *failpoint* is a named place at which a test can make the process fail. `exit_if_lost` ends the process if its
+//! output folder has been deleted or replaced.
 
 use std::{
     fs::{File, OpenOptions},
@@ -24,8 +27,8 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Opens or creates a journal. Calls `is_valid` for each complete line with its position in the file. A crash may
-    /// have left an incomplete line at the end, which is removed.
+    /// Opens or creates a journal. Passes each complete line and its byte offset to `is_valid`, which may also keep
+    /// the line's content. A crash may have left an incomplete line at the end, which is removed.
     ///
     /// # Errors
     /// A line is JSON, but `is_valid` refuses it. Another program must have written it, so the file stays as it is.

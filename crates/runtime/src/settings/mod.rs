@@ -2,7 +2,8 @@
 //! defaults.
 //!
 //! Values from the environment and from the settings file are added to the command line as flags, so that clap checks
-//! all of them. The variable of a flag is named `CASE2CODE_…` after it, and so is its key in the settings file.
+//! all of them. A flag such as `--max-tokens` has the variable `CASE2CODE_MAX_TOKENS`, and the key `max_tokens` in
+//! the settings file.
 
 mod file;
 mod python;
@@ -52,7 +53,7 @@ pub fn read_with_saved(
     command: Command,
     saved: impl FnOnce(&str, &ArgMatches) -> Result<Map<String, Value>, Failure>,
 ) -> Result<ArgMatches, Failure> {
-    // First, parse only what the user has typed. That names the subcommand and the settings file.
+    // First, parse only what the user has typed. This determines the subcommand and the path of the settings file.
     let program = without_empty_variables(command);
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
     let switched_off = python::add_options(&program, &mut arguments)?;
@@ -121,8 +122,8 @@ fn added_arguments(
     }
     ADDED.get_or_init(|| added.clone());
 
-    // In the containers of a fleet, a variable names one file for every subcommand. Keys that a subcommand does not read
-    // are normal there, so they are mentioned only if `--config` is typed.
+    // In a deployment with containers, all subcommands get the same settings file through an environment variable.
+    // Keys that a subcommand does not read are normal there, so they are mentioned only if `--config` is typed.
     if subcommand.is_none() || has_flag(typed_arguments(), "config") {
         let visible_flags = flags.iter().filter(|flag| flag.get_long().is_some() && !flag.is_hide_set());
         let read_keys: Vec<&str> = visible_flags.map(|flag| flag.get_id().as_str()).collect();

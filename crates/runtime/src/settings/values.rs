@@ -1,4 +1,4 @@
-//! Writes the values of a settings file or of a Python call as the texts of their flags.
+//! Converts the values in a settings file or in a Python call to command-line arguments.
 
 use std::{any::TypeId, ffi::OsString};
 
@@ -114,7 +114,8 @@ fn joined(key: &str, values: &[Value], separator: &str) -> String {
     value_texts.join(separator)
 }
 
-/// The value of `--reviewer` or `--reader`. These flags take the settings of their own model as a quoted command line.
+/// The value of `--reviewer` or `--reader`. Each of these flags configures the model for one *role*, or use of a
+/// model, and takes that model's settings as a quoted command line.
 fn flags_of_role(settings: &Map<String, Value>) -> String {
     let mut words = Vec::new();
     for (key, value) in settings {

@@ -64,7 +64,7 @@ pub struct Telemetry {
     scrapes: Arc<OnceLock<Scrapes>>,
 }
 
-/// Creates the metric that names the program and its version.
+/// Creates the metric whose labels hold the program's name and version.
 pub fn process_info() -> prometheus::Result<IntGaugeVec> {
     let help = "Always 1. The labels name the program and its version. If versions differ for longer than an upgrade \
                 takes, finish the upgrade or roll it back.";
@@ -109,7 +109,8 @@ impl Telemetry {
         })
     }
 
-    /// Registers metrics that include the work of earlier processes. Unlike other counters, they never start at 0.
+    /// Registers metrics that include the work of earlier processes. Other counters are reported as 0 when Prometheus
+    /// first sees them, but these always have their true values.
     pub fn register_totals(&self, totals: Collectors) -> prometheus::Result<()> {
         let names = totals.iter().flat_map(|total| total.desc()).map(|description| description.fq_name.clone());
         self.totals.lock().extend(names);

@@ -1,4 +1,6 @@
 //! The docker backend: opens sandboxes in containers of a Docker engine.
+//!
+//! In each container, `sandbox-init` supervises the *runners*, the Python processes that start the programs.
 
 use std::{collections::HashMap, io, time::Duration};
 
@@ -67,8 +69,8 @@ pub struct DockerBackend {
 }
 
 impl DockerBackend {
-    /// Connects to the engine that `DOCKER_HOST` or the Docker context names, or to the one on this machine. Builds the
-    /// sandbox image if it is missing.
+    /// Connects to the engine that is set in `DOCKER_HOST` or in the Docker context, or to the one on this machine.
+    /// Builds the sandbox image if it is missing.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if no engine answers or if it cannot build the image.

@@ -17,7 +17,8 @@ use crate::protocol::LIBRARIES_VARIABLE;
 /// The system's folders and files of shared libraries.
 const LIBRARY_PATHS: [&str; 8] =
     ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/nix/store", "/etc/ld.so.cache", "/etc/ld.so.conf"];
-/// Our Python package names its own interpreter in this environment variable. It counts only if `--python` is not set.
+/// Our Python package puts the path of its own interpreter into this environment variable. The variable is used only
+/// if `--python` is not set.
 const DEFAULT_VARIABLE: &str = "CASE2CODE_DEFAULT_PYTHON";
 
 /// A Python interpreter, as the script `locate.py` describes it.
@@ -37,8 +38,8 @@ pub struct Interpreter {
 impl Interpreter {
     /// Asks `python`, or the default interpreter, where its files are.
     ///
-    /// `imports` are the installed packages that functions need. Without any, only the usual folders of packages are
-    /// included, for scripts, and not those that `.pth` files name.
+    /// `imports` are the installed packages that functions need. If that list is empty, the usual package folders are
+    /// still included, because scripts may use them, but the folders listed in `.pth` files are left out.
     pub async fn find(python: Option<&Path>, imports: &[String]) -> Result<Self, Failure> {
         let default = env::var_os(DEFAULT_VARIABLE).filter(|path| !path.is_empty()).unwrap_or("python3".into());
         let python = python.unwrap_or(Path::new(&default));
@@ -122,9 +123,10 @@ impl Interpreter {
         ])
     }
 
-    /// Returns the folders for `LD_LIBRARY_PATH`: those of the user's variable from which the interpreter loads a library,
-    /// and then those of the `scattered` libraries. The loader may not find a scattered library by itself, because an
-    /// RPATH such as `lib/../lib64` may lead through a folder that the sandbox lacks.
+    /// Returns the folders for `LD_LIBRARY_PATH`: those of the user's variable from which the interpreter loads a
+    /// library, and then those of the `scattered` libraries, which lie outside the folders that programs can read.
+    /// The loader may not find a scattered library by itself, because an RPATH such as `lib/../lib64` may lead
+    /// through a folder that the sandbox lacks.
     fn library_search_path(&self, scattered: &[PathBuf]) -> Vec<PathBuf> {
         let folder_of = |library: &PathBuf| library.parent()?.canonicalize().ok();
         let used_folders: Vec<PathBuf> = self.libraries.iter().filter_map(folder_of).collect();

@@ -21,7 +21,8 @@ use super::{
 };
 use crate::{protocol::OWN_EXECUTABLE, settings::ExecSettings};
 
-/// Commands in `/bin` that a sandbox with namespaces can see besides the interpreter. Only extended scripts can run them.
+/// Commands in `/bin` that a sandbox with namespaces can see besides the interpreter. Only *extended* scripts, which
+/// are allowed to start child processes, can run them.
 const COMMANDS: &str =
     "sh dash bash cat cp echo env false grep head ls mkdir mv printf rm sed seq sleep sort tail touch tr true uniq wc";
 
@@ -95,8 +96,9 @@ impl LocalBackend {
             // With namespaces, `sandbox-init` creates its own scratch folder in memory, so killing it leaves nothing.
             command.current_dir("/").kill_on_drop(true);
         } else {
-            // Without namespaces, `sandbox-init` removes this folder when the connection closes. So it must outlive this
-            // process, and a process group of its own protects it from Ctrl-C in the terminal.
+            // Without namespaces, `sandbox-init` removes this folder when the connection closes. So `sandbox-init`
+            // must outlive this process, and gets a process group of its own as protection from Ctrl-C in the
+            // terminal.
             let folder = tempfile::Builder::new().prefix("case2code-").tempdir()?;
             command.current_dir(folder.path()).process_group(0);
             scratch_folder = Some(folder);

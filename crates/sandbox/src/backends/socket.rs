@@ -60,7 +60,7 @@ impl SocketBackend {
         bail!("no sandbox in {} is free; start more of them, or lower --slots", folder())
     }
 
-    /// Whether sandboxes that are missing may only be slow to start.
+    /// Whether it is still so early that missing sandboxes might just not have started yet.
     fn may_be_starting(&self) -> bool {
         self.folder.is_dir() && self.created.elapsed() < START_TIME
     }
@@ -96,9 +96,10 @@ impl Backend for SocketBackend {
     }
 }
 
-/// Whether a sandbox waits for a connection on this socket. The file proves nothing, because a stopped sandbox leaves it
-/// behind, and a real connection would occupy the sandbox. So this function connects with the wrong type of socket, which
-/// Linux refuses with a special error if somebody listens.
+/// Whether a sandbox waits for a connection on this socket. The existence of the socket file proves nothing, because
+/// a stopped sandbox leaves the file behind. A real connection cannot be the test either, because it would occupy the
+/// sandbox. So this function connects with the wrong type of socket, which Linux refuses with a special error if
+/// somebody listens.
 fn has_listener(path: &Path) -> bool {
     let connected = UnixDatagram::unbound().and_then(|socket| socket.connect(path));
     connected.is_err_and(|error| error.raw_os_error() == Some(nix::libc::EPROTOTYPE))

@@ -4,6 +4,11 @@
 //! 2. Measure the inputs with mutants, and search for further inputs.
 //! 3. Call the function on all inputs.
 //! 4. Repeat the calls under other conditions, to find out whether their outcomes are stable.
+//!
+//! A *mutant* is a copy of the function with one small change. Inputs are *measured* by checking on which of them a
+//! mutant has another result. The *written* inputs are those that the function has before the search. They come from
+//! a model, or from the *rules* of the built-in input writer. An `Extent` says how much measuring and searching is
+//! done.
 
 use inputs::search::{Extent, origins};
 use python::{dict_of, entries, examples_code};
@@ -116,7 +121,7 @@ impl Executor {
     /// Returns the indices of the job's examples that need too much work to be called. Only some extents check this.
     async fn inputs_over_budget(&self, id: &str, job: &Job<'_>, extent: Extent) -> Result<Vec<usize>, StageError> {
         match extent {
-            // The first `measured` inputs are not checked, but only those after them.
+            // The check skips the first `measured` inputs.
             Extent::Screened { measured, .. } => slow_calls(&self.pool, id, job, measured).await,
             Extent::Calls | Extent::Affordable if self.checks.mutants > 0 => {
                 let first_checked = 0;
@@ -170,8 +175,8 @@ impl Executor {
         Ok(StageDecision::Pass(executed))
     }
 
-    /// Repeats the calls under other conditions. Returns `None` if the stability check is switched off, and no calls if
-    /// the second run never got as far as calling the function.
+    /// Repeats the calls under other conditions. Returns `None` if the stability check is switched off. Returns an
+    /// empty list if the second run never got as far as calling the function.
     async fn repeat_calls(&self, id: &str, job: &Job<'_>, calls: &[Call]) -> Result<Option<Vec<Call>>, StageError> {
         if !self.checks.stability {
             return Ok(None);

@@ -1,4 +1,8 @@
 //! Combines the calls of a function, their repetitions and the findings of the search into an [`ExecutedFunction`].
+//!
+//! The *search* adds inputs to the *written* ones, which the function had before. It also finds out which *mutants*,
+//! slightly changed copies of the function, each input *kills* by giving another result. The *stability check*
+//! repeats each call under other conditions.
 
 use python::{Variadic, entries};
 use records::{
@@ -70,7 +74,8 @@ struct CallRecorder<'a> {
     function: &'a Function,
     /// The parameter `*args`, if its list in an example was passed by position.
     variadic: Option<Variadic>,
-    /// The calls of the stability check. Only they have executed lines and effects, so both are taken from here.
+    /// The calls of the stability check. Line coverage and side effects are measured only during these calls, so both
+    /// are taken from here.
     repeated_calls: &'a [Call],
     findings: &'a SearchFindings,
     origin_of: &'a dyn Fn(usize) -> Origin,
@@ -157,8 +162,8 @@ impl CallRecorder<'_> {
     }
 }
 
-/// Returns each example as the code of the examples writes it. The list is empty if it is not needed, because all
-/// arguments are literals, or if it does not match the calls.
+/// Returns the source text of each example's arguments. The list is empty if it is not needed, because all arguments
+/// are literals, or if it does not match the calls.
 fn example_sources(examples_code: &str, calls: &[Call]) -> Vec<Option<records::Call>> {
     let are_all_literals = calls.iter().flat_map(|call| &call.arguments).all(|argument| argument.is_literal);
     if are_all_literals {

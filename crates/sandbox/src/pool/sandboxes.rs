@@ -1,5 +1,5 @@
-//! Provides the sandboxes of a pool: reuses a free one, opens one if none is free, and closes those that are used up or
-//! broken.
+//! Provides the sandboxes of a pool: reuses a free one, opens one if none is free, and closes those that are broken
+//! or *used up*, which means that they have run their maximum number of programs.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,8 @@ use runtime::attempt::StageError;
 use super::{SandboxOutage, SharedPool};
 use crate::{session::Session, settings::SandboxSettings};
 
-/// A health check is due if the last one was longer ago than this. The container of a free sandbox may be gone.
+/// A health check is due if the last one was longer ago than this. The check is needed because the container of an
+/// idle sandbox may have disappeared.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// If no sandbox opens, no new attempt begins after this time, and the record goes back to its queue. A restart of the
 /// Docker engine takes less.
@@ -43,7 +44,8 @@ impl SharedPool {
         }
     }
 
-    /// Makes a sandbox free again. Closes it instead if it is used up, or if `anomaly` says that it is damaged.
+    /// Returns a sandbox to the list of free ones. Closes it instead if it is used up, or if `anomaly` says that it
+    /// is damaged.
     pub(super) fn put_back(&self, sandbox: Session, anomaly: Option<&str>) {
         if let Some(reason) = anomaly {
             self.retire(sandbox, "anomaly", reason);

@@ -1,4 +1,5 @@
-//! The background tasks of a pool. Each slot has a task that takes jobs from the pool's queue and runs them.
+//! The background tasks of a pool. A *slot* is the permission to run one program at a time. Each slot has a task that
+//! takes jobs from the pool's queue and runs them.
 
 use std::{sync::Arc, time::Duration};
 
@@ -40,7 +41,8 @@ pub(super) async fn follow_backend(shared: Arc<SharedPool>) {
         tokio::time::sleep(COUNT_INTERVAL).await;
         let Some(count) = slots_for_backend(&*shared.backend) else { return };
 
-        // A sandbox that starts over is missing for a moment. So a slot goes only after two lower counts in a row.
+        // A sandbox that restarts is missing for a moment. So a slot is removed only if the count was lower twice in
+        // a row.
         let slots = count.max(previous_count);
         previous_count = count;
         if slots == shared.slots.count() {
@@ -70,7 +72,7 @@ impl SharedPool {
         queue.retain(|job| !job.reply.is_closed());
         let Some(first_job) = queue.front() else { return Vec::new() };
 
-        // A batch leaves the other slots their share of the queue.
+        // A batch takes at most this slot's share of the queue, so that jobs are left for the other slots.
         let fair_share = queue.len() / self.slots.count();
         let max_size = fair_share.clamp(1, MAX_BATCH_SIZE).min(self.max_programs());
 

@@ -8,7 +8,8 @@ use records::{Limit, Outcome, PROCESS_ENDED, RaisedError};
 use super::payload::{PayloadReader, lossy_text};
 use crate::protocol::{EXIT_OUT_OF_MEMORY, ExitCause};
 
-/// How a process ended. The numbers come from `wait4` in `sandbox-init`, so the program cannot forge them.
+/// How a process ended. The numbers come from `wait4` in `sandbox-init`, the supervisor of the sandbox, so the
+/// program cannot forge them.
 #[derive(Clone, Debug, Default)]
 pub struct ProcessExit {
     /// Why the process ended.
@@ -65,7 +66,8 @@ impl ProcessExit {
         }
     }
 
-    /// The exit status of a process that no signal has ended. It is in the second byte of the wait status.
+    /// The exit status. It is meaningful only if the process was not ended by a signal. It is in the second byte of
+    /// the wait status.
     fn exit_status(&self) -> i32 {
         (self.status >> 8) & 0xff
     }

@@ -1,5 +1,5 @@
-//! Runs the rounds of one function's search in sandboxes. A round is a list of inputs, its *candidates*, to try on the
-//! function and its mutants.
+//! Runs the rounds of one function's search in sandboxes. A round is a list of inputs, its *candidates*, to try on
+//! the function and its *mutants*, which are copies of the function with one small change.
 //!
 //! Usually one process compiles a program that contains all mutants, and then gets one round after another. This is
 //! called a *dialog*. If that process ends early, each further round gets a process of its own. That is slower and gives
@@ -25,7 +25,7 @@ const MAX_CPU_TIME: Duration = Duration::from_secs(60);
 /// What a round has reported.
 pub(super) struct RoundResult {
     pub observations: Vec<Observation>,
-    /// The steps that the round has used. It is 0 if the round was given up.
+    /// The work that the round has done, counted in steps of the running program. It is 0 if the round was given up.
     pub steps: u32,
 }
 
@@ -200,8 +200,8 @@ impl<'a> RoundRunner<'a> {
         Ok(RoundResult { observations, steps: 0 })
     }
 
-    /// Returns `None` if the sandbox broke after the search had begun. The written inputs come first in a search, so the
-    /// function can do without the rest of it.
+    /// Returns `None` if the sandbox broke after the search had begun. A search begins with the inputs that the
+    /// function already had, so the function is still usable if the rest of the search is skipped.
     async fn run_one_process(&mut self) -> Result<Option<ProcessReport>, StageError> {
         match self.pool.run_undisturbed(self.id, &self.job_of_round()).await {
             Ok(report) => Ok(Some(report)),
@@ -228,7 +228,7 @@ impl<'a> RoundRunner<'a> {
         // No mutant was running, so the unchanged function has ended the process.
         match self.mutant_job.round.goal {
             Goal::Measure | Goal::Weigh => Some(Remedy::SkipCandidate { candidate }),
-            // The search has made this input, and similar ones would follow.
+            // The search itself has made this input. Skipping it would not help, because similar inputs would follow.
             Goal::Explore | Goal::Shrink => None,
         }
     }
