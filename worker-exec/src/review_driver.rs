@@ -1,7 +1,10 @@
 //! Drives the review of one function.
 //!
-//! The *machine* of the crate `review` decides each step, but does nothing itself. The driver carries out the steps
+//! The state machine of crate `review` decides each step, but does nothing itself. The driver carries out the steps
 //! that run code and gives their results back to the machine, until the function needs a model or has its outcome.
+//!
+//! In a *review*, a model judges a function and its calls. A *derived* function is one that a model wrote, starting
+//! from existing code. The *sink* receives the final outcome of each function.
 
 use std::sync::Arc;
 
@@ -79,9 +82,9 @@ impl ReviewDriver {
         let step = machine.next(record, event);
 
         if is_derivation {
-            // `ModelStep::Repair` asks only for better inputs, so the derived function itself was taken.
-            let is_taken = matches!(step, Step::Run(..) | Step::Ask(ModelStep::Repair(_)));
-            self.metrics.count_derivation(is_taken);
+            // `ModelStep::Repair` asks only for better inputs, so the derived function itself was accepted.
+            let is_accepted = matches!(step, Step::Run(..) | Step::Ask(ModelStep::Repair(_)));
+            self.metrics.count_derivation(is_accepted);
         }
         step
     }
@@ -125,11 +128,11 @@ impl ReviewDriver {
             return;
         }
 
-        let is_taken = match next {
+        let is_accepted = match next {
             Next::Ask(request) => !matches!(request.question, SwitchQuestion::Repair { .. }),
             Next::Done(outcome) => matches!(outcome, ItemOutcome::Executed(_)),
         };
-        self.metrics.count_derivation(is_taken);
+        self.metrics.count_derivation(is_accepted);
     }
 
     fn count_review(&self, executed: &ExecutedFunction) {
@@ -139,7 +142,8 @@ impl ReviewDriver {
     }
 }
 
-/// Whether a model is to review the function. Without that, the machine still has the function executed and scored.
+/// Whether a model is to review the function. Without that, the machine still asks the driver to execute and score the
+/// function.
 fn wants_review(record: &Record) -> bool {
     match record {
         Record::Derived(derivation) => derivation.wants_review,

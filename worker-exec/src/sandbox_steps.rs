@@ -1,4 +1,8 @@
 //! Carries out one step of a review in the sandboxes, and returns its result as the event for the review's machine.
+//!
+//! A *review* checks a function before it becomes a *sample*, a row of the dataset. Its *machine* is the state machine
+//! that chooses each step. A *generator* is Python code that produces calls, and *fresh* calls are new ones beyond the
+//! sample's examples.
 
 use std::sync::Arc;
 
@@ -62,14 +66,14 @@ impl SandboxStepRunner {
             return Ok(Comparison::Unknown(Unknown::TooFewInputs { compared: 0 }));
         }
 
-        // The fresh calls exist already, so they are wanted whatever the examples have shown.
+        // The closure decides whether to run the fresh calls too. It always says yes, because they exist already.
         let compared =
             self.referee().compare(&task, |_reward, _difference| true, async { Ok(Some(fresh_calls)) }).await;
         let (_reward, comparison) = compared.map_err(to_stage_error)?;
         Ok(comparison)
     }
 
-    /// Scores the own answer of each sample on its examples. Returns where the first of these answers fails, if any
+    /// Runs each sample's reference answer on its examples. Returns where the first of these answers fails, if any
     /// does.
     async fn first_mismatch(&self, samples: &[Sample]) -> Result<Option<String>, StageError> {
         for sample in samples {
@@ -86,7 +90,7 @@ impl SandboxStepRunner {
     }
 }
 
-/// Says what a failure means for the record. If a service is unavailable, the record waits. Any other failure costs the
+/// Converts a failure for the queue. If a service is unavailable, the queued record waits. Other failures cost the
 /// record an attempt.
 pub(crate) fn to_stage_error(failure: Failure) -> StageError {
     match failure {

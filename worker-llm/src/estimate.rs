@@ -1,4 +1,9 @@
 //! Estimates how many calls and tokens a model would need, and what they would cost, without sending a request.
+//!
+//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
+//! (or blind reader) tries to solve the finished prompt without seeing the code. *Rules* are the built-in heuristics
+//! that write inputs without a model. A function is either *collected* from existing code, or *derived* from such code
+//! by the model. A derived function can have *switches*, flags that turn parts of it on or off.
 
 use assemble::review::is_hopeless;
 use llm::{budget::estimated_tokens, price::Tokens};
@@ -16,7 +21,7 @@ use crate::{
     structured::InputsSchema,
 };
 
-/// The calls that the reviewer sees have about this many tokens. So has the prompt that the blind reader sees.
+/// The approximate number of tokens in the function calls shown to the reviewer, and also in the blind reader's prompt.
 const CALL_TOKENS: u64 = 600;
 
 /// A function with switches adds about this many tokens to each question of its review, because all of them show the
@@ -105,7 +110,7 @@ impl FirstPrompt {
 /// One step of one function.
 struct ExpectedStep {
     role: Role,
-    /// The number of calls if the function reaches the step.
+    /// The number of requests to the model if the function reaches the step.
     calls: u32,
     prompt: PromptTokens,
     experience: StepExperience,
@@ -345,7 +350,7 @@ impl Estimate {
         self.likely_samples *= factor;
     }
 
-    /// What the figures of [`Self::describe`] leave out.
+    /// A note for the user on what the figures of [`Self::describe`] do not include.
     pub fn limits(&self) -> &'static str {
         if self.prompts.is_none() {
             return "";

@@ -2,6 +2,10 @@
 //!
 //! A *plan* has all settings that change the results of a run. The coordinator announces a draft, and fills in what
 //! only the workers know from their [`Offer`]s: the names of the models, and the result of the test of `--review auto`.
+//!
+//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
+//! (or blind reader) tries to solve the finished prompt without seeing the code. The *test* of `--review auto` checks
+//! whether a model can review, on functions with known faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -106,7 +110,7 @@ impl WritingPlan {
         model.name.as_deref()
     }
 
-    /// Names the models that have no name yet.
+    /// Fills in each missing model name by calling `name_of`.
     pub fn name_models(&mut self, name_of: impl Fn(Role) -> Option<String>) {
         for (role, model) in &mut self.models {
             if model.name.is_none() {
@@ -125,7 +129,7 @@ impl WritingPlan {
         self.models.values().all(|model| model.name.as_ref().is_some_and(|name| self.proven_models.contains(name)))
     }
 
-    /// Whether the test of `--review auto` has yet to be taken.
+    /// Whether the run still needs a result for the test of `--review auto`.
     pub fn needs_test(&self) -> bool {
         !self.models.is_empty() && self.output.review == ReviewMode::Auto && self.grade.is_none()
     }

@@ -1,4 +1,7 @@
 //! Renders the question to the model from a template that users can read and replace.
+//!
+//! A *repair* asks the model again after its answer or its inputs failed. In a *review*, a model judges a function, and
+//! may *mend* it, that is, fix a bug in its code. A *release* is a version of this program.
 
 use std::{fmt::Display, path::Path};
 
@@ -67,7 +70,7 @@ pub struct PromptVariables<'a> {
     pub python: Option<&'a str>,
     /// For a review: the calls with their results, one on each line.
     pub numbered_calls: &'a str,
-    /// How many times over the function is derived from collected code. A collected function has 0.
+    /// The number of times that a model rewrote existing code to arrive at this function. It is 0 for original code.
     pub level: u32,
     /// What the model that derived the function meant it to do.
     pub intent: &'a str,
@@ -75,7 +78,7 @@ pub struct PromptVariables<'a> {
     pub may_mend: bool,
     /// For `--derive`: the kind of computation that the new function should do.
     pub hint: Option<&'a str>,
-    /// For a judgement of calls: the sentence in the function's generator of inputs that says which inputs count.
+    /// For a review of calls: the sentence that describes the valid inputs, taken from the function's input generator.
     pub inputs: Option<&'a str>,
     /// The modules of `--imports`, which inputs may use.
     pub packages: &'a [String],
@@ -137,7 +140,7 @@ impl PromptTemplate {
         };
         let render = |variables| self.render(&probe, variables).map_err(|error| invalid_template(&self.name, error));
 
-        // These variables lead into the branches of a template that the defaults skip.
+        // Setting these variables also exercises the template branches that are skipped with the default values.
         render(PromptVariables {
             so_far: Some("[]"),
             answer: Some("[]"),

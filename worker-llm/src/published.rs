@@ -1,4 +1,5 @@
-//! Reads rows of published data sets, whose answers from a model are already paid for.
+//! Reads rows of published data sets that already contain a model's answers, so that no model has to be asked. A
+//! *completion* is one such answer. It holds example inputs for the row's function.
 
 use python::{follow_up_examples_block, merged, normalize, with_module};
 use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, read_record, reason::Reason};
@@ -26,7 +27,7 @@ struct PublishedRow {
 }
 
 /// Reads line `number` of `source`: one of our own records, or a published row with `code`, `func_name`, and
-/// `example_str` or `completions`. What a row does not say is `unknown` or 0 in the record.
+/// `example_str` or `completions`. Missing columns become `unknown` or 0 in the record.
 ///
 /// # Errors
 /// A [`Rejection`] if the line is neither, or if its code or completions cannot be used.
@@ -106,7 +107,8 @@ fn find_inputs(example_str: Option<&str>, completions: &[Value]) -> Result<Merge
         Err(reason) => reason,
     };
 
-    // The greater reason is that of the text which came closer to being usable.
+    // If both fail, `max` picks the reason of the text that came closer to being usable, as `Reason` is ordered that
+    // way.
     let texts = completions.iter().filter_map(Value::as_str);
     merge_completions(texts).map_err(|second_reason| first_reason.max(second_reason))
 }

@@ -5,6 +5,10 @@
 //!
 //! In a fleet, all tasks reach the writers' queues. A worker that does not serve a task's role passes the task on to
 //! the queue `.reviews` or `.attempts`.
+//!
+//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
+//! (or blind reader) tries to solve the finished prompt without seeing the code. A *fleet* is a set of worker processes
+//! connected by queues.
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
 use llm::{
@@ -30,7 +34,7 @@ pub struct RoleArgs {
     reader: Option<String>,
 }
 
-/// Leaves out the texts, which may hold secrets.
+/// Omits the values of both flags, because they might contain secrets.
 impl std::fmt::Debug for RoleArgs {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("RoleArgs").finish_non_exhaustive()
@@ -175,7 +179,7 @@ fn is_given(matches: &ArgMatches, name: &str) -> bool {
     matches.value_source(name) == Some(ValueSource::CommandLine)
 }
 
-/// Returns the settings of the `main` model, with the flags that the role's text gives in their place. `parsed` is
+/// Returns the settings of the `main` model, overridden by each flag that occurs in the role's text. `parsed` is
 /// what that text gives on its own.
 fn inherit_from_main(parsed: LlmSettings, matches: &ArgMatches, main: &LlmSettings) -> Result<LlmSettings, String> {
     // In JSON, each field has the name of its flag.

@@ -1,4 +1,9 @@
 //! The flags and settings that control how inputs are written.
+//!
+//! *Rules* are the built-in heuristics that write inputs without a model. A *role* is a use of a model: the *writer*
+//! writes inputs or functions, the *reviewer* judges them, and the *reader* (or blind reader) tries to solve the
+//! finished prompt without seeing the code. A run's *identity* is the set of settings that determine its results. The
+//! *reference profile* reproduces how the published data was made.
 
 use std::{
     collections::BTreeMap,
@@ -205,7 +210,7 @@ impl WriterSettings {
         Self { output, ..self }.without_auto()
     }
 
-    /// Asks the model for every function instead of [`WriterKind::Auto`], which needs a sandbox to decide.
+    /// Replaces [`WriterKind::Auto`], which needs a sandbox to decide, with the writer that always asks the model.
     pub fn without_auto(mut self) -> Self {
         if self.output.writer == WriterKind::Auto {
             self.output.writer = WriterKind::Openai;
@@ -231,7 +236,8 @@ impl WriterSettings {
 
         let mut identity = json!(self.output);
         if let Some(fields) = identity.as_object_mut() {
-            // In an identity, the name `inputs` is taken by the input files, so `--inputs` is called `added_inputs`.
+            // In an identity, the key `inputs` is already used for the input files, so `--inputs` is called
+            // `added_inputs`.
             // The other three fields follow from settings that the identity has elsewhere.
             fields.retain(|name, _| !["inputs", "ignores_calls", "templates", "packages"].contains(&name.as_str()));
         }

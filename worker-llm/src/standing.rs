@@ -2,6 +2,9 @@
 //!
 //! The run's *plan* has all settings that change the results. The worker brings only its servers, and tells the run in
 //! an *offer* which models they have.
+//!
+//! A *role* is a use of a model: writer, reviewer or reader. The *easy task* is a question that tests a server, and a
+//! model that has solved it is *proven*. The *examiner* is the worker that tests whether the model can review.
 
 use std::sync::Arc;
 
@@ -69,8 +72,8 @@ impl LlmResources {
         Role::ALL.into_iter().filter(|role| self.settings.serves(*role))
     }
 
-    /// Returns the settings with which the worker follows a plan. Fails if the worker's flags name another model than
-    /// the plan does.
+    /// Returns the settings with which the worker follows a plan. Fails if the worker's flags specify a model other
+    /// than the one in the plan.
     fn settings_for(&self, plan: &WritingPlan) -> Result<WriterSettings, Failure> {
         let mut settings = plan.applied_to(&self.settings);
 
@@ -83,7 +86,7 @@ impl LlmResources {
                 return Err(other_model(workers_model, planned_model, role.name()));
             }
 
-            // If only the plan names the model, the servers may not have it. `planned_for` makes the client check that.
+            // If the model comes only from the plan, the servers might lack it. `planned_for` makes the client check.
             let is_named_in_flags =
                 self.settings.models().iter().any(|flags| flags.model.as_deref() == Some(planned_model));
             if !is_named_in_flags {

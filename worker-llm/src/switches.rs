@@ -3,6 +3,9 @@
 //!
 //! The model derives such a function from existing code, its *seed*. Each *switch* turns a part of the function on or
 //! off, and has a sentence that describes it.
+//!
+//! In a *blind attempt*, a model called the *reader* tries to write the function from its prompt alone. `run_seed` and
+//! `random_seed` are seeds of random numbers, unrelated to the seed code.
 
 use llm::request_seed;
 use queue::stage::StageError;
@@ -92,7 +95,7 @@ fn render_question(
     }
 }
 
-/// Returns the length of the prompt's start that other functions share. Each template is tried, and the one that has
+/// Returns the length of the prompt prefix that is the same for all functions. Each template is tried. The one that
 /// rendered the prompt gives the longest start.
 fn fixed_bytes(prompts: &Prompts, seed: &Function, prompt: &str) -> usize {
     let templates = [&prompts.switches, &prompts.review_switches, &prompts.clarify_switches];

@@ -1,4 +1,7 @@
 //! Tries a server with one small function and with the test for reviews, for `case2code doctor`.
+//!
+//! That check is called a *trial*. The test for reviews shows whether the model can judge functions with known faults.
+//! *Thoughts* are the reasoning tokens that a model produces before its answer.
 
 use llm::{
     budget::{Budget, Usage},
@@ -22,10 +25,11 @@ use crate::{
 /// How long the trial waits for a server that fails or limits the rate.
 const MAX_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
 
-/// How often the trial tries again after it has waited for [`MAX_WAIT`] while answers were coming.
+/// The maximum number of retries after an attempt that exceeded [`MAX_WAIT`] although the model was producing tokens.
 const MAX_REPEATS: usize = 4;
 
-/// A model counts as thinking from this many tokens of thoughts on. Fewer may be an error of the estimate.
+/// A model counts as thinking if it has at least this many reasoning tokens. A lower count might be an estimation
+/// error.
 const MIN_THOUGHT_TOKENS: u64 = 50;
 
 /// One result of a trial.

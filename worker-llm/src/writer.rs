@@ -1,7 +1,11 @@
-//! Gets example inputs for a function, from rules or from a model, and completes them.
+//! Gets example inputs for a function, from rules or from a model, and adds known calls and changed copies.
 //!
 //! [`Writer`] owns the models of a process. It is also the whole pipeline stage of the command `write-inputs`, which
 //! has no reviews.
+//!
+//! *Rules* are the built-in heuristics that write inputs without a model. *Known calls* are calls of the function that
+//! people wrote. To *decline* a function is to answer that it is of no use, in place of giving inputs. A *role* is a
+//! use of a model: writer, reviewer or reader.
 
 use std::sync::Arc;
 
@@ -261,7 +265,7 @@ impl Stage for Writer {
 fn with_role_flag(role: Option<&str>, failure: Failure) -> Failure {
     let Some(role) = role else { return failure };
     match failure {
-        // The message about another model names the role already.
+        // The error for a mismatched model already mentions the role, so it gets no prefix.
         Failure::Usage(problem) if !problem.starts_with(llm::OTHER_MODEL) => {
             Failure::Usage(format!("--{role}: {problem}"))
         }

@@ -45,7 +45,7 @@ impl RequestBody {
             let length = if first == b'"' { string_length(&bytes[offset..]) } else { 1 };
             let token = &bytes[offset..offset + length];
             text.extend_from_slice(token);
-            // Every key and value but the outermost one follows one of these bytes.
+            // Counting these bytes gives an upper bound: each key or value, except the outermost, comes after one.
             values += usize::from(matches!(first, b',' | b':' | b'[' | b'{'));
             offset += length;
 
@@ -75,7 +75,7 @@ impl RequestBody {
 }
 
 impl UnparsedLists {
-    /// Reads the index and the quote that end a placeholder. Returns the list with that index, and the text that follows.
+    /// `text` begins with the end of a placeholder: an index and a quote. Returns that list and the rest of `text`.
     fn list_named_by<'a>(&self, text: &'a str) -> Option<(&Bytes, &'a str)> {
         let (index, rest) = text.split_once('"')?;
         Some((self.texts.get(index.parse::<usize>().ok()?)?, rest))
@@ -118,7 +118,7 @@ fn string_length(text: &[u8]) -> usize {
     at.min(text.len())
 }
 
-/// The start and the end of a list of numbers, or of such lists, that follows a colon.
+/// If `text` begins with a colon and a list of numbers, which may be nested, returns the byte range of that list.
 fn numbers_after_colon(text: &[u8]) -> Option<(usize, usize)> {
     let list = text.trim_ascii_start().strip_prefix(b":")?.trim_ascii_start();
     let start = text.len() - list.len();

@@ -1,5 +1,9 @@
 //! The paths of an episode. A client either gets a cookie, as in the protocol of NeMo Gym, or carries the whole episode in each
 //! request. Then any server can answer, and a request can be repeated.
+//!
+//! In an *episode*, a model may call a hidden function and check drafts before it gives its final answer. The *row* is
+//! the dataset row that defines the task. A *session* is an episode that this server stores under a cookie. NeMo Gym is
+//! a training framework whose agent forwards the model's tool calls as HTTP requests.
 
 use std::{sync::Arc, time::Instant};
 
@@ -125,7 +129,7 @@ impl Server {
         let started = Instant::now();
         let was_over = episode.is_over();
         let result = episode.verify(self.referee(), answer, code).await;
-        // The episode has had an answer before, and that one was counted and logged.
+        // Only the first answer of an episode is counted and logged.
         if was_over {
             return Ok(result?);
         }
@@ -294,7 +298,7 @@ pub(super) async fn verify(server: &Server, id: Option<SessionId>, message: Valu
     Ok(if gym_response.is_some() { with_reward(row.clone(), reward) } else { reward })
 }
 
-/// Whether a tool has told the model, somewhere in this response of NeMo Gym, that the episode does not exist.
+/// Whether any tool result in this response of NeMo Gym contains the error that the episode does not exist.
 fn has_lost_its_tools(response: &Value) -> bool {
     let items = response["output"].as_array().into_iter().flatten();
     let tool_results = items.filter(|item| item["type"] == "function_call_output");

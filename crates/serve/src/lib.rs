@@ -1,11 +1,13 @@
 //! The HTTP server of `case2code serve`. It runs scripts, scores answers, holds episodes and gives tasks.
 //!
 //! In an *episode*, a model may call a hidden function and check drafts before it answers. The only state in memory is
-//! the episodes of clients that use cookies. Requests wait for their turn. Clients are told to try again only beyond
-//! `--queue`, and no answer ever gets the reward 0 because of that.
+//! the episodes of clients that use cookies. Requests wait for their turn. A client must retry only if the server is
+//! full (see `--queue`), and no answer ever gets the reward 0 because of that.
 //!
 //! This file has the routes, and the steps that all requests share. The handlers are in `answers`, `episodes`,
 //! `scripts`, `slime` and `tasks`.
+//!
+//! A *turn* is a permit to do sandbox work, such as scoring an answer. It limits how much work begins at once.
 
 mod answers;
 mod body;
@@ -56,7 +58,7 @@ const MAX_BODIES_KIB: usize = 256 << 10;
 const MAX_PARSED_KIB: usize = 384 << 10;
 /// Time for a client to send its request.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
-/// Work that takes longer gives its turn to the next request, and goes on without one.
+/// After this time, a request releases its turn for the next request, and its work continues without a turn.
 const MAX_TURN: Duration = Duration::from_secs(1);
 /// No program runs this long. So if an answer has no reward by then, there is probably no worker.
 const MAX_ANSWER_TIME: Duration = Duration::from_secs(10 * 60);
@@ -171,7 +173,7 @@ impl Server {
         work: impl AsyncFnOnce(Value) -> Result<Value, Refusal>,
     ) -> Result<Reply, Refusal> {
         self.check_password(request.uri(), request.headers())?;
-        let _place = self.queue_slots.try_acquire().map_err(|_| Refusal::busy())?;
+        let _queue_slot = self.queue_slots.try_acquire().map_err(|_| Refusal::busy())?;
 
         let (body, body_memory) = self.read_body(request).await?;
         let (message, lists, _parsed_memory) = self.parse(body).await?;
@@ -244,7 +246,7 @@ impl Server {
         Err(Refusal::Invalid(StatusCode::UNAUTHORIZED, message.into()))
     }
 
-    /// Makes the response and counts it. `try_again` is the status for a `Refusal::TryAgain`: the one that makes the
+    /// Builds and counts the response. `try_again` is the HTTP status for a `Refusal::TryAgain`, chosen so that the
     /// clients of this path repeat their request.
     fn respond(
         &self,

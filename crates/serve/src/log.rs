@@ -1,4 +1,7 @@
 //! Logs rewards: each episode goes to the episode log, and a summary goes to the server's log once a minute.
+//!
+//! An *episode* is one attempt of a model at a task: its tool calls and its final answer. The *summary* counts the
+//! answers that won (reward 1), lost, or could not be scored.
 
 use std::{
     collections::{HashSet, VecDeque},
@@ -21,9 +24,9 @@ const SUMMARY_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_ANSWER_BYTES: usize = 64 << 10;
 
 /// The number of finished episodes that are remembered.
-const REMEMBERED: usize = 50_000;
+const MAX_REMEMBERED_EPISODES: usize = 50_000;
 
-/// The latest episodes that have had an answer.
+/// The most recently answered episodes, kept so that a repeated request is not counted and logged twice.
 #[derive(Default)]
 pub(super) struct AnsweredEpisodes {
     latest: Mutex<RecentKeys>,
@@ -44,7 +47,7 @@ impl AnsweredEpisodes {
         let mut latest = self.latest.lock();
         let RecentKeys { keys, order } = &mut *latest;
 
-        // The id 0 stands for none. Such episodes cannot be told apart, so none of their answers counts as repeated.
+        // The id 0 means "no id". Such episodes cannot be distinguished, so their answers always count as new.
         let has_id = episode.state.id != 0;
         if has_id {
             let is_new = keys.insert(key);
@@ -54,7 +57,7 @@ impl AnsweredEpisodes {
         }
 
         order.push_back(key);
-        for oldest in order.drain(..order.len().saturating_sub(REMEMBERED)) {
+        for oldest in order.drain(..order.len().saturating_sub(MAX_REMEMBERED_EPISODES)) {
             keys.remove(&oldest);
         }
         true

@@ -1,11 +1,14 @@
 //! The Prometheus metrics of the HTTP server.
+//!
+//! The *level* of a function is its step on a scale of difficulty; a help text below calls it a rung. A *group* is the
+//! rewards of all answers to one task. An *episode* is an attempt in which the model may use tools before it answers.
 
 use std::time::Duration;
 
 use prometheus::{CounterVec, HistogramOpts, HistogramVec, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use runtime::telemetry::Collectors;
 
-/// Higher levels count as this one, so that clients cannot make the metrics grow.
+/// Higher levels are counted under this label, so that clients cannot create an unlimited number of time series.
 const MAX_LEVEL: u32 = 9;
 const BUCKETS_S: [f64; 8] = [0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0];
 const OUTCOMES: [&str; 3] = ["won", "lost", "unknown"];
@@ -131,7 +134,7 @@ impl ServeMetrics {
         self.tools.with_label_values(&[&level.min(MAX_LEVEL).to_string(), tool, outcome]).inc();
     }
 
-    /// The answers so far that were won, lost and unknown.
+    /// Returns three counts of the answers so far: won, lost, and not scored.
     pub(super) fn answers(&self) -> [u64; 3] {
         let families = prometheus::core::Collector::collect(&self.answers);
         OUTCOMES.map(|outcome| {

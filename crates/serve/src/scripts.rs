@@ -1,4 +1,7 @@
 //! `/run_code`: runs a script, as SandboxFusion does.
+//!
+//! SandboxFusion is a code execution service whose HTTP interface this path imitates. verl is a reinforcement learning
+//! trainer that uses that interface.
 
 use std::{
     collections::BTreeMap,
@@ -56,7 +59,7 @@ fn default_timeout() -> f64 {
     DEFAULT_TIMEOUT_S
 }
 
-/// Whether the path names something in the folder of the script.
+/// Whether the path is a valid relative path that stays inside the folder of the script.
 fn is_inside(path: &str) -> bool {
     (1..=MAX_PATH_BYTES).contains(&path.len())
         && !path.starts_with('/')
@@ -132,7 +135,8 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
     let session = SessionId::of(request.headers());
 
     let result = server.handle(request, async |message| {
-        // A request with the cookie of an episode may come from its model, which may use only the episode's tools.
+        // The cookie belongs to an episode (a task that a model solves with tools), so the model itself might have sent
+        // this request. The model is only allowed to use the tools of its episode.
         if session.is_some() {
             return Err(Refusal::no_tool());
         }

@@ -1,4 +1,7 @@
 //! The episodes that a server keeps, and the cookie that names one of them.
+//!
+//! An *episode* is one attempt at a task, in which a model may use tools before it answers. A *session* is a stored
+//! episode together with its owner and age. NeMo Gym is a training framework that is a client of this server.
 
 use std::{
     collections::HashMap,
@@ -51,7 +54,7 @@ impl SessionId {
     }
 }
 
-/// NeMo Gym keeps only the cookies of the last response. So each one repeats the cookie, even that for an unknown path.
+/// NeMo Gym keeps only the cookies of the last response. So every response sets the cookie again, even a 404.
 pub(super) async fn repeat_cookie(request: Request, next: Next) -> Response {
     let id = SessionId::of(request.headers());
     let mut response = next.run(request).await;
@@ -67,7 +70,8 @@ pub(super) type SharedEpisode = Arc<tokio::sync::Mutex<Episode>>;
 /// Who sends the requests of an episode.
 pub(super) enum Owner {
     Trainer,
-    /// A NeMo Gym agent, which posts any tool name of its model as a path. The value is its own id for the session.
+    /// A NeMo Gym agent. It uses whatever tool name the model gives as the URL path, so the model can reach any path.
+    /// The value is the agent's own id for the session.
     Agent(Option<Value>),
 }
 
@@ -123,8 +127,8 @@ impl Sessions {
         Some(Arc::clone(&session.episode))
     }
 
-    /// Whether a request for this episode may come from a model that is still playing it. A request with the right
-    /// `agent_id` cannot, because only the agent knows that id.
+    /// Whether the sender might be the model itself, in the middle of this episode. A request with the right
+    /// `agent_id` is not from the model, because only the agent knows that id.
     pub fn is_guarded(&self, id: SessionId, agent_id: Option<&Value>) -> bool {
         let all = self.all.lock();
         let Some(session) = all.get(&id).filter(|session| !session.is_over) else { return false };

@@ -1,5 +1,8 @@
 //! The paths that give tasks. `/sequence` gives them by their indices. With a curriculum, `/task` gives a new one, and
 //! `/task_rewards` takes its rewards.
+//!
+//! A *curriculum* keeps a level of difficulty for each function, and adjusts the levels from the rewards that a trainer
+//! reports. A task is identified by a *key* that the client chooses. `training` is the name of a training run.
 
 use std::{collections::BTreeMap, sync::Arc, time::Instant};
 
@@ -92,7 +95,7 @@ impl Server {
     }
 }
 
-/// Reads either form of a report. Returns the rewards by the keys of their tasks, and the process if it names one.
+/// Parses a `Group` or a `ProcessReport`. Returns the rewards by task key, and for a `ProcessReport` also its sender.
 fn read_report(message: Value) -> Result<(BTreeMap<String, Rewards>, Option<Reporter>), Refusal> {
     if message.get("groups").is_none() {
         let Group { key, rewards } = read(message).map_err(Refusal::invalid)?;
@@ -114,7 +117,7 @@ fn check_length(field: &str, value: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// A fault in a function or in an option makes the request invalid, because asking again would not mend it.
+/// A fault in a function or in an option makes the request invalid, because asking again would not help.
 fn refusal_for(failure: Failure) -> Refusal {
     if let Failure::Usage(problem) = failure { Refusal::invalid(problem) } else { failure.into() }
 }
@@ -126,7 +129,7 @@ pub(crate) async fn serve(State(server): State<Arc<Server>>, request: Request) -
     let path = request.uri().path().to_owned();
 
     let result = server.handle(request, async |message| {
-        // A model could post to these paths during an episode, and a task gives away code.
+        // A request with a session cookie might come from the model, which must not see the code in a task.
         if session.is_some() {
             return Err(Refusal::no_tool());
         }

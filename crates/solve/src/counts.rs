@@ -1,4 +1,8 @@
 //! Counts what `solve` has done, for the field `counts` of `run.json` and for the summary that is printed.
+//!
+//! `solve` lets a model answer *samples* (tasks with a prompt and tests). The *true function* is the one that produced
+//! a sample's examples. A *round* is all attempts at one version of a prompt. The *pass rate* is the share of a
+//! sample's answers that pass. In an *episode*, the model may use tools before it answers.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -35,7 +39,7 @@ pub struct SolveCounts {
     pub exposed: u64,
     /// Answers that fit the shown examples, but fail a few tests.
     pub ambiguous: u64,
-    /// Answers that the token limit ended.
+    /// Answers that were cut off at the token limit.
     pub cut_off: u64,
     /// Attempts without a score, because a server or a sandbox failed.
     pub unanswered: u64,
@@ -61,7 +65,7 @@ pub struct SolveCounts {
     pub episodes: BTreeMap<String, u64>,
     /// For each task, the number of samples in each of the [`BINS`].
     pub pass_rates: BTreeMap<String, [u64; BINS.len()]>,
-    /// The first attempts at the original prompts. Missing if an older version has solved some parts.
+    /// The scores of the first round. Missing if an older version of this program solved part of the input.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<Totals>,
 }

@@ -1,5 +1,8 @@
 //! Solves all samples and writes the results, one part of the input after another. A stopped process goes on with the
 //! first part that is not written, and finds the answers to it in `.state/`.
+//!
+//! A *sample* is one task, and to *solve* it is to get and score answers to it. A *part* is one file of input samples.
+//! The *pass rate* is the share of a sample's answers that pass its tests.
 
 use std::{cell::Cell, fs, ops::RangeInclusive, path::PathBuf, rc::Rc};
 
@@ -28,7 +31,7 @@ pub struct Output<'a> {
     pub folder: &'a OutputFolder,
     /// What the samples look like.
     pub layout: Layout,
-    /// Samples with another pass rate are rejected.
+    /// Samples whose pass rate is outside this range are rejected.
     pub pass_rate: Option<RangeInclusive<f64>>,
 }
 
@@ -74,7 +77,7 @@ impl Output<'_> {
         concurrency: usize,
     ) -> Result<SolveCounts, Failure> {
         let mut written = self.resume(parts)?;
-        // The answers that a model gave to an earlier process, in the parts that this one skips.
+        // The number of model answers in the parts that were finished before this process started.
         let old_answers = match solver.source {
             AnswerSource::Model(_) => written.counts.answers + written.counts.revisions,
             AnswerSource::File(_) => 0,
@@ -169,18 +172,18 @@ impl Output<'_> {
         written.scoreboard.add(finished.scoreboard);
 
         failpoint::pass("solve.part_done");
-        fs::remove_file(self.log_path(part))?;
+        fs::remove_file(self.answer_store_path(part))?;
         Ok(())
     }
 
     /// Returns the path of the file in which the answers to a part are stored until it is finished.
-    fn log_path(&self, part: &Part) -> PathBuf {
+    fn answer_store_path(&self, part: &Part) -> PathBuf {
         self.folder.state_file(&format!("answers-{:05}.jsonl", part.position))
     }
 
     /// Lists the samples of a part, followed by its end.
     fn events_of<'a>(&self, part: &'a Part) -> UnsolvedEvents<'a> {
-        let store = match AnswerStore::open(&self.log_path(part)) {
+        let store = match AnswerStore::open(&self.answer_store_path(part)) {
             Ok(store) => Rc::new(store),
             Err(error) => return Box::new([Err(error)].into_iter()),
         };

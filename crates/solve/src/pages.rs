@@ -1,4 +1,8 @@
 //! Writes `report.html` and the dataset card of a solved dataset.
+//!
+//! The *dataset card* is the page that describes a dataset to its users. A *sample* is one task. Each answer to it has
+//! a *verdict*, such as right or wrong. `Exposed` means that the answer passes the tests but differs from the true
+//! function. `Ambiguous` means that it fits the shown examples but fails a few tests.
 
 use std::path::Path;
 
@@ -86,7 +90,7 @@ fn example_answers(out: &Path) -> anyhow::Result<ExampleAnswers> {
     Ok(sections)
 }
 
-/// Adds some of the answers to one sample to its section, unless that is full.
+/// `answers` all belong to one sample. Adds a few of them to the section for that sample, unless the section is full.
 fn add_sample(sections: &mut ExampleAnswers, mut answers: Vec<ScoredAnswer>) {
     let section = &mut sections[section_of(&answers) as usize];
     if answers.is_empty() || section.len() >= SAMPLES_PER_SECTION {
@@ -103,7 +107,7 @@ fn add_sample(sections: &mut ExampleAnswers, mut answers: Vec<ScoredAnswer>) {
     section.push(answers);
 }
 
-/// Chooses the section of a sample by its answers. Revisions do not count.
+/// Chooses the section of a sample by its answers. Only first answers (turn 0) count, not later corrections.
 fn section_of(answers: &[ScoredAnswer]) -> ReportSection {
     let has = |verdict| answers.iter().any(|answer| answer.turn == 0 && answer.verdict == verdict);
 

@@ -2,6 +2,9 @@
 //!
 //! The attempts at one version of the prompt are a *round*. A sample is improved if an answer fits its prompt but differs
 //! from the true function: the prompt then gains an example that contradicts this answer.
+//!
+//! A *sample* is a task with a prompt and tests. The *true function* is the one that produced its examples. A *finding*
+//! is the result of judging one answer. It includes the *verdict*, such as right or wrong.
 
 use assemble::{Assembler, with_counterexample};
 use dataset::output::answers::{AnswerQuality, Demonstration, Message, Preference, ScoredAnswer, Transcript};
@@ -38,7 +41,7 @@ pub struct Solver<'a> {
     pub runner: &'a ProgramRunner,
     /// Gives the answers.
     pub source: &'a AnswerSource,
-    /// Words changed prompts.
+    /// Writes the new prompt of a sample that has gained an example.
     pub assembler: Assembler,
     /// The name of the model.
     pub model_name: String,
@@ -46,7 +49,7 @@ pub struct Solver<'a> {
     pub attempts: u32,
     /// Whether answers are compared with the true function, so that samples can change.
     pub improves: bool,
-    /// How many changed prompts of a sample a model answers.
+    /// The largest number of rounds after the first one.
     pub reattempts: u32,
     /// How many further turns a wrong answer gets.
     pub revisions: u32,
@@ -72,7 +75,7 @@ struct RoundAnswer {
     round: u32,
     number: usize,
     answer: Answer,
-    /// The finding by the current version of the sample.
+    /// The result of judging the answer against the current version of the sample.
     finding: Finding,
 }
 
@@ -84,7 +87,7 @@ struct AllRounds {
 }
 
 impl Solver<'_> {
-    /// Has a sample answered and improved, measures its difficulty, and makes the rows for training.
+    /// Gets answers to a sample, improves the sample, measures its difficulty, and makes the rows for training.
     pub(crate) async fn solve(&self, original: Sample, log: &AnswerStore) -> Result<Solved, Failure> {
         let mut solved = Solved::new(original.clone(), Task::of(&original, "").check().err());
         if solved.problem.is_some() {
@@ -109,7 +112,8 @@ impl Solver<'_> {
         Ok(solved)
     }
 
-    /// Gets answers and improves the sample in turn, until it stays as it is or no round is left.
+    /// Alternates between getting answers and improving the sample, until the sample stops changing or no round is
+    /// left.
     async fn run_rounds(
         &self,
         solved: &mut Solved,

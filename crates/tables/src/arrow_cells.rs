@@ -17,7 +17,7 @@ pub(crate) struct ArrowColumn {
     pub cells: ArrayRef,
 }
 
-/// Returns the schema with views in place of all texts.
+/// Returns the schema with each string type replaced by `Utf8View`, whose values point into a shared buffer.
 pub(crate) fn with_text_views(schema: &Schema) -> Schema {
     let as_view = |data_type| match data_type {
         DataType::Utf8 | DataType::LargeUtf8 => DataType::Utf8View,
@@ -40,7 +40,8 @@ pub(crate) fn columns_for_json(batch: &RecordBatch) -> Result<Vec<ArrowColumn>, 
     Ok(columns)
 }
 
-/// Arrow's writer of JSON supports time zones only as offsets, and only texts as the keys of a map.
+/// Replaces the types that Arrow's JSON writer cannot handle: it needs time zones to be offsets, and map keys to be
+/// strings.
 fn type_for_json(data_type: DataType) -> DataType {
     match data_type {
         DataType::Timestamp(unit, Some(_)) => DataType::Timestamp(unit, Some("+00:00".into())),
@@ -112,7 +113,7 @@ pub(crate) fn row_at(
     Ok(Ok(row))
 }
 
-/// Returns the text of a cell. A cell of bytes counts too if they decode to something that looks like source code.
+/// Returns the text of a cell. A binary cell is decoded to text too, if it looks like source code.
 /// Other bytes, such as hashes, are left to the writer of JSON, which writes them in hexadecimal.
 fn text_or_code_at(cells: &dyn Array, at: usize, max_bytes: u64) -> Option<Cow<'_, str>> {
     if let Some(text) = text_at(cells, at) {
@@ -134,7 +135,7 @@ fn text_at(cells: &dyn Array, at: usize) -> Option<&str> {
     }
 }
 
-/// Returns `None` unless the column has one of Arrow's three types for any number of bytes.
+/// Returns `None` unless the column has one of Arrow's three variable-length binary types.
 fn bytes_at(cells: &dyn Array, at: usize) -> Option<&[u8]> {
     match cells.data_type() {
         DataType::BinaryView => Some(cells.as_binary_view().value(at)),

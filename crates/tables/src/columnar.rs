@@ -1,4 +1,7 @@
 //! Reads the rows of Parquet and Arrow. Their libraries decode a *batch* of rows at a time.
+//!
+//! A row may contain a list of objects, such as the files of a repository. Each such object, an *item*, can become a
+//! row of its own.
 
 use std::{
     fmt::Display,
@@ -54,7 +57,8 @@ pub(crate) fn arrow_file(file: impl Read + Seek + Send + 'static, options: &Opti
     Ok(table_of_arrow(batches, options))
 }
 
-/// Calls the libraries, and turns their errors into ours. It also catches panics, which some kinds of damage cause.
+/// Runs `read` and converts its error to an I/O error. Also catches panics, because the libraries panic on some damaged
+/// files.
 fn guarded<T>(read: impl FnOnce() -> Result<T, ArrowError>) -> io::Result<T> {
     let damaged = |error: &dyn Display| {
         io::Error::new(io::ErrorKind::InvalidData, format!("not readable as Parquet or Arrow: {error}"))
@@ -97,7 +101,7 @@ fn parquet_batches(
     builder.with_projection(mask).with_batch_size(batch_rows).build()
 }
 
-/// Goes by the row group whose rows are largest on average.
+/// Chooses the number of rows in a batch, based on the row group with the largest average row size.
 fn rows_per_batch(metadata: &ParquetMetaData) -> usize {
     let averages = metadata.row_groups().iter().map(|group| group.total_byte_size() / group.num_rows().max(1));
     let row_bytes = averages.max().unwrap_or(0).max(1);

@@ -10,9 +10,9 @@ use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use crate::{Options, Table, columnar, csv, json, source::WatchedReader};
 
-/// A compression, an archive or a binary format shows within this many bytes.
+/// This many leading bytes are enough to recognize a compression, an archive or a binary format.
 const SIGNATURE_BYTES: u64 = 512;
-/// The layout of JSON or CSV must show within this many bytes.
+/// This many leading bytes are inspected to detect the layout of JSON or CSV.
 const TEXT_HEAD_BYTES: u64 = 1 << 16;
 const BUFFER_BYTES: usize = 1 << 18;
 /// A file may be compressed this many times.
@@ -192,8 +192,8 @@ fn peek(mut stream: Stream, length: u64) -> (Vec<u8>, BufReader<Stream>) {
     (start, BufReader::with_capacity(BUFFER_BYTES, head.followed_by(stream)))
 }
 
-/// The start of a stream, and the error that has ended it early. The error is kept for later, so that the rows before
-/// it are still read.
+/// The first bytes of a stream, and the read error after them, if any. The error is kept for later, so that the rows
+/// before it are still read.
 struct StreamHead {
     bytes: Vec<u8>,
     error: Option<io::Error>,

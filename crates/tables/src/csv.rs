@@ -1,4 +1,6 @@
 //! Reads CSV, with any of the usual separators.
+//!
+//! A *wanted* column is one that the caller has asked for by name. Such names help to find the header row.
 
 use std::{
     cmp::Reverse,
@@ -23,7 +25,7 @@ pub(crate) struct Dialect {
     title_rows: usize,
 }
 
-/// How likely a row is the header, if it is read with a certain separator. The fields are compared in this order.
+/// Ranks a candidate for the header: one row, read with one separator. Ranks compare field by field, from the top.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct HeaderRank {
     has_wanted_column: bool,
@@ -38,7 +40,7 @@ impl Dialect {
     pub fn of(start: &[u8], options: &Options) -> Option<Self> {
         let is_json_lines =
             start.split(|byte| *byte == b'\n').take(MAX_TITLE_ROWS).any(|line| line.starts_with(b"{\""));
-        // A single line of any text would pass for a header, and the file for an empty table.
+        // Without this check, any one-line text file would be accepted as a table with a header and no rows.
         let has_several_lines = start.trim_ascii().iter().any(|byte| b"\r\n".contains(byte));
         let accepts_any_first_row = has_several_lines && !is_json_lines;
 
@@ -64,7 +66,7 @@ pub(crate) fn open(text: impl BufRead + Send + 'static, dialect: Dialect, option
     let list_columns = options.list_columns;
     let mut reader = CsvReader::new(text, dialect.separator, max_bytes);
 
-    // The last of these rows is the header.
+    // Reads past the title rows. The last row that the loop reads is the header.
     let mut names = Vec::new();
     for _ in 0..=dialect.title_rows {
         let Some(row) = reader.next_row()? else { break };
@@ -142,7 +144,7 @@ impl CsvRow {
 struct CsvReader<R> {
     text: R,
     parser: Reader,
-    /// About this much is kept of a row.
+    /// Roughly the most bytes of one row that are kept in memory.
     max_bytes: u64,
     /// Whether spaces after a separator belong to the separator.
     skips_spaces: bool,

@@ -1,7 +1,10 @@
-//! Chooses the columns and row groups of a Parquet or Arrow file that are decoded.
+//! Chooses which columns and row groups of a Parquet or Arrow file to decode.
 //!
 //! Parquet stores each field of a nested column on its own, as a *leaf*. The leaves of all columns are numbered in
 //! order.
+//!
+//! An *item* is an object in a list column that becomes a row of its own. A column is *wanted* if the caller has asked
+//! for it by name, and *needed* if it has to be decoded for any reason.
 
 use std::{collections::BTreeMap, iter, ops::Range};
 
@@ -103,7 +106,7 @@ pub(crate) fn row_groups(metadata: &ParquetMetaData, rows: &Range<u64>) -> (Vec<
     (groups, skipped_rows)
 }
 
-/// Returns where these leaves are in the file, sorted by the start.
+/// Returns the byte ranges that these leaves occupy in the file, sorted by their start.
 pub(crate) fn byte_ranges(metadata: &ParquetMetaData, leaves: &[usize]) -> Vec<Range<u64>> {
     let mut ranges = Vec::new();
 

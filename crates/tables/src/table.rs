@@ -30,7 +30,7 @@ pub struct Options {
     pub synonyms: Vec<Vec<&'static str>>,
     /// Values for the rows that lack these columns.
     pub constants: Columns,
-    /// Of a Parquet file, only the rows in this range are read. The range counts from 0, and its first row gets the
+    /// For Parquet, only the rows in this 0-based range are read. The first row that is read is reported as row
     /// number 1.
     pub rows: Option<Range<u64>>,
     /// The Parquet reader notes here which bytes it will read, so that a remote file can fetch just those.
@@ -39,7 +39,7 @@ pub struct Options {
     pub list_columns: &'static [&'static str],
     /// A larger row is reported as [`RowError::TooLarge`].
     pub max_row_bytes: u64,
-    /// Whether half of a surrogate pair in JSON becomes U+FFFD. If this is off, a row with such a half is invalid.
+    /// Whether a lone surrogate in JSON is replaced by U+FFFD. Otherwise a row that contains one is invalid.
     pub repairs_text: bool,
 }
 
@@ -89,7 +89,7 @@ pub enum RowError {
 }
 
 impl RowError {
-    /// This much is kept of a row that is too large.
+    /// The number of leading bytes that are kept of a row that is too large.
     const START_BYTES: usize = 200;
 
     pub(crate) fn too_large(bytes: u64, content: &[u8]) -> Self {

@@ -1,4 +1,9 @@
 //! Gives a server's clients the tasks of any sequence.
+//!
+//! A *sequence* is a reproducible, numbered list of tasks, each made from a variant of a function. A *switch* is a
+//! global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the function with one
+//! setting applied. A *rule* is a switch that adds a behaviour when it is on. A *survey* records which settings give
+//! the same results on a set of calls.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -26,7 +31,7 @@ use crate::{
 const KEPT_COLLECTIONS: usize = 16;
 const MAX_INDICES: usize = 256;
 
-/// Names a sequence, and some of its tasks.
+/// A request that identifies a sequence, and selects some of its tasks by index.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TaskSelection {
@@ -39,9 +44,9 @@ pub struct TaskSelection {
     #[serde(default)]
     hide_rules: bool,
     files: Option<Vec<File>>,
-    /// Stands for the files of an earlier request.
+    /// The hash that an earlier response returned for `files`. A client can send it in place of those files.
     name: Option<String>,
-    /// The least and the most rules that are on.
+    /// The minimum and the maximum number of rules that are on.
     rules: Option<(u32, u32)>,
     #[serde(default)]
     seed: u64,

@@ -2,6 +2,9 @@
 //!
 //! A *generator* is Python code that draws calls. Its `generate` gives *ordinary* calls, and its `generate_wide` gives
 //! *wide* calls, whose values vary more. Without `generate_wide`, wide calls are *stretched* from ordinary ones.
+//!
+//! A *switch* is a global flag in the function, and a *setting* gives each switch a value. To *draw* is to generate at
+//! random. The *lab* is the Python package that runs the function in a sandbox.
 
 use std::{collections::BTreeSet, fmt, ops::Range};
 
@@ -74,7 +77,7 @@ pub struct Effect {
     pub off: String,
     /// The `repr` of the result with the switch.
     pub on: String,
-    /// The indices of short calls whose result the switch changes in some settings.
+    /// The indices of short calls that reveal the switch: in some settings, flipping it changes their result.
     pub telling: Vec<usize>,
 }
 
@@ -128,8 +131,8 @@ async fn try_calls_twice(
     calls: &Calls,
     is_stretched: bool,
 ) -> Result<Option<Fault>, Failure> {
-    // The author has not written the stretched calls, so they may be invalid, and are not tried here. If a variant
-    // crashes on one later, it only loses that test.
+    // Stretched calls are made automatically and might be invalid, so they are skipped here. If one setting
+    // crashes on such a call later, the tasks of that setting just lose that test.
     let tried_count = if is_stretched { calls.ordinary } else { calls.all.len() };
     let tried = calls.at(0..tried_count);
 

@@ -1,4 +1,8 @@
 //! Runs the Python package `variants_lab` on one function, inside a sandbox.
+//!
+//! That package is the *lab*. It works on a function with *switches* (global flags), and makes *variants*: copies of
+//! the function with each switch set on or off. A *job* is one program sent to a sandbox. It consists of *steps*, each
+//! of which calls a lab function once.
 
 use std::collections::BTreeMap;
 
@@ -45,13 +49,13 @@ pub const PREPARE: LabFunction = LabFunction {
 pub const MEASURE: LabFunction =
     LabFunction { function: "measure", modules: &["members", "measure"], has_other_seed: false };
 
-/// Keeps the modules of the lab, as the Python of one runner has compiled them.
+/// Caches the bytecode of the lab's modules, compiled by the Python version of one runner.
 #[derive(Default)]
 pub struct Lab {
     compiled: OnceCell<BTreeMap<&'static str, String>>,
 }
 
-/// Where variants are made.
+/// What is needed to run the lab: a runner, and the modules compiled for it.
 #[derive(Clone, Copy)]
 pub struct Workshop<'a> {
     /// Where programs run.

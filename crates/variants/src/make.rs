@@ -1,4 +1,9 @@
 //! Makes the variants of some settings, in two jobs: one writes their code, and one runs it with its mutants.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. A *mutant* is a copy of
+//! a variant with one small change, used to measure how much the calls detect. The *lab* is the Python package that
+//! does both jobs in a sandbox.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +42,7 @@ struct WrittenVariant {
     mutant_count: u32,
 }
 
-/// Makes variants of one function. Each depends only on these fields and on its setting.
+/// Makes variants of one function. A variant depends only on these fields and on its own setting.
 #[derive(Clone, Copy)]
 pub struct Maker<'a> {
     pub workshop: Workshop<'a>,
@@ -49,7 +54,7 @@ pub struct Maker<'a> {
 }
 
 impl Maker<'_> {
-    /// A variant for each setting, or why there is none. There should be at most [`BATCH`] of them.
+    /// A variant for each setting, or why there is none. Pass at most [`BATCH`] settings.
     pub async fn make(self, settings: &[Setting]) -> Result<Vec<Result<Variant, String>>, Failure> {
         let mut variants = self.try_making(settings, true).await?;
 

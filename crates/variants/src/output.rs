@@ -1,4 +1,8 @@
 //! Writes a range of tasks to an output folder, in numbered parts. A restart skips the parts that are finished.
+//!
+//! A *task* is one *variant*: a function with each of its switches (global flags) set on or off. It yields one or more
+//! *samples*, the rows of the dataset. A *rule* is a switch that adds a behaviour. A *part*, also called a shard, holds
+//! the samples of a fixed range of tasks.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,7 +38,7 @@ pub struct VariantCounts {
     pub variants: u64,
     /// The number of functions.
     pub functions_with_switches: u64,
-    /// For the id of each function, the number of its samples by the number of their rules.
+    /// For the id of each function, a map from the number of rules that are on to the number of such samples.
     pub by_function: BTreeMap<String, BTreeMap<u32, u64>>,
 }
 

@@ -2,6 +2,10 @@
 //!
 //! A switch *acts* on a call if flipping that switch changes the result. A *rival* is any other setting of the switches.
 //! A shown call *rules out* a rival if the rival gives another result on it.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. The *surveyed* calls
+//! are those whose results were recorded for all settings. *Wide* calls have more varied values than *ordinary* ones.
 
 use std::{cmp::Reverse, ops::Range};
 
@@ -32,14 +36,15 @@ const LONG_TESTS: usize = 4;
 const TELLING_TESTS: usize = 16;
 /// The number of wide tests that are taken at random from the other wide calls.
 const RANDOM_WIDE_TESTS: usize = 6;
-/// If a further example is needed, this many short calls are tried before a test has to become the example.
+/// The number of short calls kept in reserve as further examples. Only if none of them helps does a test become an
+/// example.
 const SPARE_CALLS: usize = 40;
 
 /// The calls of a variant, by their indices.
 #[derive(Debug, Serialize)]
 pub struct CallSplit {
     pub setting: Setting,
-    /// The examples of the prompt. They rule out every rival except the twins. The rules act on the first ones.
+    /// The examples of the prompt. They exclude every rival except `twins`. Calls on which a rule acts come first.
     pub shown: Vec<usize>,
     /// The ordinary tests, the shortest first.
     pub tests: Vec<usize>,
@@ -75,7 +80,7 @@ impl CallSplit {
         Self { setting, shown: chooser.shown, tests, wide, spare, twins }
     }
 
-    /// All calls that it names.
+    /// The indices of all calls in this split.
     pub fn calls(&self) -> impl Iterator<Item = usize> {
         [&self.shown, &self.tests, &self.wide, &self.spare].into_iter().flatten().copied()
     }

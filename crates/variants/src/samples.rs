@@ -1,4 +1,9 @@
-//! Turns variants into samples, and words their prompts. [`crate::switches`] explains rules and choices.
+//! Turns variants into samples, and writes their prompts. [`crate::switches`] explains rules and choices.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *sample* is a row of the dataset. A *distractor* is a rule that the prompt
+//! lists although it is off. A *mutant* is a slightly changed copy of a variant, and a call *kills* it if their results
+//! differ.
 
 use assemble::{
     Assembler,
@@ -70,7 +75,7 @@ struct ListedSwitches {
     choices: Vec<[String; 2]>,
 }
 
-/// Words the variants of one function.
+/// Writes the prompts and samples for the variants of one function.
 pub(crate) struct Wording<'a> {
     /// The columns that all variants of the function share.
     shared: Sample,
@@ -216,7 +221,7 @@ pub fn without_rules(task: &Sample) -> Option<String> {
         return Some(code);
     }
 
-    // An episode has masked the name of the function, so a wrapper with the masked name calls the real one.
+    // The task hides the function's name behind another one, so a wrapper with that other name calls the real function.
     let header = signature(&task.code, &task.function_name)?.text;
     let parameters = task.measures.parameters.join(", ");
     Some(format!("{code}\n\n{header}\n    return {}({parameters})", switched.name))

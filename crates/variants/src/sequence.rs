@@ -1,7 +1,11 @@
-//! The one sequence of tasks. A task depends only on the functions, the options, the seed and its index.
+//! A numbered sequence of tasks. A task depends only on the functions, the options, the seed and its index.
 //!
 //! The functions take turns, in an order that the seed decides. In each round, a function gives the next of its variants,
 //! until it has no more. So no variant comes twice.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. Each task is one
+//! variant. To *survey* a function is to run all its settings, which shows how many distinct variants it has.
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
@@ -26,7 +30,7 @@ pub struct Sequence<'a> {
     sources: Vec<&'a VariantSource>,
     rules: RangeInclusive<u32>,
     form: Form,
-    /// Words the samples. Its seed is that of the sequence.
+    /// Builds the samples. Its seed is that of the sequence.
     assembler: &'a Assembler,
 }
 
@@ -69,7 +73,7 @@ impl<'a> Sequence<'a> {
         stream::iter(surveys).buffered(self.workshop.concurrency()).try_for_each(async |_| Ok(())).await
     }
 
-    /// The number of tasks, or `limit` if there are more. Only the functions that this needs are surveyed.
+    /// The number of tasks, or `limit` if there are more. Surveys only as many functions as are needed to find out.
     pub async fn length_up_to(&self, limit: u64) -> Result<u64, Failure> {
         Ok(self.counts(limit).await?.iter().sum::<u64>().min(limit))
     }
@@ -92,7 +96,7 @@ impl<'a> Sequence<'a> {
         }
     }
 
-    /// The tasks with these indices, in this order. `on_progress` gets the number of those that are made.
+    /// The tasks with these indices, in this order. `on_progress` is called with the number of tasks made so far.
     pub async fn tasks(
         &self,
         indices: &[u64],

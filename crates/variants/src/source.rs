@@ -1,4 +1,8 @@
 //! A function with switches, from which variants are made.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. A *survey* records
+//! which settings give the same results on a set of calls. The *generator* is Python code that produces those calls.
 
 use std::{collections::HashSet, ops::RangeInclusive, sync::LazyLock};
 
@@ -19,14 +23,14 @@ use crate::{
 /// A Python file with one function with switches, and its generator.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct File {
-    /// The path that messages name. Its last part without `.py` is the id of the function.
+    /// The path shown in error messages. The file name without `.py` is the id of the function.
     pub path: String,
     /// Its content.
     pub text: String,
 }
 
 impl File {
-    /// Names the fault with its place in the file.
+    /// Turns a fault into an error that gives the path and, if possible, the line number.
     fn blame(&self, fault: &Fault) -> Failure {
         // The code that ran had other line numbers. So the line is found by its text, if that occurs only once.
         let lines = self.text.lines().zip(1..).filter(|(text, _)| fault.line.as_deref() == Some(text.trim()));
@@ -138,7 +142,7 @@ impl VariantSource {
         Ok(settings)
     }
 
-    /// Allows the variants that the input datasets have already.
+    /// Clears `taken`, so that variants which already occur in the input datasets can be made again.
     pub fn forget_taken(&mut self) {
         self.taken.clear();
     }

@@ -2,6 +2,10 @@
 //!
 //! A result is stored as one byte, its *class*. With the classes, the examples that rule out all other settings can be
 //! chosen without running any code again.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. A switch *acts* on a
+//! call if flipping it changes the result. *Wide* calls have more varied values than *ordinary* ones.
 
 use std::{
     borrow::Cow,
@@ -22,7 +26,8 @@ use crate::{
     switches::Switched,
 };
 
-/// Besides the calls on which a switch acts, a survey runs this many of the shortest two thirds of the calls.
+/// Besides the calls on which a switch acts, a survey runs this many short calls. They are taken from the shortest two
+/// thirds of all calls.
 const SHORT_CALLS: usize = 30;
 /// A survey also runs this many of the longest third.
 const LONG_CALLS: usize = 4;
@@ -39,7 +44,7 @@ const COMPRESSION_LEVEL: i32 = 9;
 /// The class of a call that crashes.
 const CRASH: u8 = 0;
 
-/// All that the variants of a function are chosen from.
+/// The calls of a function and their result classes, from which its variants and their examples are chosen.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub struct Survey {
     /// The Python code that draws ordinary and wide calls.

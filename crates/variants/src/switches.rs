@@ -2,6 +2,8 @@
 //!
 //! A switch is a *rule* if it adds a behaviour when it is on. It is a *choice* if it picks one of two behaviours.
 //! In the Python source, the dicts `RULES` and `CHOICES` hold the sentences, and `SUMMARY` says what all variants do.
+//!
+//! A *setting* gives each switch a value, one bit for each. A *variant* is the function with one setting applied.
 
 use python::{
     answer::{functions_in, value_in},
@@ -121,7 +123,7 @@ impl Switched {
             functions.into_iter().max_by_key(|function| (switches_used(&function.program), function.helpers.len()));
         let function = function.ok_or("it has no valid Python function with parameters")?;
 
-        // An answer may give its switches values, to show the function at work. Such lines are removed.
+        // A model's answer might assign values to the switches as a demonstration. Such assignments are removed.
         let sets_switch = |line: &&str| line.split_once('=').is_some_and(|(left, _)| names.contains(&left.trim_end()));
         let program: String = function.program.split_inclusive('\n').filter(|line| !sets_switch(line)).collect();
         match with_module(&program, |module| misuse(&Nodes::of_module(module), &names)) {
@@ -151,7 +153,8 @@ impl Switched {
         }
     }
 
-    /// Gives a switch the same value in all variants, and moves its sentence to the summary. The last rule stays a switch.
+    /// Gives a switch the same value in all variants, and moves its sentence to the summary. Does nothing if the switch
+    /// is the only remaining rule.
     fn fix_switch(&mut self, name: String, is_on: bool) {
         let Some(index) = self.switches.iter().position(|switch| switch.name == name) else { return };
         let is_last_rule = !self.switches[index].is_choice() && self.rule_count() <= 1;
@@ -211,7 +214,7 @@ impl Switched {
     }
 }
 
-/// Reads a value of the column `switches`, also as another program has saved it.
+/// Reads a value of the column `switches`. Also accepts the strings and numbers into which other programs convert it.
 pub fn is_on(value: &serde_json::Value) -> Option<bool> {
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_lowercase);
     match text.as_str() {

@@ -1,4 +1,8 @@
 //! Reads functions with switches from Python files and from datasets.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *source* is such a function, together with its id and the settings that are
+//! already used.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -47,7 +51,7 @@ impl Inputs {
         Ok(inputs)
     }
 
-    /// Returns each function once: first those of the files, then those of the datasets in the order of their samples.
+    /// Returns the functions without duplicates: first those from files, then those from datasets, in sample order.
     ///
     /// # Errors
     /// A file has a fault, a dataset cannot be read, or there is no function.
@@ -120,7 +124,7 @@ impl DistinctSources {
         Ok(())
     }
 
-    /// Adds the function of a sample, and notes that the sample's setting is taken. `code` is its `switched_code`.
+    /// Adds the function of a sample, and marks the sample's setting as used. `code` is its `switched_code`.
     fn add_variant(&mut self, sample: &Sample, code: &str, is_for_validation: bool) -> Result<(), Failure> {
         let source = self.get_or_read(code, || {
             let switched = Switched::read(&python::normalize(code))

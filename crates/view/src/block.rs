@@ -1,4 +1,7 @@
 //! Divides the file of a table into *blocks*: a few thousand rows that can be read without the others.
+//!
+//! A *sample* is a row of the dataset, and a *rejection* says why an item gave no sample. A row is *stored* in one form
+//! in the file, and is converted to the form that is *shown* on a page.
 
 use std::{
     fs::File,
@@ -74,7 +77,7 @@ impl Block {
         Ok(line_ranges(path)?.into_iter().map(block).collect())
     }
 
-    /// The names of the columns, as far as its first row and its header show them.
+    /// Returns the column names of the block's first row. For samples, it adds names from the file's header.
     pub fn columns(&self) -> Result<Vec<String>, Failure> {
         let mut names: Vec<String> = self.whole_rows(&[0])?.into_iter().flatten().map(|(name, _)| name).collect();
         if let RowKind::Samples { .. } = self.file.kind {
@@ -141,7 +144,7 @@ impl Block {
         }))
     }
 
-    /// A stored row as pages and conditions see it.
+    /// Converts a stored row to the form that pages display and that filter conditions are checked against.
     fn shown(&self, row: Columns) -> Result<Columns, Failure> {
         let shown = match self.file.kind {
             RowKind::Samples { is_for_validation } => {

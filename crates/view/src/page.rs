@@ -1,4 +1,7 @@
 //! Renders the rows that a query finds.
+//!
+//! A *variant* is a function whose optional behaviours are set on or off. Its prompt lists *rules*, each of which might
+//! apply, and *choices* between two behaviours. The page highlights the sentences that are true of the variant.
 
 use dataset::{
     input::{Columns, Condition},
@@ -19,7 +22,7 @@ const PAGE_ROWS: usize = 20;
 const MAX_SEARCHED_REJECTIONS: usize = 500_000;
 /// A longer text is cut off.
 const MAX_TEXT_BYTES: usize = 100_000;
-/// The columns that are shown as blocks, and whether each is Python code as a whole.
+/// The columns that are displayed as long texts. The flag is true if the whole column is always Python code.
 const TEXTS: [(&str, bool); 4] = [("prompt", false), ("completion", false), ("answer", false), ("code", true)];
 
 /// The query string of a page.
@@ -47,7 +50,7 @@ impl Query {
         query
     }
 
-    /// The words of the search in lower case. Those in double quotes count as one.
+    /// The words of the search in lower case. A phrase in double quotes counts as one word.
     fn words(&self) -> Vec<String> {
         let search = self.search.to_lowercase();
         let mut words = Vec::new();

@@ -1,4 +1,6 @@
 //! Finds the rows of a table. Our own files are read where they are. Other rows are first copied to a temporary file.
+//!
+//! A *block* is a run of a few thousand rows that can be read on its own.
 
 use std::{
     collections::BTreeSet,
@@ -37,7 +39,7 @@ struct RememberedSearch {
 
 /// Which rows are wanted.
 pub(crate) struct Filter<'a> {
-    /// The words that a row must all contain, in lower case.
+    /// A row must contain all of these words. They are in lower case.
     pub words: Vec<String>,
     pub condition: Option<&'a Condition>,
 }
@@ -93,7 +95,8 @@ impl Store {
         self.columns.iter().collect()
     }
 
-    /// The matches at the `wanted` positions. A search ends with the block in which it has seen `max_rows`.
+    /// Returns the matches whose positions among all matches are in `wanted`. The search stops at the end of the block
+    /// in which it reaches `max_rows` rows.
     pub fn find(&self, filter: &Filter<'_>, wanted: Range<usize>, max_rows: usize) -> Result<Matches, Failure> {
         let counts = self.counts(filter, max_rows)?;
         let mut matches = Matches { rows: Vec::new(), total: 0, searched: 0 };

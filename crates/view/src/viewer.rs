@@ -1,4 +1,7 @@
 //! Finds the tables that the viewer shows.
+//!
+//! *Samples* are the rows of a dataset, and *rejections* say why items gave no sample. An *evaluation* has a verdict
+//! for each answer of a model. An *episode log* records attempts in which a model could use tools.
 
 use std::{
     collections::HashMap,
@@ -24,13 +27,14 @@ type Rows = Box<dyn Iterator<Item = Result<Columns, Failure>>>;
 /// The tables of a dataset or an evaluation, ready to be searched.
 pub struct Viewer {
     pub(crate) name: String,
-    /// Each with the name that is its path.
+    /// Each table with its name, which is also the path in its URL.
     pub(crate) tables: Vec<(&'static str, Store)>,
     pub(crate) report: Option<PathBuf>,
 }
 
 impl Viewer {
-    /// Reads little more than the footers of our own Parquet files. The files must stay while the viewer is used.
+    /// Opens the tables at `path`. Parquet files that this program wrote are read on demand, so they must not be
+    /// removed while the viewer is in use.
     ///
     /// # Errors
     /// `path` holds neither samples nor an evaluation, or a row cannot be read.

@@ -1,4 +1,8 @@
 //! Extracts the inputs from a model's answer, and adds them to the function's record.
+//!
+//! A *reply* is the server's response, and an *answer* is one completion in it. To *decline* a function is to answer
+//! that it is of no use, in place of giving inputs. Inputs are *salvaged* if only the complete part of a cut-off answer
+//! is used.
 
 use llm::Reply;
 use python::{follow_up_examples_block, merged, without_reasoning};
@@ -133,7 +137,7 @@ pub(super) fn add_answers(record: &mut GeneratedInputs, answers: Vec<InputsAnswe
     closest
 }
 
-/// Adds the tokens of an answer to `record`, and those of its inputs that are new. An answer without inputs is handed
+/// Adds an answer's token counts and its new inputs to `record`. If the answer has no inputs, it is handed
 /// back.
 pub(super) fn add_answer(record: &mut GeneratedInputs, answer: InputsAnswer) -> Option<UnusableAnswer> {
     let InputsAnswer { reply, inputs, template } = answer;
@@ -168,7 +172,7 @@ pub(super) fn add_answer(record: &mut GeneratedInputs, answer: InputsAnswer) -> 
     None
 }
 
-/// Notes the sampling fields as they were `sent`. They differ from the settings if a server does not accept them.
+/// Notes the sampling fields as they were `sent`. They differ from the configured values if a server rejects those.
 fn note_sampling(generation: &mut Generation, sent: &Value) {
     // Records need numbers here, so a field that was left out gets the API's default.
     generation.temperature = sent["temperature"].as_f64().unwrap_or(1.0);

@@ -1,4 +1,7 @@
 //! Sends one question for inputs, and repeats it while the answers are cut short or unusable.
+//!
+//! To *decline* a function is to answer that it is of no use, in place of giving inputs. A *wording* is one version of
+//! the prompt's text; older versions of this program had other wordings.
 
 use std::time::Instant;
 
@@ -86,7 +89,7 @@ impl ModelWriter {
         self.metrics.asked_again.with_label_values(&[label]).inc();
     }
 
-    /// Makes one attempt. It can take several requests, because some servers give only one answer to each.
+    /// Makes one attempt. It can take several requests, because some servers return only one answer per request.
     async fn ask_once<'t>(
         &self,
         question: &InputsQuestion<'t, '_>,
@@ -108,7 +111,8 @@ impl ModelWriter {
         Ok(answers)
     }
 
-    /// Returns the request for these variables, or the same request in other words if their answer is paid for.
+    /// Builds the request for these variables. Prefers another wording of the same question if an answer to that
+    /// wording has already been paid for.
     async fn choose_wording<'a>(
         &self,
         variables: PromptVariables<'a>,
@@ -117,7 +121,7 @@ impl ModelWriter {
         let mut request = request_with(variables)?;
 
         // With batches, the first questions are sent together with the test of `--review auto`, and are worded as if
-        // the model had passed. Their answers are still of use if it has failed.
+        // the model had passed that test of its reviewing skill. Their answers can be used even if the model failed.
         if self.settings.output.review == ReviewMode::Auto && !variables.may_decline {
             let asked_ahead = request_with(PromptVariables { may_decline: true, ..variables })?;
             if self.client.is_answered_in_batch(&asked_ahead).await {

@@ -9,6 +9,9 @@
 //! - `answer`: extracts the inputs from an answer, and adds them to the record
 //!
 //! `long_answers` sends the questions of a review and of `--derive`, whose answers need more tokens.
+//!
+//! *Inputs* are example arguments for a function. A *round* is one question for them. A *role* is a use of a model:
+//! writer of inputs, reviewer, or reader of the finished prompt.
 
 mod answer;
 mod ask;
@@ -38,7 +41,8 @@ use crate::{
 /// Each further round adds this to the seed.
 const SEEDS_PER_ROUND: u64 = 1_000;
 
-/// If a server gives fewer answers than `--n`, the rest are requested again. Each answer so far adds this to the seed.
+/// If a server gives fewer answers than `--n`, the rest are requested again. The seed grows by this much for each
+/// answer already received.
 const SEEDS_PER_ANSWER: u64 = 500;
 
 /// The repair of an unusable answer adds this to the seed.
@@ -108,7 +112,7 @@ impl ModelWriter {
         adaptations
     }
 
-    /// How many functions keep the servers busy at the moment.
+    /// The number of functions that must be in progress at once to keep the servers busy. It can change over time.
     pub fn capacity(&self) -> usize {
         self.client.capacity()
     }

@@ -28,7 +28,8 @@ pub(super) struct FailedInputs<'a> {
 }
 
 impl ModelWriter {
-    /// Replaces inputs that all failed when they were executed, or adds to inputs that show too little of the function.
+    /// Asks for new inputs. They replace the old ones if all of those failed to run. With `keep`, they are added to the
+    /// old ones, which ran but exercised too little of the function.
     /// Without a usable answer, the inputs stay as they are.
     ///
     /// # Errors
@@ -128,7 +129,7 @@ fn marked_as_repaired(mut answer: InputsAnswer<'_>) -> Option<InputsAnswer<'_>> 
     Some(answer)
 }
 
-/// Whether JSON can express every argument that can be read from `examples`. This holds also if none can be read.
+/// Whether JSON can express all arguments in `examples`. Entries that cannot be parsed are ignored.
 fn has_only_json_arguments(examples: &str) -> bool {
     let mut readable_calls = entries(examples).unwrap_or_default().into_iter().flatten();
     readable_calls.all(|call| call.iter().all(|(_, source)| is_json_value(source)))

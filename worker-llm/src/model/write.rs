@@ -23,7 +23,7 @@ use crate::{
     structured::InputsSchema,
 };
 
-/// How often a question is sent while its answers are cut short or unusable.
+/// The maximum number of times that a question is sent if its answers are cut short or unusable.
 const MAX_ATTEMPTS: u64 = 3;
 
 /// What all rounds for one function have in common.
@@ -43,7 +43,8 @@ impl ModelWriter {
     /// reason, and no inputs.
     ///
     /// # Errors
-    /// A server fails, or the model gives inputs for no function at all. One unusable answer is no error.
+    /// A server fails, or the model has not given usable inputs for any function. A single unusable answer is not an
+    /// error.
     pub async fn write(
         &self,
         function: Function,
@@ -157,8 +158,8 @@ impl ModelWriter {
     }
 }
 
-/// Turns a refused request, or an answer that has only thoughts, into a rejection of the function. Any other error is
-/// passed on.
+/// Turns a refused request, or an answer that has only reasoning text, into a rejection of the function. Any other
+/// error is passed on.
 fn no_inputs_after(error: CallError, function: &Function) -> Result<NoInputs, StageError> {
     let is_refused = matches!(error, CallError::Refused(_));
     match error {

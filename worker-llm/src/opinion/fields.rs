@@ -84,14 +84,14 @@ fn split_at_label<'a>(text: &'a str, start: usize, label: &'static str, begins_l
     let before = &text[..start];
     let after = text[start + label.len()..].trim_start_matches(is_decoration);
 
-    // The label is only the end of a longer word, or stands in a closing tag.
+    // It is not a label if it is just the end of a longer word, or if it is in a closing tag.
     if before.ends_with(|character: char| character.is_alphanumeric() || character == '/') {
         return None;
     }
     if let Some(before_tag) = before.strip_suffix('<') {
         return Some(SplitLine { before: before_tag, label, after: after.strip_prefix('>')? });
     }
-    // `mask=` is more likely an argument of a call.
+    // `mask=` is more likely a keyword argument in a Python call than a label.
     if label == "mask" && after.starts_with('=') {
         return None;
     }

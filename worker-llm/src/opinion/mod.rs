@@ -11,6 +11,9 @@
 //!
 //! `fields` splits the answer at its labels. `verdict` reads the verdict and its reason. `calls` reads the lists of
 //! calls, with the help of `numbers` and `tokens`.
+//!
+//! The *reviewer* is a model that judges a function. The *listing* is the function and the numbered calls that the
+//! reviewer was shown. `drop` and `invalid` refer to those numbers.
 
 mod calls;
 mod fields;
@@ -42,7 +45,7 @@ pub fn read(text: &str, listing: &Listing) -> Option<Opinion> {
     let final_fields = &all_fields[last_verdict..];
     let (verdict, mut later_prose) = ReviewerVerdict::read(&final_fields[0].text)?;
 
-    // If the model has changed its mind, the fields of its draft do not count.
+    // If the model has changed its mind, the fields before its last verdict are ignored.
     let has_changed_mind = all_fields.iter().any(|field| is_other_verdict(field, verdict));
     let valid_fields = if has_changed_mind { final_fields } else { &all_fields };
 
@@ -54,7 +57,7 @@ pub fn read(text: &str, listing: &Listing) -> Option<Opinion> {
         }
     };
 
-    // The model may take its verdict back in free text, as in "Wait, it is buggy after all."
+    // The model might retract its verdict in free text, as in "Wait, it is buggy after all."
     for field in final_fields.iter().filter(|field| matches!(field.label, "reason" | "mask")) {
         if let Some((_, further_paragraphs)) = field.text.trim().split_once("\n\n") {
             later_prose += further_paragraphs;

@@ -15,10 +15,10 @@ const BULLETS: [char; 4] = ['-', '*', '•', '+'];
 /// The words with which a model says that its list is empty.
 const WORDS_FOR_NONE: [&str; 5] = ["none", "nothing", "no", "null", "n/a"];
 
-/// Beside the number of a listed call, these words may take the call off the list.
+/// Next to the number of a listed call, these words suggest that the model is removing the call from the list.
 const WORDS_THAT_TAKE_BACK: [&str; 5] = ["fine", "stay", "stays", "keep", "except"];
 
-/// Beside the number of another call, these words may add the call to the list.
+/// Next to the number of an unlisted call, these words suggest that the model is adding the call to the list.
 const WORDS_THAT_ADD: [&str; 5] = ["also", "drop", "same", "maybe", "perhaps"];
 
 /// A list of calls in the text of a field.
@@ -53,7 +53,7 @@ pub fn read(text: &str, call_count: usize) -> Option<NumberList> {
         }
 
         let named = read_line(item, call_count, is_bullet)?;
-        // After a complete list, further lines may only explain it.
+        // Once the list is complete, a further line that adds a new number makes the answer unclear.
         let only_explains = numbers.as_ref().is_some_and(|numbers| numbers.is_superset(&named));
         if !is_open && !only_explains {
             return None;
@@ -182,11 +182,12 @@ fn item_after_remark(tokens: &[ListToken]) -> Option<usize> {
     })
 }
 
-/// Whether a remark in the line of a list may name a call besides the `named` ones, or take one back.
+/// Whether a remark might add a call to the list or remove one. `named` holds the calls listed so far.
 fn may_change_list(remark: &[ListToken], named: &BTreeSet<usize>, call_count: usize, is_bullet: bool) -> bool {
     remark.iter().enumerate().any(|(position, token)| match token {
         Number(number) if is_other_call(*number, named, call_count) => {
-            // A bullet is about one call. So a number in its remark is a value, unless it stands like a call in a list.
+            // A bullet is about one call. So a number in its remark is a value, unless it comes first or follows a
+            // comma, `and` or `call`.
             let stands_like_call = position == 0 || remark[position - 1].is_filler();
             !is_bullet || stands_like_call
         }

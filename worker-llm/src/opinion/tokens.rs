@@ -16,8 +16,8 @@ pub enum ListToken {
 
 use ListToken::{Colon, Comma, Dash, Number, Word};
 
-/// Returns the tokens of a line. Decoration is left out, and so are remarks in parentheses and values such as `[1, 2]`
-/// in a remark. A value such as `x=3` is one word, so that its number is not taken for a call.
+/// Returns the tokens of a line. Markup such as `*` is skipped, as are remarks in parentheses and values such as `[1,
+/// 2]` in a remark. A value such as `x=3` is one word, so that its number is not taken for a call.
 pub fn tokenize(line: &str) -> Vec<ListToken> {
     // In `(1, 2)`, the parentheses hold the list itself, and not a remark.
     let is_list_in_parentheses = line.trim_start_matches([' ', '*', '`', '"']).starts_with('(');
@@ -74,7 +74,7 @@ fn token_of(text: &str, first: char) -> Option<ListToken> {
 }
 
 impl ListToken {
-    /// Whether the token may stand before the number of a call, as those of `, and call 3` do.
+    /// Whether the token is a *filler*: a comma or a word that can precede a call's number, as in `, and call 3`.
     pub fn is_filler(&self) -> bool {
         *self == Comma || self.is_any_of(&["and", "call", "calls"])
     }

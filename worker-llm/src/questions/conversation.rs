@@ -1,4 +1,7 @@
 //! Asks a model about one function, and asks once more if its decision is unclear.
+//!
+//! A *listing* is a function's code with the numbered calls that the model is shown. A *decision* is what is parsed
+//! from an answer, such as a verdict or a list of calls to drop.
 
 use llm::Request;
 use python::{answer::functions_in, without_reasoning};
@@ -62,7 +65,7 @@ pub struct Conversation<'a> {
     step: &'static str,
     /// The seed of the next request.
     seed: u64,
-    /// The length of the prompt's start that other functions share. See [`Request::fixed_bytes`].
+    /// The length of the prompt prefix that is the same for all functions. See [`Request::fixed_bytes`].
     pub fixed_bytes: usize,
     /// The prompt tokens of all requests so far.
     pub prompt_tokens: u64,
@@ -94,7 +97,8 @@ impl<'a> Conversation<'a> {
         Ok(Some(opinion::with_code(opinion, &answer, name)))
     }
 
-    /// Renders a question about a listing. It uses the words of an older release if only their answer is paid for.
+    /// Renders a question about a listing. If an answer has already been paid for under the wording of an older
+    /// release, but not under the current wording, the older wording is used.
     pub async fn word_question(
         &mut self,
         template: &PromptTemplate,

@@ -17,7 +17,8 @@ use records::{
 pub use self::conversation::{Conversation, LIMIT_FACTOR, has_code, prompt};
 use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts};
 
-/// The text after the prompt of a blind attempt. It asks the reader for calls whose results the prompt leaves open.
+/// The text after the prompt of a blind attempt. It asks the reader for calls whose results cannot be inferred from the
+/// prompt.
 pub const QUESTIONS: &str = include_str!("../../../prompts/questions.txt");
 
 /// Returns the reply of a worker whose model does not review.
@@ -70,7 +71,7 @@ pub async fn answer(
     Ok(ReviewReply { executed, answer, phase })
 }
 
-/// Words the question, sends it, and reads the answer.
+/// Renders the question, sends it, and reads the answer.
 async fn ask(
     conversation: &mut Conversation<'_>,
     prompts: &Prompts,
@@ -107,7 +108,7 @@ async fn ask(
 }
 
 /// Returns the variables that all questions about a function have. `inputs_sentence` comes from the function's
-/// generator, and says which inputs count.
+/// generator (the Python code that produces its inputs), and says which inputs are valid.
 fn variables_of<'a>(executed: &'a ExecutedFunction, inputs_sentence: Option<&'a str>) -> PromptVariables<'a> {
     let lineage = executed.function.lineage.as_ref();
     PromptVariables {
@@ -120,8 +121,8 @@ fn variables_of<'a>(executed: &'a ExecutedFunction, inputs_sentence: Option<&'a 
     }
 }
 
-/// Returns the prompt for the blind reader. If possible, it tells the reader which inputs count, because the reviewer
-/// would drop calls with other inputs.
+/// Returns the prompt for the blind reader. If possible, it tells the reader which inputs are valid, because the
+/// reviewer would drop calls with other inputs.
 async fn attempt_prompt(
     conversation: &Conversation<'_>,
     sample_prompt: &str,

@@ -71,7 +71,7 @@ impl InputsSchema {
         })
     }
 
-    /// Converts an answer to Python code. An answer that was cut short gives its complete inputs.
+    /// Converts an answer to Python code. If the answer was cut short, the inputs before the cut are used.
     ///
     /// # Errors
     /// The reason for which the answer contains no inputs: [`Reason::UnparsableCompletion`] if it is no JSON.
@@ -121,7 +121,7 @@ fn without_fence(text: &str) -> &str {
     content.split_once("```").map_or(content, |(content, _)| content).trim()
 }
 
-/// The complete inputs of an answer that was cut short. `None` if it is no JSON or contains no list.
+/// Parses the inputs that precede the cut in a truncated answer. `None` if the text is not JSON or contains no list.
 fn complete_inputs(text: &str) -> Option<Value> {
     if !text.starts_with(['{', '[']) {
         return None;

@@ -1,4 +1,8 @@
 //! The kinds of tasks that worker-llm receives, and the results that it sends on.
+//!
+//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
+//! (or blind reader) tries to solve the finished prompt without seeing the code. *Switches* are flags in a function
+//! that turn parts of it on or off.
 
 use queue::stage::{Input, Output};
 use records::{
@@ -43,7 +47,7 @@ impl LlmTask {
         }
     }
 
-    /// Whether the task's function gets a review if the worker has reviews switched on.
+    /// Whether the task's function is eligible for a review. It gets one only if the worker also has reviews enabled.
     pub(super) fn may_be_reviewed(&self) -> bool {
         match self {
             Self::Write { is_reviewable, .. } => *is_reviewable,

@@ -1,7 +1,11 @@
 //! The pipeline stage of worker-llm. It receives a task, and passes it to the code that asks the model.
 //!
-//! The way of a function begins in [`LlmWorker::process`]. `kinds` lists the tasks and their results, and
+//! The work on a function begins in [`LlmWorker::process`]. `kinds` lists the tasks and their results, and
 //! `review_test` decides whether functions are reviewed.
+//!
+//! The *test* of `--review auto` checks whether a model can review, on functions with known faults. Its result is the
+//! *grade*. A *role* is a use of a model: writer, reviewer or reader. To *derive* is to write a new function from
+//! existing code. A *standing* worker keeps running and serves one run after another, as part of a *fleet* of workers.
 
 mod kinds;
 mod review_test;
@@ -199,7 +203,7 @@ impl LlmWorker {
         }
     }
 
-    /// Returns why a standing worker leaves the run to the other workers for good, if it does. Such a worker has no
+    /// If a standing worker has permanently stopped working on this run, returns the reason. Such a worker has no
     /// spending limits, so its budget halts only because of a fault.
     fn reason_to_leave_run(&self) -> Option<String> {
         let is_standing_worker = self.fleet_servers.is_some();
@@ -240,7 +244,8 @@ impl LlmWorker {
         })
     }
 
-    /// Creates the stage of a standing worker. `grade` comes from the run's plan, which has it once it is fixed.
+    /// Creates the stage of a standing worker. `grade` comes from the run's plan, and is present once the plan is
+    /// final.
     pub(crate) fn planned(
         writer: Arc<Writer>,
         grade: Option<Grade>,

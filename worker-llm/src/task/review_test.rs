@@ -2,6 +2,9 @@
 //!
 //! With `--review auto`, both depend on the *review test*, in which the model judges functions with known faults.
 //! The worker takes the test when its first function arrives. The result is the model's [`Grade`].
+//!
+//! To *derive* is to let the model write a new function from existing code. A *role* is a use of a model: writer,
+//! reviewer or reader. A *batch* is a set of requests sent to a provider's batch API, whose answers come later.
 
 use std::sync::atomic::Ordering;
 
@@ -72,11 +75,11 @@ impl LlmWorker {
         self.writer.model(Role::Writer).is_some_and(|model| model.client().sends_batches())
     }
 
-    /// Checks that the model may derive functions. If it may not, its saved grade is deleted, so that a restart takes
-    /// the test again. Nothing is checked while the test waits for a batch.
+    /// Checks that the model is allowed to derive functions. If not, its saved grade is deleted, so that a restart
+    /// takes the test again. Nothing is checked while the test waits for a batch.
     ///
     /// # Errors
-    /// [`Failure::Usage`] if the model may not derive functions.
+    /// [`Failure::Usage`] if the model is not allowed to derive functions.
     pub async fn ensure_derives(&self) -> Result<(), Failure> {
         match self.reviews_are_on().await {
             Ok(_) => {}

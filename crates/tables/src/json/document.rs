@@ -1,5 +1,8 @@
 //! Finds the rows in a JSON object that holds a whole table. `orient` is the argument of pandas' `to_json` that writes
 //! a layout.
+//!
+//! A *wanted* column is one that the caller has asked for by name. A *split* is a subset of a dataset, such as `train`
+//! or `test`; pandas' `orient="split"` is unrelated.
 
 use serde_json::Value;
 
@@ -50,7 +53,8 @@ fn from_names_and_data(names: &[Value], data: &[Value]) -> Option<Vec<Value>> {
     Some(rows)
 }
 
-/// Whether the object has a list of rows, and is no row itself. It is a row if a wanted column has a text or texts.
+/// Whether the object has a list of rows, and is not a row itself. The object counts as a row if one of its wanted
+/// columns holds a string or a list of strings.
 fn has_lists_of_rows(object: &Columns, options: &Options) -> bool {
     let is_text_cell = |value: &Value| value.is_string() || value[0].is_string();
     let is_row_itself = object.iter().any(|(name, value)| is_text_cell(value) && is_wanted(name, &options.columns));
@@ -126,7 +130,7 @@ fn from_column_objects(object: Columns) -> Vec<Value> {
     rows_by_index.into_values().collect()
 }
 
-/// If the column `split` is wanted, the rows that lack it get the key under which they stand.
+/// If the column `split` is wanted, sets it to `key` in each row that does not have it yet.
 fn with_split(mut rows: Vec<Value>, key: &str, options: &Options) -> Vec<Value> {
     if is_wanted("split", &options.columns) {
         for row in rows.iter_mut().filter_map(Value::as_object_mut) {

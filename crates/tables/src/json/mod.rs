@@ -1,7 +1,7 @@
 //! Reads JSON Lines, lists of rows, and the other layouts that `json.dump` and pandas write.
 //!
-//! `split` cuts the text into *pieces*, each of which is one JSON value. A piece is mostly one row. But it can also be
-//! a row with a list of items, each of which becomes a row, or a `document` that holds the whole table.
+//! Module `split` cuts text into *pieces*, each of which is one JSON value. A piece is mostly one row. But it can also
+//! be a row with a list of items, each of which becomes a row, or a `document` that holds the whole table.
 
 mod document;
 mod repair;
@@ -19,7 +19,7 @@ use serde_json::Value;
 use self::split::{JsonPiece, Splitter};
 use crate::{Columns, Options, Row, RowError, Table, items, table::Rows, type_name};
 
-/// A piece that may hold many rows can be this many times as large as a row.
+/// The size limit for a piece that might hold many rows, as a multiple of the limit for one row.
 const LARGE_PIECE_FACTOR: u64 = 16;
 
 /// `start` is the beginning of `text`.
@@ -41,7 +41,7 @@ struct JsonReader<R> {
     options: Options,
     /// The first two pieces. They are read ahead, to see whether the file has only one.
     pieces_ahead: VecDeque<io::Result<JsonPiece>>,
-    /// The columns whose items have become rows, in the last row that had such columns.
+    /// The names of the list columns that were expanded into rows most recently.
     item_lists: Vec<String>,
 }
 
@@ -72,7 +72,7 @@ impl<R: BufRead + Send + 'static> JsonReader<R> {
         self.pieces_ahead.extend(second);
     }
 
-    /// Reads a piece that may be `factor` times as large as a row.
+    /// Reads the next piece, with a size limit of `factor` times the limit for one row.
     fn next_piece(&mut self, factor: u64) -> Option<io::Result<JsonPiece>> {
         self.splitter.next(self.options.max_row_bytes.saturating_mul(factor)).transpose()
     }

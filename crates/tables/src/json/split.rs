@@ -1,4 +1,6 @@
 //! Cuts JSON text into rows without parsing it, so that a bad or huge row does not affect the others.
+//!
+//! The unparsed text of one row is called a *piece*.
 
 use std::io::{self, BufRead, ErrorKind, Read};
 
@@ -31,7 +33,7 @@ impl JsonPiece {
 enum JsonLayout {
     /// Each line is a row.
     Lines { line_end: u8 },
-    /// Rows of several lines each follow one another.
+    /// Pretty-printed rows come one after another, and each spans several lines.
     Indented,
     /// The rows are in a list.
     List,
@@ -65,7 +67,7 @@ pub(super) struct Splitter<R> {
     layout: JsonLayout,
     /// The number of the last line or piece.
     number: u64,
-    /// This is used for all layouts but lines.
+    /// Finds the end of each row in the layouts `Indented` and `List`.
     scanner: ValueScanner,
 }
 

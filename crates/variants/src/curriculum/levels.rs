@@ -3,6 +3,9 @@
 //! The trainee's skill is a position in `LEVELS`, and decides the size of a task. The level of a function is that skill
 //! plus an offset for the function. A group of rewards moves both. So a function that has not come up yet begins near
 //! the right level.
+//!
+//! The *trainee* is the model in training. A *level* is a step of difficulty, and the *size* of a task is small or
+//! normal. A *group* is the rewards of all answers to one task.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,7 +24,7 @@ const SKILL_RATE: f64 = 0.1;
 /// The share of that error by which the offset of the function moves.
 const OFFSET_RATE: f64 = 0.3;
 /// The number of tasks that are remembered, so that other processes can ask for them and their rewards can be counted.
-const REMEMBERED: usize = 4_096;
+const MAX_REMEMBERED_TASKS: usize = 4_096;
 
 /// The ids of the functions that a server has. `small` may be empty, but `normal` never is.
 pub struct FunctionIds<'a> {
@@ -98,7 +101,7 @@ impl Curriculum {
         (self.skill + self.offsets.get(function).unwrap_or(&0.0)).clamp(lowest, highest)
     }
 
-    /// Returns the latest task with this key whose function this server has.
+    /// Returns the latest task with this key, ignoring tasks whose function is not in `functions`.
     fn find(&self, key: &str, functions: &FunctionIds) -> Option<&Assignment> {
         self.latest.iter().rfind(|task| task.key == key && functions.of(task.size()).contains(&task.function.as_str()))
     }
@@ -123,11 +126,12 @@ impl Curriculum {
         let assignment = Assignment { key: key.to_owned(), seed, function, level };
         self.issued += 1;
         self.latest.push_back(assignment.clone());
-        self.latest.drain(..self.latest.len().saturating_sub(REMEMBERED));
+        self.latest.drain(..self.latest.len().saturating_sub(MAX_REMEMBERED_TASKS));
         assignment
     }
 
-    /// Notes that another function or level was given than the assigned one, so that the rewards count for it.
+    /// Records the function and level that were actually served in place of the assigned ones, so that the rewards are
+    /// credited to what was served.
     pub fn replace(&mut self, given: &Assignment) {
         for task in self.latest.iter_mut().filter(|task| task.seed == given.seed) {
             task.clone_from(given);

@@ -1,4 +1,9 @@
-//! Gives tasks whose difficulty follows the trainee. `levels` decides, and this module keeps its state in a file.
+//! Serves tasks whose difficulty adapts to the *trainee*, the model in training. The module `levels` chooses each task,
+//! and this module saves the state in a file.
+//!
+//! An *assignment* is the function, the level of difficulty and the seed chosen for a task. A *group* is the rewards of
+//! all answers to one task. A *round* collects the groups that the processes of a training run report together. A
+//! *variant* is a function with its optional behaviours turned on or off.
 
 mod compat;
 mod ladder;
@@ -56,7 +61,7 @@ struct Saved {
 pub struct Status {
     /// The number of groups of rewards so far.
     pub scored: u64,
-    /// The round with which the training that has asked begins.
+    /// The number of the round at which the requesting training run starts.
     pub round: u64,
     /// The number of small functions at each of their levels.
     pub small_functions_by_level: Vec<u64>,
@@ -68,7 +73,7 @@ pub struct Status {
 const MAX_LINKS: usize = 39;
 
 /// Follows symbolic links to the real file, which need not exist yet. Saving to a link would replace the link itself.
-fn behind_links(file: &Path) -> PathBuf {
+fn resolve_symlinks(file: &Path) -> PathBuf {
     let mut path = file.to_owned();
     for _ in 0..MAX_LINKS {
         let Some(folder) = path.parent() else { break };
@@ -96,7 +101,7 @@ impl Tasks {
             return Err(Failure::Usage("--curriculum-from: all functions are in the validation split".into()));
         }
 
-        let tasks = Self { small, normal, file: behind_links(file) };
+        let tasks = Self { small, normal, file: resolve_symlinks(file) };
         let folder_created = fs::create_dir_all(tasks.file.parent().unwrap_or(file));
         // An update that changes nothing creates the file, or shows that the existing one can be used.
         let opened = folder_created.map_err(Into::into).and_then(|()| tasks.update(|_, _| ()));
@@ -122,7 +127,7 @@ impl Tasks {
         Ok(result)
     }
 
-    /// The status, as a training with this name gets it.
+    /// Returns the status for the training run with this name.
     ///
     /// # Errors
     /// The file cannot be read or written.
@@ -176,7 +181,7 @@ impl Tasks {
         Ok(sample)
     }
 
-    /// The first task of the sequence that an assignment names. A function that lacks the level gets the nearest one. If it
+    /// Makes the task for an assignment, at the nearest level for which the function has a variant. If the function
     /// gives no variant at all, the next function takes its place, so that the training goes on.
     async fn nearest(&self, workshop: Workshop<'_>, assigned: &Assignment) -> Result<(Assignment, Sample), Failure> {
         let sources = if assigned.size() == Size::Small { &self.small } else { &self.normal };

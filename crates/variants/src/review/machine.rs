@@ -2,6 +2,11 @@
 //!
 //! Each method is one step, and the methods stand in the order of the steps. A *draft* is a function that has passed its
 //! checks. The *blind reader* is a model that tries to solve a variant from its prompt alone.
+//!
+//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
+//! function with one setting applied. A *generator* is Python code that produces calls. It is *narrow* if its values
+//! vary too little, and its *wide* calls are those meant to vary most. To *repair* is to fix a function that failed its
+//! checks; to *mend* is to fix a bug that the reviewing model found.
 
 use assemble::{Assembler, Task};
 use inputs::wide;
@@ -75,7 +80,7 @@ impl SwitchReview<'_> {
                 self.reject(&format!("the model's answer: {problem}"))
             }
             (SwitchPhase::NewGenerator(draft, fault), VariantJobResult::Checked(checked)) => {
-                // If the reviewer's generator has a fault, the draft keeps its own.
+                // If the reviewer's generator fails its checks, the draft keeps its previous generator.
                 let generator = checked.map_or(draft.generator.clone(), |checked| checked.generator);
                 self.take_verdict(Draft { generator, ..draft }, fault)
             }
@@ -340,7 +345,8 @@ fn evidence_for_review(switched: &Switched, checked: &Checked) -> String {
     evidence
 }
 
-/// Says why the generator is too narrow, if it is. Its tests could then not tell a general rule from a list of cases.
+/// Says why the generator is too narrow, if it is. Its tests could then not distinguish a general solution from one
+/// that hard-codes a few cases.
 fn narrowness(switched: &Switched, checked: &Checked) -> Option<String> {
     if checked.is_stretched {
         return Some("it has no function `generate_wide`".into());

@@ -1,4 +1,5 @@
-//! The functions of the test, and how the model's review of one of them is judged.
+//! The cases of the test that checks whether a model can review functions, and the grading of each review. In a review,
+//! the model keeps or rejects a function, and drops the calls that make bad examples.
 
 use queue::stage::StageError;
 use records::review::{Listing, Opinion};
@@ -6,7 +7,7 @@ use records::review::{Listing, Opinion};
 use super::grade::MistakeCause;
 use crate::{model::ModelWriter, prompt::PromptVariables, questions::conversation::Conversation};
 
-/// In the review of a good function, a model may wrongly keep or drop this many calls.
+/// The review of a good function still counts as right if it wrongly keeps or drops at most this many calls.
 const MAX_MISJUDGED_CALLS: usize = 1;
 
 /// A function whose right review is known.

@@ -13,14 +13,15 @@ use self::cases::{CASES, ExamCase, Mistake};
 pub use self::grade::Grade;
 use crate::model::ModelWriter;
 
-/// A model may misjudge this many of the bad functions. It must judge every good function rightly.
+/// A model still passes if it misjudges this many of the bad functions. It must be right about every good function.
 const MAX_MISJUDGED_FUNCTIONS: usize = 1;
 
-// The seeds of the two chances lie apart, because a conversation adds 1 for each further request.
+// A *chance* is one run of the test. The two seeds are far apart, because a conversation adds 1 for each further
+// request.
 const SEED_OF_FIRST_CHANCE: u64 = 1;
 const SEED_OF_SECOND_CHANCE: u64 = 101;
 
-/// Once the result is certain, the other answers have this long to come. They are paid for, and should be counted.
+/// How long to wait for outstanding answers once the result is certain. They are paid for, and should be counted.
 const LAST_ANSWERS_TIME: Duration = Duration::from_secs(10);
 
 /// Tests the model. If it fails, it gets a second chance, because a good model slips now and then.
@@ -42,7 +43,7 @@ async fn take_once(model: &ModelWriter, seed: u64) -> Result<Grade, StageError> 
 
     let first_result = first_case.find_mistake(model, seed).await;
     if matches!(first_result, Err(StageError::Deferred)) {
-        // The other functions go into the same batch, which saves a round.
+        // The request waits for the provider's batch API. Adding the other cases now avoids waiting for a second batch.
         join_all(other_cases.iter().map(|case| case.find_mistake(model, seed))).await;
     }
     if let Some(Mistake { cause, phrase }) = first_result? {
