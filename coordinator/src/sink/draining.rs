@@ -1,6 +1,10 @@
-//! The sink's loop. It takes a batch of messages from the queue, saves them, and only then acknowledges them.
+//! The loop of the *sink*, which saves the results of a run. To *drain* the queue, the loop takes a batch of messages
+//! from the queue, saves them, and only then acknowledges them.
 //!
 //! Complete shards are *assembled* meanwhile: a background thread writes their files, one shard at a time.
+//!
+//! An *item* is one numbered entry of the run, and its *outcome* is an executed function or a rejection. A *shard* is a
+//! group of consecutive items. It is *complete* once each of its items has an outcome.
 
 use std::{mem, path::Path, time::Duration};
 
@@ -120,7 +124,8 @@ struct ReadBatch {
 }
 
 impl SinkLoop<'_> {
-    /// Turns messages into unsaved changes. A message that does not belong to the run becomes a dead letter.
+    /// Turns messages into unsaved changes. A message that does not belong to the run becomes a *dead letter*: it moves
+    /// to a separate queue for unusable messages.
     async fn read_batch(
         &mut self,
         deliveries: Vec<Delivery>,
@@ -157,7 +162,7 @@ impl SinkLoop<'_> {
         Ok(batch)
     }
 
-    /// Writes the unsaved changes to disk. Tries again for as long as the disk is at fault.
+    /// Writes the unsaved changes to disk. Retries after a disk error until `give_up` is cancelled.
     async fn save_changes(&mut self, mut shards: Shards) -> anyhow::Result<Shards> {
         let mut changes = mem::take(&mut self.unsaved);
         loop {

@@ -1,6 +1,7 @@
 //! The *journal* of a shard is a file that saves its outcomes as they arrive, until the shard is written.
 //!
-//! An outcome is an executed function or a rejection. Each one is a line of JSON.
+//! A *shard* is a group of consecutive items of a run. The *outcome* of an item is an executed function or a rejection.
+//! Each outcome is one line of JSON.
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
@@ -55,8 +56,8 @@ impl ArrivedOutcome<'_> {
 
 /// A journal that takes outcomes. It keeps only the first outcome of each item.
 ///
-/// If a run sends its requests to the model in batches, all its shards have a journal at the same time. So that they
-/// use up neither file descriptors nor memory, this type holds no open file, and needs only one bit for each item.
+/// If a run sends its requests to the model in batches, all its shards have a journal at the same time. To save file
+/// descriptors and memory, this type therefore keeps no file open, and stores only one bit for each item.
 pub struct ShardJournal {
     path: PathBuf,
     /// The length of the file, without the remains of a write that failed halfway.
@@ -154,7 +155,8 @@ impl ShardJournal {
             self.bytes += text.len() as u64;
         }
 
-        // The outcomes count only now, so that a failed write can be repeated.
+        // The counts are updated only after the write has succeeded. Otherwise a retry would drop these outcomes as
+        // duplicates.
         for outcome in new_outcomes.values() {
             self.count_outcome(outcome);
         }

@@ -1,7 +1,8 @@
-//! Keeps a mended function from repeating a benchmark or another sample.
+//! Rejects a mended function if it duplicates a function of a benchmark or of another sample.
 //!
-//! A function is *mended* if a model has fixed a bug in it during the review. The collector has compared only the
-//! original. Two functions count as the same if they have the same [`duplicate_key`].
+//! A function is *mended* if a model has fixed a bug in it during the review. The collector, which finds the functions
+//! in the input, has checked only the original for duplicates. Two functions count as the same if they have the same
+//! [`duplicate_key`].
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -43,7 +44,8 @@ impl MendedScreen {
         Self { known: Arc::new(Mutex::new(known)) }
     }
 
-    /// Returns the reason and the detail for rejecting a function of `shard`, if it repeats something.
+    /// Returns the reason and the detail for rejecting a function of `shard`, if it overlaps with a benchmark or
+    /// duplicates an earlier function. A *shard* is a group of consecutive items of the run.
     ///
     /// `kept` has the reviewed functions of the shard so far. An accepted and reviewed function that passes is added to it.
     pub fn objection(
@@ -105,7 +107,8 @@ impl KnownPrograms {
     fn overlap_with_benchmarks(&mut self, program: &str) -> anyhow::Result<Option<(Reason, String)>> {
         match self.comparer.get_or_insert_with(|| read_benchmarks(&self.run)) {
             Ok(comparer) => {
-                // The comparer remembers only accepted functions. It must know nothing but the benchmarks here.
+                // The comparer would remember an accepted function and compare later ones with it. Here it must compare
+                // only with the benchmarks, so the function is passed as not accepted.
                 let is_accepted = false;
                 let unused_item_number = 0;
                 comparer.objection(unused_item_number, program, is_accepted)

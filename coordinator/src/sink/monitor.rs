@@ -1,4 +1,7 @@
 //! Shows how far a run is while its sink works: in the progress line, the metrics and `case2code status`.
+//!
+//! The *sink* saves the *outcome* of each item, which is an executed function or a rejection. It writes the outcomes in
+//! groups called *shards*. The *collector* finds the items in the input.
 
 use std::{
     convert::Infallible,
@@ -48,7 +51,8 @@ pub struct RunMonitor {
     pub found: watch::Sender<CollectedCounts>,
     /// Whether [`Self::register_state`] was called.
     is_state_registered: Arc<AtomicBool>,
-    /// The server may answer under another model name than at first. This counts the new names that the log has reported.
+    /// The server may answer under another model name than at first. This is the number of such new names for which a
+    /// warning has been logged.
     logged_model_names: Arc<AtomicUsize>,
 }
 
@@ -264,7 +268,8 @@ impl RunMonitor {
 
     /// Keeps drawing the progress line, and measuring the free space in the folder `out`.
     ///
-    /// With a `budget`, the line also shows the model's usage, and the service that `waits_for` names.
+    /// With a `budget`, the line also shows the model's usage, and the service that the run is waiting for. `waits_for`
+    /// returns the name of that service, if there is one.
     pub async fn watch(
         &self,
         out: &Path,

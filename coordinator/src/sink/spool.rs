@@ -1,8 +1,9 @@
-//! The *spool* holds the collector's rejections until their shard is written.
+//! The *spool* holds the collector's rejections until their shard is written. The *collector* finds the items in the
+//! input and rejects the unsuitable ones. A *shard* is a group of consecutive items.
 //!
-//! Collecting the input again gives the same rejections at no cost. So they pass through no queue, nothing waits until
-//! they are on disk, and each start deletes them. A shard has one file, with a zstd frame for every few hundred
-//! rejections.
+//! Collecting the input again gives the same rejections at no cost. So the rejections do not go through a queue, their
+//! files are not synced to disk, and the files are deleted each time the run starts. A shard has one file, with a zstd
+//! frame for every few hundred rejections.
 
 use std::{
     collections::BTreeMap,

@@ -87,7 +87,8 @@ fn failures(counts: &RunCounts) -> Option<String> {
 
 /// Returns a line for each kind of worker that took part with more than one set of settings.
 fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
-    // Workers are of one kind if they have the same program and the same role.
+    // Workers are of one kind if they have the same program and the same role. A *role* is a use of a model: writer,
+    // reviewer or reader.
     let mut counts_by_kind: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for WorkerCount { worker, functions } in workers {
         let program = worker.get("program").and_then(Value::as_str).unwrap_or_default();
@@ -125,7 +126,8 @@ fn missing_reviews(counts: &RunCounts) -> Option<String> {
 fn next_steps(run: &RunManifest, destination: &Path) -> Vec<String> {
     let has_no_items = run.counts.items == 0;
 
-    // A single part of a run names no results, because only the last part to finish writes the report.
+    // A run can be divided into *parts*, each with its own process. A part prints no paths of results, because only the
+    // last part to finish writes the report.
     if run.identity.parts > 1 {
         if has_no_items && !run.identity.shared_index {
             let advice = "the parts take shards in turn, so a lower --shard-size would give this one work too";

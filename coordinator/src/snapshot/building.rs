@@ -1,4 +1,7 @@
-//! Builds the snapshot of an unfinished run, from all places that may hold its outcomes.
+//! Builds the snapshot of an unfinished run, from all places that may hold its outcomes. A *snapshot* is a temporary
+//! dataset of what is finished so far. An *outcome* is the result of one item, and a *shard* is a group of consecutive
+//! items. An *open* shard is not written yet, and keeps its outcomes in a *journal* file. A run may be divided into
+//! *parts*, each with its own work folder.
 //!
 //! A run may write into a *work folder* first, and move each shard to the output later. The output then has a *claim* that
 //! names the work folder, and a *backup* of the outcomes whose shards are not written yet.
@@ -97,7 +100,8 @@ impl SnapshotBuilder<'_> {
     fn add_part(&self, claim: Claim) -> Result<(), Failure> {
         let Claim { work_folder, start, identity } = claim;
 
-        // A folder at this path may belong to another run or machine. It is the claimed one only if its start matches.
+        // A folder at this path may belong to another run or machine. It is the claimed one only if the `start` value
+        // saved in the folder equals the one in the claim.
         let is_work_folder_here = start_of(&work_folder) == Some(start);
         if !is_work_folder_here {
             print_note!(
@@ -115,7 +119,8 @@ impl SnapshotBuilder<'_> {
         // These files are copied and not linked, because an upload deletes them.
         self.add_written_shards(&work_folder, |from, to| fs::copy(from, to).map(drop))?;
 
-        // If `out` is a download, it lacks the shards that were uploaded since the download began. But it has their backup.
+        // If `out` is a download, it lacks the shards that were uploaded since the download began. The download does
+        // contain the backup of those shards, so they are built from that.
         let missed_shards = self.uploaded_shards_not_in_snapshot(&work_folder)?;
         if let Some(identity) = identity {
             let needs_backup = |shard: u64| !work_folder_includes_backup || missed_shards.contains(&shard);

@@ -2,6 +2,9 @@
 //!
 //! A *snapshot* is a dataset in a temporary folder, with the functions that the run has finished so far. Taking one neither
 //! locks nor changes the run. `building` makes a snapshot, and this file decides when a command needs one.
+//!
+//! A *shard* is a group of consecutive items that are written to the same files. The *collector* finds the items in the
+//! input. Its rejections are *spooled*, that is, kept in a separate file, until their shard is written.
 
 mod building;
 mod open_shards;
@@ -131,7 +134,7 @@ pub fn failed_in_excluded(settings: &CollectSettings) -> u64 {
 fn missing_rejections(out: &Path) -> Option<u64> {
     let RunManifest { identity, counts, .. } = read_manifest(out).ok()?;
 
-    // A selection and a varied dataset have no folder of rejections in the first place.
+    // A dataset that was made by selecting or varying the samples of another one never had a folder of rejections.
     let had_folder = counts.rejected > 0 && !identity.is_selection() && !identity.is_varied();
     if had_folder && !out.join(REJECTED).exists() { Some(counts.rejected) } else { None }
 }

@@ -1,6 +1,8 @@
 //! Makes samples for a snapshot from the shards that a run has not written yet.
 //!
-//! Such an *open* shard has its outcomes in a journal, and the collector's rejections in a file of the spool.
+//! A *snapshot* is a temporary dataset of what a run has finished so far. A *shard* is a group of consecutive items,
+//! and is *open* until it is written. An open shard keeps the results of its items in a *journal* file, and the
+//! collector's rejections in a *spool* file.
 
 use std::{
     collections::BTreeSet,
@@ -29,7 +31,7 @@ use crate::{
 /// Writes the open shards of the run in `folder` into `snapshot`, with at most `max_spooled` of the collector's rejections.
 pub fn assemble(folder: &Path, identity: &Identity, snapshot: &Path, max_spooled: usize) -> Result<(), Failure> {
     let mut open = OpenShards::list(folder)?;
-    // If no rejections are wanted, a shard that has nothing else needs no files in the snapshot.
+    // If no rejections are wanted, skip the shards that contain only the collector's rejections.
     if max_spooled == 0 {
         open.with_rejections.clear();
     }
@@ -54,7 +56,8 @@ pub fn assemble(folder: &Path, identity: &Identity, snapshot: &Path, max_spooled
         assembly.run(assembly::merged(journal, rejections)?)?;
     }
 
-    // `max_spooled` is either 0 or this constant. A caller that wants no rejections needs no note.
+    // Tell the user if the limit was reached. `max_spooled` is either 0 or `MAX_SPOOLED`, and comparing with the
+    // constant avoids the note for a caller that wants no rejections.
     if spooled == MAX_SPOOLED {
         print_note!("of the collector's rejections in open shards, only the first {MAX_SPOOLED} are read");
     }

@@ -1,4 +1,8 @@
 //! Says what limits a running `run --fleet`, and what would help.
+//!
+//! Each function passes three *stages*: a model writes its inputs (`llm`), a sandbox executes it (`exec`), and the
+//! coordinator saves the result (`sink`). The *backlog* of a stage is the number of functions that are waiting or in
+//! progress there.
 
 use queue::rabbitmq::processes::ProcessStatus;
 use records::fleet::ServerLoad;
@@ -60,8 +64,9 @@ pub fn find(admission: AdmissionState, backlogs: Backlogs, processes: &[ProcessS
         return None;
     }
 
-    // The slower stage is the one with the larger backlog in proportion to its capacity. It need not be full: a sandbox
-    // takes a batch at once, so a stage with free places may still hold nearly all functions.
+    // The slower stage is the one with the larger backlog in proportion to its capacity. That stage need not be at its
+    // full capacity: a sandbox takes a whole batch of functions at once, so the stage can hold nearly all functions in
+    // progress and still have spare capacity.
     let sandboxes_are_slower = backlogs.exec * llm_capacity > backlogs.llm * exec_capacity;
     if sandboxes_are_slower {
         let explanation = "the sandboxes. More worker-exec, or more --slots, would help";

@@ -1,5 +1,5 @@
-//! `case2code status OUT`: says how far a run in parts is. Each part keeps a status file in the output, and nothing else
-//! is read.
+//! `case2code status OUT`: shows the progress of a run that `--parts` has divided into *parts*, each with its own
+//! process. Each part keeps a status file in the output, and nothing else is read.
 
 use std::{fmt, path::Path};
 
@@ -26,7 +26,7 @@ pub struct FolderStatus {
     failed: u64,
     /// The sum of the usage that the parts have reported.
     usage: Option<UsageStatus>,
-    /// Says why if `--review auto` has switched reviews off.
+    /// The reason why `--review auto` has switched reviews off, or `None` if it has not.
     reviews_off: Option<String>,
 }
 

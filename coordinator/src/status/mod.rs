@@ -5,6 +5,9 @@
 //! - `folder`: a run in parts, from its output
 //!
 //! `queues` has the commands `dead` and `purge`.
+//!
+//! A *part* is a share of a run that has its own coordinator. The *sink* is the process that saves the results. The
+//! *old fleet* uses the commands `submit` and `sink` instead of `run --fleet`.
 
 mod bottleneck;
 mod fleet;
@@ -85,8 +88,8 @@ impl StatusArgs {
         Ok(())
     }
 
-    /// The output of the run that `--run` names, if that run is finished and so has no queues to ask. With Compose, the
-    /// output of a run is the folder of its name in the working directory.
+    /// Returns the output folder of the run given by `--run`, if that run is finished and its queues are gone. With
+    /// Docker Compose, the output folder is in the working directory and has the same name as the run.
     async fn folder_of_finished_run(&self) -> Result<Option<PathBuf>, Failure> {
         let Some(folder) = self.broker.run.as_ref().map(PathBuf::from) else { return Ok(None) };
         if !folder.join("run.json").is_file() {
@@ -117,7 +120,8 @@ impl StatusArgs {
         }
     }
 
-    /// The status of each part of one run. Problems that concern the whole run are shown first in its first part.
+    /// The status of each part of one run. Problems that concern the whole run are put at the top of the first part's
+    /// list of problems.
     async fn read_parts(
         &self,
         queues: &[RabbitQueue],

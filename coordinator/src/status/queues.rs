@@ -1,5 +1,7 @@
 //! The commands that work on the queues of a run. `case2code dead` lists the *dead letters*, which are messages that
 //! belong to no item of the run. `case2code purge` deletes the queues.
+//!
+//! A run may be divided into *parts*, each of which has its own queues.
 
 use clap::Args;
 use futures_util::future::try_join_all;
@@ -130,12 +132,12 @@ async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError
     Ok(activity)
 }
 
-/// Declares the queues that an interrupted deletion has removed, so that the run can be deleted as a whole. Returns whether
-/// there were any.
+/// Recreates the queues that an interrupted deletion has removed, so that the run can be deleted as a whole. Returns
+/// whether there were any.
 async fn restore_half_deleted(broker: &BrokerSettings) -> bool {
     let mut has_restored = false;
     for part in broker.each_part() {
-        // Connecting declares the missing queues, so the connection is closed at once.
+        // Connecting recreates the missing queues. The connection is needed for nothing else, and is closed at once.
         if rabbitmq::is_half_deleted(&part).await.unwrap_or(false)
             && let Ok(queue) = RabbitQueue::connect(&part, "purge").await
         {

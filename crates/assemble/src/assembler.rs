@@ -1,4 +1,6 @@
 //! Checks the settings for samples, and answers the questions that other steps have about them.
+//!
+//! A *rule* is a check that can reject a function. `--skip-filters` identifies a rule by its `Reason`.
 
 use basics::{profile::Profile, usage::UsageError};
 use records::{ExecutedFunction, Rejection, Sample, reason::Reason};
@@ -34,8 +36,9 @@ pub struct Assembler {
     pub(crate) assemble_variants: Option<OfVariants>,
 }
 
-/// Makes the samples of a function with switches, which has a variant for each setting of its switches. The crate
-/// `variants` implements this. It depends on this crate, so it has to be passed in.
+/// Makes the samples of a function with *switches*, which are places where its behaviour can be changed. Each setting
+/// of the switches gives one *variant* of the function. The crate `variants` implements this callback. That crate
+/// depends on this one, so the callback has to be passed in.
 pub type OfVariants = fn(&ExecutedFunction, &Assembler) -> Result<Vec<Sample>, Box<Rejection>>;
 
 impl Assembler {
@@ -84,7 +87,7 @@ impl Assembler {
         self.skipped_rules.contains(&reason)
     }
 
-    /// Whether a function has failed if its review gives no usable verdict.
+    /// Whether a usable verdict from the review is required. If so, a function without one counts as failed.
     pub fn needs_verdicts(&self) -> bool {
         self.is_strict() && !self.skips(Reason::Unreviewed)
     }

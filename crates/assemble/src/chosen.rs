@@ -1,5 +1,9 @@
 //! Makes the samples of a function whose shown examples and tests the caller has chosen. The crate `variants` uses
 //! this.
+//!
+//! An *example* is a call of the function with its result. A prompt shows some examples, and the others are *tests* for
+//! an answer. A *task* is what a sample asks for: the function (induction), an output (deduction) or an input
+//! (abduction). A *rendering* is one of several samples for the same task.
 
 use basics::random::Random;
 use records::{ExecutedFunction, Sample};
@@ -39,7 +43,7 @@ pub struct Shown {
 
 /// Makes a sample for each task and rendering, and leaves out those whose prompts are too long.
 ///
-/// All samples get the traits, the meta data and the provenance of `shared`. `write_prompt` words the prompts that ask
+/// All samples get the traits, the meta data and the provenance of `shared`. `write_prompt` writes the prompts that ask
 /// for the function.
 pub fn samples(
     shared: &Sample,
@@ -103,7 +107,8 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
         finish(unfinished, &self.candidate, design, settings).ok()
     }
 
-    /// Words a sample that asks for the function. Also returns the indices of the shown examples, the shortest first.
+    /// Writes the text of a sample that asks for the function. Also returns the indices of the shown examples, the
+    /// shortest first.
     fn induction(&self, random: &mut Random) -> (Vec<usize>, Rendered) {
         let SampleCandidate { program, examples, .. } = self.candidate;
         let mut shown_indices: Vec<usize> = (0..self.shown.count).collect();
@@ -132,11 +137,12 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
         render::examples(program, shown, wording, random)
     }
 
-    /// Words a sample that asks about one call. Also returns the index of that call, as the only shown example.
+    /// Writes the text of a sample that asks about one call. Also returns the index of that call, as the only shown
+    /// example.
     fn question(&self, task: Task, rendering: u32, random: &mut Random) -> Option<(Vec<usize>, Rendered)> {
         let SampleCandidate { executed, program, examples, .. } = self.candidate;
-        // The caller has put those calls first on which the rules of the variant have an effect. Only they are asked
-        // about.
+        // A *variant* is a version of the function with changed behaviour. The caller has put the calls that these
+        // changes affect at the start of the list, and the question is about one of those calls.
         let first_examples = &examples[..self.shown.count];
         let asked = select::asked_example(first_examples, &executed.function.id, task, rendering, self.assembler.seed)?;
 

@@ -1,5 +1,8 @@
 //! Writes the *control* of a prompt: the same text, with the outputs shuffled among the calls. A control shows the
 //! names, the types and the form of the task, but not the rule that leads from inputs to outputs.
+//!
+//! A *wording* is a set of phrases and formats for prompts. A *notation* is the way in which one prompt writes its
+//! examples.
 
 use std::path::Path;
 
@@ -129,8 +132,8 @@ fn to_execution(example: &Example) -> Option<Execution> {
 
 /// Shuffles the outcomes among the calls until at least one call has another outcome.
 ///
-/// Some calls may keep their outcomes. If every outcome had to change, a predicate would turn into its opposite, which
-/// is a rule too.
+/// Some calls may keep their outcomes. If every outcome had to change, a function that returns `True` or `False` would
+/// simply be negated, and the control would still show a rule.
 fn with_shuffled_outputs<'a>(shown: &[&ExecutedExample<'a>], random: &mut Random) -> Vec<ExecutedExample<'a>> {
     let has_different_outcomes = shown.windows(2).any(|pair| pair[0].outcome_key != pair[1].outcome_key);
     let changes_nothing = |donors: &[&ExecutedExample]| {

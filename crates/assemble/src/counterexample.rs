@@ -1,5 +1,9 @@
 //! Improves a sample whose shown examples also fit a wrong function. A *counterexample* is a call on which that wrong
 //! function differs from the right one.
+//!
+//! The examples that the prompt does not show are *tests*. A test is *fair* if it depends only on behaviour that the
+//! shown examples reveal. The *given* code is the part of the program that the prompt includes, such as helper
+//! functions.
 
 use std::ops::Range;
 
@@ -64,7 +68,8 @@ fn old_and_new_examples<'a>(
         return None;
     }
 
-    // The new counterexamples come from the sample's generator of inputs if it has one, and else from the search.
+    // The new counterexamples come from the sample's generator of inputs if it has one, and otherwise from the
+    // automatic search for inputs.
     let origin = if sample.traits.generator.is_some() { Origin::Generator } else { Origin::Search };
     let (useful, _) = useful_examples(executed, "", assembler.settings.max_output_chars);
     let new_examples = useful.into_iter().filter(|example| example.index >= old_executions.len());
@@ -78,7 +83,7 @@ fn given_code_of(sample: &Sample, candidate: &SampleCandidate) -> Given {
     if with_helpers.source == sample.given { with_helpers } else { given_code(candidate, Helpers::PartOfTask) }
 }
 
-/// Chooses the counterexample to show. Examples are named by their indices in `candidate.examples`.
+/// Chooses the counterexample to show. Examples are identified by their indices in `candidate.examples`.
 struct CounterexampleChoice<'a> {
     sample: &'a Sample,
     candidate: &'a SampleCandidate<'a>,

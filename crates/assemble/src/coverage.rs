@@ -1,4 +1,7 @@
 //! Finds out which statements and branches of a function each example reaches.
+//!
+//! An *example* is one call of the function. A *mutant* is a copy of the function with one small change. An example
+//! *kills* a mutant if the mutant gives a different result for that call.
 
 use std::ops::Range;
 
@@ -95,9 +98,9 @@ pub(crate) fn has_run(
     }
 }
 
-/// Lines cannot tell whether a block has run that shares the line of its header, as in `if a: return 1`. Such a block
-/// counts as run if the example kills one of its mutants, since a change in code that does not run has no effect. A
-/// block without mutants always counts as run.
+/// Whether a block that is on the same line as its header, as in `if a: return 1`, has run. Line coverage cannot show
+/// that. Such a block counts as run if the example kills one of its mutants, since a change in code that does not run
+/// has no effect. A block without mutants always counts as run.
 fn has_run_inline_block(block_bytes: &Range<u32>, example: &ExecutedExample, program: &PreparedProgram) -> bool {
     let mut mutants_in_block =
         program.numbered_mutants().filter(|(_, mutant)| block_bytes.contains(&mutant.offset)).peekable();

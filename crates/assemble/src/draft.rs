@@ -1,4 +1,9 @@
 //! Checks a choice of examples: whether the shown ones kill enough mutants, and whether the tests are strong enough.
+//!
+//! An *example* is a call with its result. The prompt shows some examples, and others are *tests* for an answer. A test
+//! is *fair* if it depends only on behaviour that the shown examples reveal. A *mutant* is a copy of the program with
+//! one small change, and an example *kills* it if the result differs. Each check returns `Some` with an explanation if
+//! it fails, and `None` if it passes.
 
 use std::collections::BTreeSet;
 
@@ -128,8 +133,8 @@ impl DesignDraft<'_> {
         None
     }
 
-    /// Fails if an answer nearly passes that remembers the shown examples, and returns one constant for all other
-    /// inputs.
+    /// Fails if this wrong answer would pass nearly all tests: it memorises the shown examples, and returns one
+    /// constant for all other inputs.
     fn constant_answer_passes(&self) -> Option<String> {
         let outputs: Vec<Value> =
             self.tests().filter_map(|test| test.result.ok()).map(Value::parse_as_number).collect();
@@ -143,7 +148,8 @@ impl DesignDraft<'_> {
         None
     }
 
-    /// Fails if an answer nearly passes that remembers the shown examples, and otherwise returns one of its arguments.
+    /// Fails if this wrong answer would pass nearly all tests: it memorises the shown examples, and returns one of its
+    /// arguments for all other inputs.
     fn returning_an_argument_passes(&self) -> Option<String> {
         for parameter in &self.candidate.executed.function.parameters {
             let passed = self.tests().filter(|test| returns_unchanged(test, parameter)).count();

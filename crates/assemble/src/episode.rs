@@ -19,13 +19,14 @@ pub fn is_callable(sample: &Sample) -> bool {
     2 * writable_inputs > sample.examples.len()
 }
 
-/// Returns the indices of up to `count` examples that show how the function is called. At least one example stays a
-/// test.
+/// Returns the indices of up to `count` examples that show how the function is called. At least one example is left
+/// out, so that it can test the model's answer.
 pub fn first_examples(sample: &Sample, count: usize) -> Vec<usize> {
     let examples = &sample.examples;
     let wanted = count.min(examples.len().saturating_sub(1));
 
-    // Ordinary calls come first, because the model is meant to find the edge cases itself.
+    // Ordinary calls come first, because the model is meant to find the edge cases itself. Within each of the two
+    // groups, the inputs that the automatic search has found come last.
     let mut candidates: Vec<usize> = (0..examples.len()).filter(|&index| passes_only_data(&examples[index])).collect();
     candidates.sort_by_key(|&index| {
         let is_from_search = examples[index].origin == Some(Origin::Search);

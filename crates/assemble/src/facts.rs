@@ -2,7 +2,12 @@
 //! kills.
 //!
 //! A prompt should show all facts about the code. A test is *fair* if the shown examples reveal all facts that the test
-//! reveals. Only a wide call, which goes beyond the examples on purpose, may kill further mutants and may be longer.
+//! reveals. The exception is a *wide* call, whose arguments go beyond those of the other examples on purpose. It is
+//! allowed to kill further mutants and to have longer values.
+//!
+//! An *example* is a call with its result. A *mutant* is a copy of the program with one small change, and an example
+//! *kills* it if the result differs. The *given* code is the part of the program that the prompt includes. An *answer*
+//! has to contain the rest.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,9 @@
 //! Finishes a sample by filling in the columns that depend on its examples. Among them are the measurements by which
 //! users select samples.
+//!
+//! The *design* of a sample says which code its prompt includes, which examples the prompt shows, and which examples
+//! test an answer. A *mutant* is a copy of the program with one small change, and an example *kills* it if the result
+//! differs.
 
 use basics::profile::Profile;
 use foldhash::HashMap;
@@ -89,7 +93,7 @@ fn check_prompt_length(prompt: &str, settings: &AssembleSettings) -> Result<(), 
     if chars > MAX_PROMPT_CHARS && !allows_any_length { Err(PromptTooLong { chars }) } else { Ok(()) }
 }
 
-/// If the function has another name in the sample than in its source, marks the sample as masked and records that name.
+/// Marks the sample as *masked* if the function's original name was replaced in it, and records the original name.
 fn note_masked_name(sample: &mut Sample, source_name: &str) {
     if sample.function_name != source_name {
         sample.traits.masked = true;
@@ -97,7 +101,7 @@ fn note_masked_name(sample: &mut Sample, source_name: &str) {
     }
 }
 
-/// Adds the imports to a program that are needed to read the outputs of its examples as code.
+/// Returns the program with the imports added that are needed to evaluate the outputs of its examples as code.
 pub(crate) fn with_imports_of_results(program: &str, examples: &[Example]) -> String {
     let outputs = examples.iter().filter_map(|example| example.output.as_deref());
     let imports = imports_of_results(outputs, program);

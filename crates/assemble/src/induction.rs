@@ -3,6 +3,9 @@
 //!
 //! If a design fails a check, other examples are tried. If that does not help, the prompt also gives the function's
 //! helpers.
+//!
+//! A *mutant* is a copy of the program with one small change. The *mutation score* is the share of the mutants that the
+//! shown examples distinguish from the function. The other mutants are *survivors*.
 
 use basics::random::Random;
 use python::presentation::{Given, given, imports_of_results, readable_imports, with_imports};
@@ -36,8 +39,9 @@ pub(crate) enum Helpers {
 
 /// Designs a sample that passes all checks except the `skipped` ones.
 ///
-/// If no design passes, a function that a model has derived may still get one that is fit only for episodes. In an
-/// episode, the model calls the function itself, so the function may do more than a prompt can show.
+/// If no design passes, a function that a model has derived from another function may still get a design that is usable
+/// only for episodes. In an episode, the model calls the function itself, so the function may do more than a prompt can
+/// show.
 pub(crate) fn design(
     candidate: &SampleCandidate,
     settings: &AssembleSettings,
@@ -106,7 +110,8 @@ fn check(draft: &DesignDraft, min_score: f64, skipped: &[Reason]) -> Result<(), 
     run(Reason::WeakTests, &|| draft.weak_tests())
 }
 
-/// Fails if all inputs are guessed, and they miss the higher mutation score that guesses need.
+/// Fails if no person or model has written any of the inputs, and the mutation score is below the higher minimum for
+/// such guessed inputs.
 fn undetermined_by_guesses(draft: &DesignDraft, min_score: f64) -> Option<String> {
     // One survivor is allowed, because some mutants cannot differ from the function.
     if !draft.candidate.has_guessed_inputs() || draft.survivors().count() <= 1 {

@@ -2,7 +2,10 @@
 //! inputs would earn the full reward.
 //!
 //! Lengths are compared for each *place*, which is an argument or a part of one that holds texts or collections.
-//! Examples are named by their indices.
+//! Examples are identified by their indices.
+//!
+//! A *fact* is something that an example reveals about the function, such as a branch that it takes. A test is *fair*
+//! if the shown examples reveal its facts too.
 
 use fixedbitset::FixedBitSet;
 use records::Mark;
@@ -27,7 +30,8 @@ impl<'a> ArgumentLengths<'a> {
         Self { examples, facts }
     }
 
-    /// Whether showing this example would leave too few longer ones at some place.
+    /// Whether this example is one of the few longest at some place. If the prompt showed it, too few longer examples
+    /// would be left for tests.
     pub fn is_among_longest(&self, index: usize) -> bool {
         self.facts.lengths_by_place.iter().any(|lengths| {
             let at_least_as_long = lengths.iter().filter(|&&length| length >= lengths[index]).count();

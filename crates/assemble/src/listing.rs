@@ -1,4 +1,7 @@
 //! Writes the *listing* of a function: its program and a choice of its calls, as the reviewing model sees them.
+//!
+//! The *search* is the automatic search for further inputs. A *mutant* is a copy of the function with one small change,
+//! and a call *kills* it if the result differs. A call is *useful* if a sample may contain it.
 
 use python::presentation::for_reviewer;
 use records::{ExecutedFunction, Execution, Origin, review::Listing};
@@ -16,7 +19,8 @@ const MAX_FINDS: usize = 20;
 /// A listing has at most this many calls that crash.
 const MAX_CRASHES: usize = 4;
 
-/// Finds are preferred if they kill a mutant that has fewer kills than this: one to show and one to test.
+/// Each mutant should be killed by this many listed calls: one for the prompt to show, and one for a test. A find is
+/// preferred if it kills a mutant that is still below this number.
 const WANTED_KILLS: usize = 2;
 
 /// The room for the arguments of a call. A call is too long to read if its arguments and its result together are longer
@@ -108,7 +112,8 @@ impl<'a> CallGroups<'a> {
     }
 }
 
-/// Adds up to [`MAX_FINDS`] finds. Those come first that kill a mutant which the chosen calls do not kill often enough.
+/// Adds up to [`MAX_FINDS`] of the calls that the search has found. A call is preferred if it kills a mutant that too
+/// few of the chosen calls kill.
 fn add_best_finds<'a>(chosen: &mut Vec<ListedCall<'a>>, mut finds: Vec<ListedCall<'a>>) {
     for _ in 0..MAX_FINDS.min(finds.len()) {
         let count_kills = |mutant: &u32| chosen.iter().filter(|call| call.execution.killed.contains(mutant)).count();

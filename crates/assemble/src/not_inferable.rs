@@ -1,6 +1,10 @@
 //! The rules that reject a function as `not_inferable`: its prompt would not tell a reader all that it does.
 //!
 //! Each rule is one function. It returns the detail of the rejection if it applies.
+//!
+//! The *reader* is whoever tries to write the function from the prompt. A *mutant* is a copy of the program with one
+//! small change. It is *killed* by an example whose result differs, and otherwise *survives*. A *fact* is something
+//! that an example reveals about the code, such as a branch that it takes.
 
 use std::collections::BTreeSet;
 
@@ -99,7 +103,8 @@ fn unreached_statement(draft: &DesignDraft) -> Option<String> {
     Some(format!("no shown example runs `{}`", first_line.trim_end()))
 }
 
-/// The function has two results, and only one shown example has one of them. Many conditions fit a single example.
+/// The shown examples have only two different results, and one of these results occurs just once. Many conditions fit a
+/// single example.
 ///
 /// Example: `return n % 97 == 5`, with one example that is true.
 fn rare_result(draft: &DesignDraft) -> Option<String> {
@@ -114,8 +119,8 @@ fn rare_result(draft: &DesignDraft) -> Option<String> {
     Some(format!("only one shown example returns {:.50}", rare.outcome_key))
 }
 
-/// Examples that the prompt has no room for reveal more about the code. They are no fair tests, so an answer that
-/// misses what they reveal would earn the full reward.
+/// Some behaviour appears only in examples that do not fit into the prompt. It would be unfair to use those examples as
+/// tests, so an answer that lacks this behaviour would earn the full reward.
 ///
 /// Example: a chain of conditional expressions with 15 cases.
 fn unshown_behaviour(draft: &DesignDraft) -> Option<String> {
@@ -180,8 +185,8 @@ fn scrambled_results(draft: &DesignDraft) -> Option<String> {
 /// Example: `(n * 7919 + 104729) % 1009`.
 fn hidden_constants(draft: &DesignDraft) -> Option<String> {
     let visible = visible_text(draft);
-    // In code that uses pandas or numpy, strings are mostly options and names of temporary columns. A reviewer can tell
-    // those from secrets, so after a review this rule ignores strings.
+    // In code that uses pandas or numpy, strings are mostly options and names of temporary columns. A reviewer can
+    // distinguish those from constants that nobody could guess, so after a review this rule ignores strings.
     let ignores_strings =
         draft.candidate.is_reviewed() && python::imports_package(&draft.candidate.program.source, &["pandas", "numpy"]);
 

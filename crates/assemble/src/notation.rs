@@ -1,4 +1,6 @@
 //! Writes the examples of a prompt, such as `f(a=1) == 2`, and finds out in which notation a prompt has them.
+//!
+//! A *wording* is a set of phrases for prompts. It includes several *formats*, which are templates for an example.
 
 use std::{borrow::Cow, cmp::Reverse};
 
@@ -165,7 +167,8 @@ fn has_only_literals(example: &ExecutedExample) -> bool {
     example.has_literal_arguments && !returns_object
 }
 
-/// Whether the output has characters of which a reader could not tell, between quotes, whether they are escaped.
+/// Whether the output contains a double quote, a backslash or a line break. If such an output were put in quotes, a
+/// reader could not know whether these characters are escaped.
 fn needs_escapes(example: &ExecutedExample) -> bool {
     example.result.is_ok_and(|repr| repr.contains(['"', '\\', '\n']))
 }

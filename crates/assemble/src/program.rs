@@ -1,5 +1,8 @@
 //! Parses the *program* of a function, and prepares the text of its answer. The program is the function together with
-//! its *context*, which is the code of its module that the function needs.
+//! its *context*, which is the other code from the function's module that the function needs.
+//!
+//! A function is *masked* if its name is replaced by a meaningless one. A *mutant* is a copy of the program with one
+//! small change. The *rules* are the checks that can reject a function.
 
 use basics::profile::Profile;
 use python::{

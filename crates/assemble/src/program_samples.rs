@@ -1,6 +1,8 @@
 //! Makes the samples of one program: applies the rules, and writes a sample for each task and rendering.
 //!
-//! A *rendering* is one of the `--renderings` samples that a function gets for the same task.
+//! A *rule* is a check that can reject the function. A *task* is what a sample asks for, and the task *induction* asks
+//! for the function. The *design* of a sample says which code and examples its prompt shows, and which examples test an
+//! answer. A *rendering* is one of the `--renderings` samples that a function gets for the same task.
 
 use std::collections::BTreeMap;
 
@@ -30,8 +32,8 @@ pub(crate) struct AssembledSample {
     pub execution_indices: Vec<usize>,
 }
 
-/// Makes the samples of one program, which is an original or a rewrite. `imports` are those that the arguments of its
-/// calls need.
+/// Makes the samples of one program, which is either the collected code or the reviewer's rewrite of it. `imports` has
+/// the import statements needed by the arguments of the calls.
 pub(crate) fn samples_of(
     executed: &ExecutedFunction,
     imports: &str,
@@ -170,7 +172,7 @@ impl SampleWriter<'_> {
         Ok(AssembledSample { sample, execution_indices })
     }
 
-    /// Designs and words a sample that shows examples and asks for the function.
+    /// Designs and writes a sample that shows examples and asks for the function.
     fn induction(&self, random: &mut Random) -> Result<(SampleDesign, Rendered), FailedCheck> {
         let SampleCandidate { executed, program, examples, .. } = self.candidate;
         let Assembler { settings, wording, .. } = self.assembler;
@@ -193,8 +195,9 @@ impl SampleWriter<'_> {
 
     /// Designs an induction twice, because the seed of the run must not decide whether a function is accepted.
     ///
-    /// The design without the seed decides. The design with the seed is preferred, as long as it comes to the same
-    /// decision.
+    /// The design made without the seed decides whether the function is accepted, and whether it is usable only for
+    /// episodes, in which a model may call the function. The design made with the seed is returned if it agrees on both
+    /// points.
     fn strict_design(&self, random: &mut Random) -> Result<SampleDesign, FailedCheck> {
         let settings = &self.assembler.settings;
         let mut unseeded_random = Random::of(&self.candidate.executed.function.id);
@@ -206,7 +209,7 @@ impl SampleWriter<'_> {
         }
     }
 
-    /// Designs and words a sample that asks about one call. Returns `None` if no example is left for this rendering.
+    /// Designs and writes a sample that asks about one call. Returns `None` if no example is left for this rendering.
     fn question(&self, task: Task, rendering: u32, random: &mut Random) -> Option<(SampleDesign, Rendered)> {
         let SampleCandidate { executed, program, examples, .. } = self.candidate;
         let asked = select::asked_example(examples, &executed.function.id, task, rendering, self.assembler.seed)?;

@@ -1,4 +1,6 @@
-//! Writes the prompt and the answer of a sample, with phrases that it draws from the wording.
+//! Writes the prompt and the answer of a sample, with phrases chosen at random from the *wording*, which is a file of
+//! phrases and formats. An *induction* is a sample that asks for the function. A *notation* is the way in which one
+//! prompt writes its examples.
 
 use basics::random::Random;
 use python::presentation::Signature;
@@ -84,7 +86,8 @@ impl<'a> PromptStyle<'a> {
         let separators = [order.separators.choose(random), order.separators.choose(random), order.ends.choose(random)];
         let answer = wording.answers.choose(random);
 
-        // This choice is drawn last. So `order.quoted` shifts none of the other draws, and changes only the notation.
+        // This choice is drawn last. The setting `order.quoted` therefore has no effect on the other random choices,
+        // and changes only the notation.
         let format = choose_quoted_format(wording, shown, random).unwrap_or(unquoted_format);
 
         Self {
@@ -100,7 +103,7 @@ impl<'a> PromptStyle<'a> {
         }
     }
 
-    /// Writes the part of the prompt that has the given code and names the function.
+    /// Writes the part of the prompt that contains the given code and the function's name or signature.
     fn function_part(&self, given: &str, names: &[(&str, &str)]) -> String {
         let function_header = fill_template(self.function_header, names);
         match self.given_header {

@@ -1,4 +1,8 @@
 //! Answers the questions that the crate `review` has about a function before it is a sample.
+//!
+//! In a *review*, a model checks a function, and may add calls or write a cleaner version, the *rewrite*. A *rule* is a
+//! check that can reject a function. A call is *useful* if a sample may contain it. A *plan* records the code and the
+//! calls from which a prompt was made.
 
 use basics::profile::Profile;
 use python::{
@@ -65,7 +69,8 @@ fn breaks_incurable_rule(candidate: &SampleCandidate, assembler: &Assembler) -> 
 
 /// Whether the function has a chance to escape the rejection as `not_inferable`.
 fn may_become_inferable(candidate: &SampleCandidate, assembler: &Assembler) -> bool {
-    // A derived function that no prompt can show may still be fit for episodes.
+    // A function that a model has derived from another one need not be inferable from a prompt. It may still be usable
+    // for *episodes*, in which a model calls the function itself before it answers.
     let is_derived = candidate.executed.function.lineage.is_some();
     if is_derived || assembler.skips(Reason::NotInferable) {
         return true;
@@ -100,8 +105,8 @@ pub fn special_cases(call: &Execution) -> impl Iterator<Item = (String, &'static
     cases.filter(|(_, form)| *form != LONG)
 }
 
-/// Tells a model what to change, if no sample could show any of the inputs for which the function returns. Returns
-/// `None` if the inputs are usable, or if other inputs would not help.
+/// Returns advice for the model that wrote the inputs, if none of the calls that return a value is usable in a sample.
+/// Returns `None` if the inputs are usable, or if other inputs would not help.
 pub fn remedy_for_inputs(executed: &ExecutedFunction, assembler: &Assembler) -> Option<&'static str> {
     if !assembler.is_strict() {
         return None;

@@ -1,4 +1,8 @@
 //! The rules that reject functions which would make bad samples. If several apply, the first one is the reason.
+//!
+//! A rule *applies* if it rejects the function. A *profile* selects a set of rules: `strict`, or `reference`, which
+//! imitates the published dataset. Inputs are *guessed* if no person or model has written them. The *built-in writer*
+//! makes such inputs without a model.
 
 use basics::profile::Profile;
 use inputs::parameter_types;
@@ -178,7 +182,8 @@ fn parameter_with_stand_in(candidate: &SampleCandidate<'_>) -> Option<String> {
     Some(name.clone())
 }
 
-/// Applies if the run asked for mutants, but none could be measured.
+/// Applies if the run asked for *mutants*, which are copies of the function with one small change, but none could be
+/// run.
 fn unmeasured(candidate: &SampleCandidate<'_>) -> Option<String> {
     let mutants = candidate.executed.mutants.as_ref()?;
     mutants.is_empty().then(|| "no mutant could be run".to_owned())

@@ -2,6 +2,9 @@
 //!
 //! A review can leave two further versions of a function. In the *mended* version, the reviewer has fixed a bug. The
 //! *rewrite* is a cleaner program with the same results. This module decides which version the samples get.
+//!
+//! The *record* is the `ExecutedFunction` with all its calls. A sample that is fit only for *episodes* is usable only
+//! where a model may call the function before it answers.
 
 use python::presentation::with_imports;
 use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, reason::Reason, review::Review};
@@ -134,8 +137,9 @@ fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
     let lineage = executed.function.lineage.as_ref();
 
     // The blind reader is a model that tries to write the function from its prompt alone. A prompt is ambiguous if the
-    // reader's last attempt fitted it, and still differed from the function. The review then adds examples to the
-    // prompt. These are enough for a function of level 0 or 1, but one of a higher level is fit only for episodes.
+    // reader's last attempt reproduced all shown examples, and still differed from the function. The review then adds
+    // examples to the prompt. These are enough for a function of level 0 or 1, but one of a higher level is fit only
+    // for episodes.
     let is_ambiguous = review.is_some_and(|review| review.is_open);
     let is_above_first_level = lineage.is_some_and(|lineage| lineage.level > 1);
 
@@ -157,7 +161,7 @@ fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
 }
 
 /// Takes the review out of the record. A stub stays behind with all that the rules need to know: that there was a
-/// review, and whether it masks the name.
+/// review, and whether the reviewer wants the function's name *masked*, that is, replaced by a meaningless one.
 ///
 /// Returns an empty review if there is none, or if the profile is `reference`, which ignores the reviewer's verdict.
 fn take_review(executed: &mut ExecutedFunction, assembler: &Assembler) -> Review {
@@ -180,7 +184,8 @@ fn reject_if_reviewer_found_fault(
     Ok(())
 }
 
-/// Makes samples whose answer is the rewrite. If the rules reject the rewrite, the rejection holds the original.
+/// Makes samples whose answer is the rewrite. If the rules reject the rewrite, the rejection is recorded for the
+/// original function.
 fn samples_from_rewrite(
     original: &ExecutedFunction,
     mut rewritten: ExecutedFunction,

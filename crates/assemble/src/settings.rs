@@ -1,6 +1,9 @@
 //! Declares the flags that decide which functions become samples, and what the samples look like.
 //!
 //! The doc comments of the flags and of their values are the text of `--help`.
+//!
+//! The *profile* is `strict`, which filters functions for quality, or `reference`, which imitates the published
+//! dataset. The *wording* is the file of phrases and formats from which prompts are made.
 
 use std::path::PathBuf;
 
@@ -233,7 +236,8 @@ impl Default for AssembleSettings {
 }
 
 impl AssembleSettings {
-    /// Returns the built-in wording that these settings use. A file of `--wording` overrides its keys.
+    /// Returns the built-in wording that these settings use. The keys in a `--wording` file override those of the
+    /// built-in wording.
     pub(crate) fn base_wording(&self) -> BaseWording {
         match self.profile {
             Profile::Strict => BaseWording::Strict,

@@ -166,7 +166,7 @@ pub(crate) struct QuestionWording {
     pub answers: Texts,
 }
 
-/// Texts of which each sample chooses one.
+/// A list of alternative texts. Each sample chooses one of them.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Texts(Vec<Text>);
@@ -259,7 +259,8 @@ impl Wording {
         Self::parse(&read_text(file, base)?, file, base)
     }
 
-    /// Does the same as [`Self::load`] for a file that has been read already. `file` only names it in errors.
+    /// Does the same as [`Self::load`] for a file that has been read already. The path `file` is used only in error
+    /// messages.
     pub fn parse(text: &str, file: Option<&Path>, base: BaseWording) -> Result<Self, UsageError> {
         let invalid_file = |mistake: String| {
             let file_name = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
@@ -276,7 +277,7 @@ impl Wording {
         Ok(wording)
     }
 
-    /// Reads TOML texts, of which each overrides the keys of those before it.
+    /// Reads and merges TOML texts. If several texts have the same key, the last one wins.
     fn from_layers(texts: &[&str]) -> Result<Self, config::ConfigError> {
         let mut builder = config::Config::builder();
         for text in texts {

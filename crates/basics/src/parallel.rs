@@ -4,7 +4,7 @@ use std::{collections::VecDeque, convert::Infallible, sync::mpsc};
 
 use parking_lot::Mutex;
 
-/// How many jobs per thread may be started before the result of the first one is taken.
+/// The limit, per thread, on the jobs that have been queued and whose results the caller has not taken yet.
 pub const STARTED_AHEAD: usize = 4;
 
 /// Runs `work` on each job that `next` returns, until `next` returns `None`. Passes the results to `take`, in the order
@@ -50,7 +50,8 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
             }
 
             let Some(oldest_receiver) = result_receivers.pop_front() else { return Ok(()) };
-            // A job that panicked has no result. The panic continues when the scope ends.
+            // A job that panicked has no result. The scope passes the panic on to the caller when it ends, so this `Ok`
+            // is never returned.
             let Ok(result) = oldest_receiver.recv() else { return Ok(()) };
             take(result)?;
         }

@@ -22,13 +22,15 @@ const COLUMNS: [&str; 6] = ["prompt", "canonical_solution", "code", "original_co
 #[derive(Debug, Default)]
 pub struct Benchmarks {
     names: Vec<String>,
-    /// The tasks of all benchmarks. Each map below leads from a hash to the index of the first task that has it.
+    /// The tasks of all benchmarks. Each map below has a hash as its key, and the index of the first task with that
+    /// hash as its value.
     tasks: Vec<BenchmarkTask>,
     /// The hashes of the n-grams in prompts and solutions.
     ngrams: HashMap<u64, usize>,
     /// The fingerprints of the functions in solutions.
     fingerprints: HashMap<Fingerprint, usize>,
-    /// The hashes that runs of 0.7.0 and older compare in place of fingerprints.
+    /// The hashes of the functions' structure. A run begun by version 0.7.0 or older compares these instead of
+    /// fingerprints.
     structures: HashMap<Fingerprint, usize>,
 }
 
@@ -230,8 +232,8 @@ fn hashes_and_functions_of(module: &Module) -> (Vec<SimilarityHashes>, Vec<Canon
     let definitions = module.definitions();
     let hashes = Vec::from_iter(definitions.iter().map(|definition| module.similarity_hashes(definition, None)));
 
-    // Each function counts both without and with its context, which is the other code that it needs. The functions
-    // from which `--derive` starts come without a context, so they match only the first form.
+    // Each function is listed twice: alone, and together with its *context*, which is the other code that it needs. The
+    // input functions of `--derive` have no context, so they can match only the form without one.
     let mut functions = Vec::from_iter(definitions.iter().map(|definition| module.canonical(definition, None)));
     functions.extend(module.canonical_functions());
     (hashes, functions)

@@ -16,7 +16,8 @@ use super::{
     columns::{BLOB_ENCODING, BLOB_ID, value_of},
 };
 
-/// If this many blobs at the start of the corpus are all missing, `--blobs` names the wrong folder.
+/// If this many blobs at the start of the corpus are all missing, the run fails, because `--blobs` probably points to
+/// the wrong folder.
 const MAX_MISSING_AT_START: u32 = 50;
 
 /// The length of a SHA-1 hash in hexadecimal.
@@ -36,7 +37,8 @@ pub(super) type BlobContent = Result<String, (Reason, String)>;
 pub(super) struct BlobFetcher {
     mirror: Mirror,
     max_bytes: u64,
-    /// How many blobs at the start of the corpus were missing. `None` once the start is over.
+    /// How many blobs at the start of the corpus were missing. `None` once a blob has been found, or if reading did not
+    /// begin at the first row.
     missing_at_start: Option<u32>,
 }
 
@@ -122,7 +124,7 @@ impl BlobFetcher {
     }
 }
 
-/// Decodes a blob as Python would. The corpus has only guessed the encoding that the row names. So that encoding is
+/// Decodes a blob as Python would. The encoding given in the row is only a guess by the makers of the corpus. So it is
 /// used only if Python's rules fail, or give a text with null characters.
 fn decode(id: &str, bytes: &[u8], encoding_name: Option<&str>) -> BlobContent {
     let by_python = match python::decode(bytes) {

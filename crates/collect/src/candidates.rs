@@ -2,6 +2,9 @@
 //!
 //! The result for one function is a *candidate*: the accepted function, or its rejection. The *context* of a function
 //! is the other code that it needs, such as imports and helpers.
+//!
+//! *Raw code* is the text of one input file or table row. A *plain copy* of a function is its unchanged text with its
+//! context. If that cannot run, the `Extractor` may rewrite the function to stand alone.
 
 use std::sync::Arc;
 
@@ -26,10 +29,11 @@ use super::{
     seeds, subjects,
 };
 
-/// In the search for a near twin, a function is compared with this many candidates before it.
+/// A function is compared with this many preceding candidates to find a *near twin*, which has nearly the same code.
 const MAX_TWIN_DISTANCE: usize = 100;
 
-/// Returns the candidates of a piece of raw code. There is at least one. `secrets` are the secrets that the code names.
+/// Returns the candidates of a piece of raw code. There is at least one. `secrets` are the passwords and keys that were
+/// found in the code.
 ///
 /// # Errors
 /// Another file of the repository cannot be read.
@@ -138,7 +142,7 @@ fn check_module<'m>(
             checker.bindings = Some(module.bindings(allowed_imports));
         }
         // The repository keeps the parsed module, so that other files can take code from it. With a header of imports,
-        // the module differs from the file, and must not stand for it.
+        // the module differs from the file, so it must not be stored as that file.
         if header_lines == 0
             && let Some(file) = repository
         {
@@ -151,8 +155,8 @@ fn check_module<'m>(
     Ok(candidates)
 }
 
-/// Returns one candidate for each function and method. `definitions` are the top-level functions, of which a plain copy
-/// is tried first.
+/// Returns one candidate for each function and method. `definitions` are the top-level functions. For each of these, a
+/// plain copy is tried before extraction.
 fn check_functions(
     checker: &FunctionChecker,
     definitions: &[Definition],

@@ -1,6 +1,7 @@
 //! Checks whether a plain copy of a function can run outside its module.
 //!
-//! The copy takes along its *context*: copies of the statements that it needs, such as imports, constants and helpers.
+//! A *plain copy* is the unchanged text of the function. It comes with its *context*: copies of the statements that it
+//! needs, such as imports, constants and helpers.
 
 use python::{Bindings, Definition, Dependencies, Module};
 use records::{Function, Rejection, reason::Reason};
@@ -132,8 +133,8 @@ impl FunctionChecker<'_, '_> {
         Ok(context)
     }
 
-    /// Returns the end of a rejection's detail, which suggests a flag such as `--imports numpy`. It is empty if the flag
-    /// names a module of the corpus itself.
+    /// Returns the end of a rejection's detail, which suggests a flag such as `--imports numpy`. The result is empty if
+    /// the suggested module is part of the corpus itself.
     pub fn flag_hint(&self, flag: Option<String>) -> String {
         let Some(flag) = flag else { return String::new() };
 
@@ -174,8 +175,8 @@ impl FunctionChecker<'_, '_> {
         Ok(())
     }
 
-    /// Rejects a program that computes with a text which its author did not have: a mark that the corpus has put in
-    /// place of personal data, or the name of a module.
+    /// Rejects a program that uses a string whose value differs from what its author saw. That is either a placeholder
+    /// which the corpus has put in place of personal data, or the name of a module.
     fn check_texts(&self, program: &str) -> Result<(), Problem> {
         let applies = |reason| self.settings.has_current_rules() && self.settings.is_enabled(reason);
 

@@ -1,4 +1,5 @@
-//! Reads the output of `case2code collect` as input, so that a user's own filter fits between `collect` and `run`.
+//! Reads the output of `case2code collect` as input, so that users can run their own filter between `collect` and
+//! `run`.
 //!
 //! A *record* is one row of that output, and holds one function. The module `record` describes its columns. The user's
 //! filter may have dropped columns, or stored the records in another format.
@@ -28,7 +29,8 @@ pub(super) fn are_read(settings: &CollectSettings) -> bool {
     settings.item_rules > ItemRules::V3 && matches!(settings.content_column.as_str(), "content" | "code")
 }
 
-/// Whether a row is a record. It need not have all columns, also because CSV and Parquet leave out empty cells.
+/// Whether a row is a record. A record may lack columns: the user's filter may have dropped them, and CSV and Parquet
+/// leave out empty cells.
 pub(super) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
     let Some(code) = text_in(row, "code") else { return false };
     if !are_read(settings) || has_value(row, "content") {
@@ -73,7 +75,7 @@ fn may_be_context(text: &str) -> bool {
     text.is_empty() || python::with_module(text, defines_something) == Ok(true)
 }
 
-/// Returns the columns that a table of records needs and lacks. Returns none for any other table.
+/// Returns the required columns that are missing from a table of records. The list is empty for any other table.
 pub(super) fn lost_columns(has_column: impl Fn(&str) -> bool) -> Vec<&'static str> {
     if !looks_like_records(&has_column) {
         return Vec::new();

@@ -1,8 +1,11 @@
 //! Turns the parser's candidates into *items*: accepted functions and rejections, numbered in the order of the input.
 //!
 //! The checks that depend on earlier functions happen here, on one thread. So the number of threads that parse changes
-//! nothing. The parts of a run choose their items by number, so a run keeps the rules with which it began (`item_rules`
-//! in its identity).
+//! nothing. A run can be divided into *parts*, which choose their items by number. The numbers must therefore not
+//! change, so a run keeps using the collecting rules of the version that began it (`item_rules` in its saved settings).
+//!
+//! A *candidate* is a parsed function or a rejection, before these checks. The *index* remembers the hashes of earlier
+//! functions. A *split* is the training set or the validation set.
 
 use std::{ops::Range, path::PathBuf, sync::Arc};
 
@@ -211,7 +214,8 @@ impl Collector {
         Ok(is_original.then_some(Found::Finished(self.left_out, function)))
     }
 
-    /// Offers the index a checkpoint at a position that the parser has reached, and updates the progress.
+    /// Lets the index save a checkpoint, if one is due, at a position that the parser has reached, and updates the
+    /// progress.
     fn note_position(&mut self, position: Position) -> anyhow::Result<()> {
         let Self { next_index: items, left_out, accepted, skipped, .. } = *self;
         self.index.offer(Checkpoint { position, items, left_out, accepted, skipped })?;
@@ -281,7 +285,8 @@ impl Collector {
         }
         let Some(share) = self.settings.validation else { return Ok(None) };
 
-        // The shape is the code without its names, numbers and texts. The first function of a shape stands for it.
+        // The shape is the code without its names, numbers and texts. All functions of one shape belong in the same
+        // split, so the index stores only the first of them.
         let functions_of_shape = self.index.list(Kind::Shape, short(shape))?;
         let first_of_shape = functions_of_shape.before(number).next();
         let split_of_shape = match first_of_shape {

@@ -102,8 +102,9 @@ pub(super) fn value_of<'a>(row: &'a Columns, column: &str) -> Option<&'a Value> 
     value_named(name_in_row)
 }
 
-/// Returns the licence, the repository and the path, as far as the row has them outside the origin columns. Each value
-/// comes with its default name. For example, the value in `metadata.license` comes with `license`.
+/// Returns the licence, the repository and the path, if the row stores them in columns other than the origin columns.
+/// Each value is paired with the default name of its column. For example, the value in `metadata.license` is paired
+/// with `license`.
 pub(super) fn origin_under_other_names(row: &Columns) -> impl Iterator<Item = (&'static str, &Value)> {
     [LICENSE[0], REPOSITORY[0], PATH[0]].into_iter().filter_map(|default_name| {
         let name_in_row = name_of(default_name, |name| row.contains_key(name));
@@ -118,7 +119,7 @@ fn is_origin_column(name: &str) -> bool {
     LICENSE.contains(&name) || REPOSITORY.contains(&name) || PATH.contains(&name)
 }
 
-/// Returns the repository that the `meta` of a row names, and the path in it.
+/// Reads the name of the repository, and the file's path in that repository, from the `meta` of a row.
 pub(super) fn repository_and_path(meta: &Meta) -> Option<(&str, &str)> {
     let text_in = |columns: [&str; 2]| {
         let text = columns.iter().find_map(|name| meta.get(*name)?.as_str())?;

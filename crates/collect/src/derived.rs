@@ -1,4 +1,6 @@
-//! Checks the functions that a model has derived or mended, in the same way as collected functions.
+//! Checks the functions that a model has derived or mended, in the same way as collected functions. A *derived*
+//! function is a new one that a model has written with `--derive`. A *mended* function is one in which a model has
+//! fixed a bug.
 //!
 //! worker-exec passes [`function_in`] to the crate `review` as a value, so that `review` does not depend on this crate.
 
@@ -37,7 +39,8 @@ pub fn function_in(program: &str, name: &str, imports: &[String]) -> Result<Func
     for candidate in candidates {
         match reject_if_secret(candidate, &settings) {
             Ok(parsed) if parsed.function.name == name => return Ok(Function { calls: Vec::new(), ..parsed.function }),
-            // A rejected helper does no harm. The first rejection is reported, unless a later one names the function.
+            // A rejected helper does no harm. The first rejection is reported, unless a later one is the rejection of
+            // the function `name` itself.
             Err(rejection) if reason == Reason::NoFunction || rejection.record["name"] == name => {
                 let masked = KnownSecrets::of_file(&secrets).mask(rejection, &settings);
                 reason = masked.reason;
@@ -100,7 +103,7 @@ impl Comparer {
     /// Says why the program of an item is rejected, or else remembers the program.
     ///
     /// `is_accepted` says that the program has passed all other checks. If it has not, it is only compared with the
-    /// benchmarks. Items must come in order, but may come again.
+    /// benchmarks. The caller must pass the items in order, but is allowed to pass an item again.
     ///
     /// # Errors
     /// The index cannot be read.

@@ -1,4 +1,4 @@
-//! Lists the input files that the arguments of a command name.
+//! Expands the arguments of a command into a list of input files.
 
 use std::{
     fmt::Display,
@@ -27,7 +27,7 @@ use super::{
 /// The origins of this many files are found together. The *origin* of a file is its repository and its licence.
 const FILES_AT_ONCE: usize = 20_000;
 
-/// The files that the arguments of a command name.
+/// The files that were found for the arguments of a command.
 #[derive(Debug, Default)]
 pub struct Listing {
     /// The files to read, in order.
@@ -48,7 +48,7 @@ struct MovedFolder<'a> {
 }
 
 impl Listing {
-    /// Lists the input files that `arguments` name, in their order. An argument is one of these:
+    /// Lists the input files for each of the `arguments`, in order. An argument is one of these:
     ///
     /// - a file, or a pattern such as `part-*.parquet`
     /// - a folder: its notebooks, and its Python files or else its tables
@@ -71,7 +71,7 @@ impl Listing {
         Ok(listing)
     }
 
-    /// Gives the files of a corpus that has moved the names that they had under the `earlier` arguments.
+    /// Restores the old names of the files after a corpus has moved. `earlier` has the arguments from before the move.
     pub fn rename_as(&mut self, earlier: &[PathBuf], arguments: &[PathBuf]) {
         // Names that are relative to their argument do not change with a move.
         if !self.has_whole_paths || earlier.len() != arguments.len() {
@@ -182,7 +182,7 @@ fn expand_pattern(argument: &Path) -> Result<Vec<PathBuf>, Failure> {
         .collect::<Result<_, _>>()
         .map_err(|error: glob::GlobError| Failure::Unavailable(format!("input {pattern}: {error}")))?;
 
-    // The output folder may be among the files that `corpus/*` names.
+    // The output folder may be among the matches of a pattern such as `corpus/*`.
     paths.retain(|path| !is_output_folder(path));
     if paths.is_empty() {
         return Err(Failure::Unavailable(format!("input {pattern}: no file matches")));

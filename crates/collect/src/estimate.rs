@@ -1,4 +1,5 @@
-//! Estimates the number of items in a corpus, without reading all of it.
+//! Estimates the number of items in a corpus, without reading all of it. An *item* is an accepted function or a
+//! rejection.
 //!
 //! The estimate measures the *density*, the number of items per byte, at the start of the largest table and in some
 //! Python files. It multiplies each density by the size of all such inputs.
@@ -32,8 +33,8 @@ const SAMPLED_ROWS: u64 = 1000;
 /// How many Python files and notebooks are read.
 const SAMPLED_FILES: usize = 100;
 
-/// Returns a rough number of the items, if it is more than `limit`. Nothing is read if the sizes and the settings rule
-/// that out.
+/// Returns the estimated number of items if it exceeds `limit`. No file is read if the file sizes or the settings
+/// already show that the limit cannot be exceeded.
 pub fn items_beyond(limit: u64, inputs: &Inputs, settings: &CollectSettings) -> Option<u64> {
     let sampled_share = settings.sample.unwrap_or(1.0);
     let max_by_settings = settings.max_functions.map_or(u64::MAX, |max| max.saturating_mul(ITEMS_PER_FUNCTION));

@@ -83,7 +83,7 @@ fn explain_code(
     Ok(())
 }
 
-/// Decides on the functions and methods of a module, in the order of their lines.
+/// Finds out what each function and method of a module needs, in the order of their lines.
 fn decisions_in(
     module: &Module,
     imports: &AllowedImports,
@@ -105,7 +105,7 @@ fn decisions_in(
     Ok(decisions)
 }
 
-/// Decides on the methods that need no object. Only `--collect broad` takes them.
+/// Analyses the methods that can be called without an instance. Only `--collect broad` collects such methods.
 fn decisions_on_methods(
     module: &Module,
     imports: &AllowedImports,
@@ -126,7 +126,7 @@ fn decisions_on_methods(
     Ok(decisions)
 }
 
-/// Decides on a method as if it were a function at the end of its module. Returns `None` if it is not valid there.
+/// Analyses a method as if it were a function at the end of its module. Returns `None` if it is not valid there.
 fn decision_on_method(
     extract: &Extract,
     module: &Module,

@@ -1,4 +1,5 @@
-//! Checks the functions of which a plain copy cannot run, such as methods.
+//! Checks the functions, such as methods, that cannot run as a *plain copy*. A plain copy is the unchanged text of a
+//! function with its *context*, which is the other code that the function needs.
 //!
 //! Such a function is *extracted*: it is written anew at the top level, without its class and without the code that it
 //! does not need. The result is a program of its own, and must pass the same checks as a plain copy.
@@ -134,7 +135,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
         Ok(extract)
     }
 
-    /// Whether a function is rejected if it fails the optional check with this reason.
+    /// Whether a *screen*, which is an optional check, applies to this function. `reason` identifies the screen.
     fn applies_screen(&self, reason: Reason, found: &FoundFunction) -> bool {
         let settings = self.checker.settings;
 

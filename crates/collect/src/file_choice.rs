@@ -1,4 +1,5 @@
-//! Decides which files of a folder are read. The same rules hold for local folders and for those in a store.
+//! Decides which files of a folder are read. The same rules hold for local folders and for those in an object store,
+//! such as S3 or the Hugging Face Hub.
 
 use std::{collections::HashMap, path::PathBuf};
 
@@ -62,7 +63,7 @@ pub(super) fn choose(found: &Inputs, settings: &CollectSettings, skipped: &mut S
     Ok(chosen.finish())
 }
 
-/// The facts about a whole folder that decide on each of its files.
+/// The facts about a whole folder that determine which of its files are read.
 struct FolderContents<'a> {
     settings: &'a CollectSettings,
     stale_shards: StaleShards,
@@ -121,7 +122,8 @@ impl<'a> FolderContents<'a> {
             return Ok(());
         }
 
-        // If a store fails while a file is probed, the file seems to have no code. `check` reports the failure.
+        // If a store fails while `probe::has_code` looks into a file, the file seems to have no code. `check` reports
+        // the failure.
         if !is_local {
             input.check()?;
         }

@@ -8,7 +8,7 @@ use foldhash::{HashMap, quality::FixedState};
 
 use super::{Input, Inputs, input::InputKind};
 
-/// For the size of a folder, each file counts as at least this.
+/// When the size of a folder is computed, each file counts as at least this many bytes.
 const MIN_FILE_BYTES: u64 = 4 << 10;
 
 const ALL_POSITIONS: Range<u32> = 0..u32::MAX;
@@ -156,8 +156,8 @@ pub(super) fn folders_of(path: &str) -> impl Iterator<Item = &str> {
     path.rmatch_indices('/').map(|(slash, _)| &path[..=slash]).chain([""])
 }
 
-/// Like [`folders_of`], but ends at the root of the file's repository. `depth` says how far that root is above the
-/// file's own folder, if this is known.
+/// Like [`folders_of`], but ends at the root of the file's repository. `depth` is the number of levels from the file's
+/// own folder up to that root, if this is known.
 pub(super) fn folders_in_repository(path: &str, depth: Option<usize>) -> impl Iterator<Item = &str> {
     folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1))
 }

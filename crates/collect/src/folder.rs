@@ -35,8 +35,8 @@ enum IgnoreFiles {
 pub(super) fn inputs(root: &Path, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Inputs, Failure> {
     let mut skipped_in_attempt = Skipped::default();
 
-    // People often ignore a whole corpus, with `data/*` or `*.parquet`. If they name its folder, they want it read. So
-    // if the first walk finds nothing, a second one disregards the ignore files.
+    // People often ignore a whole corpus, with `data/*` or `*.parquet`. If they pass its folder as an argument, they
+    // still want the corpus to be read. So if the first walk finds nothing, a second one disregards the ignore files.
     for ignore_files in [IgnoreFiles::Obeyed, IgnoreFiles::Disregarded] {
         skipped_in_attempt = skipped.clone();
         let mut walk = FolderWalk { root, settings, found: InputsBuilder::default(), skipped: &mut skipped_in_attempt };
@@ -98,7 +98,8 @@ impl FolderWalk<'_> {
         Ok(())
     }
 
-    /// Notes the entries of a folder that the tree lacks. The crate `ignore` does not say what it leaves out.
+    /// Records as skipped the entries of a folder that are missing from `tree`. The folder is read again for this,
+    /// because the crate `ignore` does not report what it leaves out.
     fn note_left_out(&mut self, tree: &FolderTree, number: usize, folder: &Path) -> Result<(), Failure> {
         let entries = fs::read_dir(folder).map_err(|error| unavailable(self.root, &error))?.flatten();
         let mut left_out: Vec<PathBuf> =

@@ -1,7 +1,7 @@
-//! Gathers the secrets, such as passwords and keys, that the files below a folder name.
+//! Gathers the secrets, such as passwords and keys, that are found in the files of a folder and its subfolders.
 //!
-//! Any file of a repository may repeat a secret that another file names. So the secrets for a file come from the
-//! largest folder around it that is within `MAX_PROJECT_BYTES`.
+//! Any file of a repository may contain a value that is recognisable as a secret only in another file. So the secrets
+//! for a file come from the largest folder around it that is within `MAX_PROJECT_BYTES`.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -38,7 +38,7 @@ impl FolderSecrets {
     }
 
     /// Returns the folder whose secrets count for a file: the largest folder around it that is within the size limit.
-    /// It may exceed the limit by its notebooks. See [`folders_in_repository`] for `depth`.
+    /// The folder only has to be within the limit without its notebooks. See [`folders_in_repository`] for `depth`.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
         let with_notebooks = largest_folder(path, depth, |folder| self.bytes_with_notebooks(folder));
         let without_notebooks = largest_folder(path, depth, |folder| self.modules.folder_bytes(folder));

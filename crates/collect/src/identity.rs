@@ -120,13 +120,14 @@ impl InputIdentity {
 }
 
 impl CollectSettings {
-    /// Returns the settings that influence the output, with the identity of the files that they name.
+    /// Returns the settings that influence the output, together with the identity of the files given in these settings.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if such a file cannot be read.
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
-        // The identity of a run of 0.6.0 or older names no rules, and must stay as it is.
+        // `item_rules` is the version of the rules by which items are collected. The identity of a run begun by 0.6.0
+        // or older has no such field, and must stay as it is.
         if self.item_rules > ItemRules::V1 {
             identity[ITEM_RULES] = json!(self.item_rules as u8);
         }

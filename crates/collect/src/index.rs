@@ -4,8 +4,9 @@
 //! number of an item, it can have a *record*, which is bytes of the caller's choice. New entries stay in memory until
 //! the next checkpoint moves them to `disk`.
 //!
-//! Each entry has the number of the row or item that made it, and only later rows and items see it. So the index may be
-//! ahead of a collector, and the collector finds the same items from whichever checkpoint it starts.
+//! Each entry has the number of the row or item that made it, and only later rows and items see it. So it does no harm
+//! if the index already has entries beyond a collector's position, and the collector finds the same items from
+//! whichever checkpoint it starts.
 
 mod bands;
 pub(crate) mod disk;
@@ -214,8 +215,8 @@ impl Index {
         }
     }
 
-    /// Returns the first number before `number` that has this hash. If there is none, `number` has the hash from now
-    /// on.
+    /// Returns the first number before `number` that has this hash. If there is none, this adds `number` to the list of
+    /// the hash.
     pub(crate) fn claim(&self, kind: Kind, hash: u64, number: u64) -> anyhow::Result<Option<u64>> {
         let list = self.list(kind, hash)?;
         let earlier = list.before(number).next();
@@ -254,8 +255,9 @@ impl Index {
     /// Returns the last checkpoint from which a collector finds this item, and also the functions that `--exclude`
     /// leaves out right before it. Without such a checkpoint, this is the start of the input.
     pub(crate) fn checkpoint_before(&self, item: u64) -> Checkpoint {
-        // A checkpoint with a smaller next item is always early enough. One whose next item is `item` may lie after
-        // some of those functions. It is safe only if it has left out none, so that `entries()` equals `items`.
+        // A checkpoint whose next item is below `item` is always early enough. A checkpoint whose next item is exactly
+        // `item` may already be past some of the excluded functions. Such a checkpoint is used only if no function has
+        // been excluded before it, in which case `entries()` equals `items`.
         let is_early_enough = |checkpoint: &&Checkpoint| checkpoint.items < item || checkpoint.entries() <= item;
 
         self.state.lock().checkpoints.iter().rfind(is_early_enough).copied().unwrap_or_default()

@@ -1,4 +1,5 @@
-//! Describes and opens one input file: a local file, an object in a store, or stdin.
+//! Describes and opens one input file: a local file, an object in a *store* (such as S3 or the Hugging Face Hub), or
+//! stdin.
 
 use std::{
     fmt::Display,

@@ -2,6 +2,8 @@
 //!
 //! A corpus may have ten million files. So their paths, names and versions are compressed in blocks, and a file takes
 //! about 20 bytes.
+//!
+//! The *version* of a file is its size and its modification time. Its *origin* is its repository and its licence.
 
 use std::{collections::HashMap, ffi::OsStr, os::unix::ffi::OsStrExt as _, path::PathBuf, sync::Arc};
 
@@ -162,7 +164,7 @@ impl CompressedInputs {
         std::iter::from_fn(|| BlockEntry::read(&mut rest)).collect()
     }
 
-    /// Completes the entry of the file with this number.
+    /// Builds the `Input` of the file with this number, from its block entry and the fields stored outside the blocks.
     fn input_of(&self, number: usize, entry: BlockEntry) -> Input {
         let BlockEntry { path, name, version } = entry;
         let origin = self.origins[self.origin_positions[number] as usize].clone();

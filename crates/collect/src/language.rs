@@ -21,7 +21,7 @@ const SHORT_NAMES: [&str; 14] = ["go", "js", "ts", "rb", "rs", "sh", "md", "cs",
 /// Further labels that name no programming language.
 const UNHELPFUL_LABELS: [&str; 8] = ["", "eng", "english", "unknown", "none", "null", "nan", "code"];
 
-/// If a row is skipped, returns a count of one row under the reason for that.
+/// Returns `None` if the row is to be read. If it is skipped, returns counts with a 1 in the field for the reason.
 pub(super) fn skip_of(row: &Columns, settings: &CollectSettings) -> Option<SkippedRows> {
     if settings.files == Files::Legacy {
         return None;
@@ -65,7 +65,8 @@ fn extension_of(path: &str) -> Option<String> {
     Some(extension.to_ascii_lowercase())
 }
 
-/// Whether a label in the column `language` names a programming language. Corpora of text put human languages there.
+/// Whether a label in the column `language` is the name of a programming language. Corpora of text put human languages
+/// there.
 fn names_programming_language(label: &str) -> bool {
     !names_human_language(label) && !UNHELPFUL_LABELS.contains(&label)
 }

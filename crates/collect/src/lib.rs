@@ -18,10 +18,10 @@
 //! With `--derive`, a model writes new functions from the collected ones. `seeds` then takes the place of `candidates`,
 //! and [`derived`] checks what the model has written.
 //!
-//! With a [`Division`], each part of a run collects only its own files.
+//! With a [`Division`], each *part* of a run (one of the processes of `--parts`) collects only its own files.
 //!
-//! [`run_filter`] and [`explain`] are the command `case2code collect`. [`InputIdentity`] tells whether the input of an
-//! interrupted run is still the same. `compat` does that for the runs of older releases.
+//! [`run_filter`] and [`explain`] implement the command `case2code collect`. [`InputIdentity`] tells whether the input
+//! of an interrupted run is still the same. `compat` does that for the runs of older releases.
 
 mod ancestor;
 mod benchmark_tables;

@@ -71,8 +71,9 @@ pub(super) fn sketch(signature: &Signature) -> [u8; SKETCH_BYTES] {
     })
 }
 
-/// Estimates the similarity of two functions from their sketches. Different hashes have the same four bits once in 16
-/// times. So the estimate is never below that from the signatures, and a similarity of 0.7 counts as about 0.72.
+/// Estimates the similarity of two functions from their sketches. Two different hashes agree in their lowest four bits
+/// by chance in 1 of 16 cases. So this estimate is never below the estimate from the full signatures, and a similarity
+/// of 0.7 counts as about 0.72.
 pub(super) fn sketch_similarity(one: &[u8], other: &[u8]) -> f64 {
     let equal_halves = |(byte, other_byte): (&u8, &u8)| {
         let different_bits = byte ^ other_byte;
@@ -116,7 +117,7 @@ struct CachedSignature {
 /// What the index keeps of a function.
 #[derive(Clone, Copy)]
 struct StoredSignature {
-    /// The lower half of each hash, which is enough to compare it.
+    /// The lower 16 bits of each hash, which are enough to estimate the similarity.
     hashes: [u16; HASHES],
     split: Option<DatasetSplit>,
 }

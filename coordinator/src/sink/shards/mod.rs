@@ -1,4 +1,7 @@
-//! Tracks the shards of a run on disk, and writes each one once it has all its outcomes.
+//! Tracks the shards of a run on disk, and writes each one once it has all its outcomes. A *shard* is a group of
+//! consecutive items. The *outcome* of an item is an executed function or a rejection. Until the shard is written, its
+//! outcomes wait in a file, its *journal*. The rejections of the collector, which finds the items in the input, wait in
+//! the *spool* instead.
 //!
 //! This file has the type [`Shards`], and the methods that only look at it. The other methods are in these files:
 //!
@@ -64,10 +67,11 @@ pub struct Shards {
     spool: Spool,
     /// The shards that have all their outcomes, and can be written at any time.
     complete: BTreeSet<u64>,
-    /// The shards that have all their outcomes, but must wait until all earlier shards are written. They have derived or
-    /// reviewed functions, which may repeat a function that a model has written in an earlier shard.
+    /// The shards that have all their outcomes, but must wait until all earlier shards are written. They contain
+    /// functions that a model has derived from other functions or has reviewed. Such a function may duplicate one that
+    /// a model has written in an earlier shard.
     complete_in_order: BTreeSet<u64>,
-    /// Finds the repeated functions. `None` until the run is open.
+    /// The checks for duplicates among the functions that a model has written. `None` until the run is open.
     screens: Option<Screens>,
     counters: OutcomeCounters,
     started_unix_s: f64,
@@ -187,7 +191,8 @@ impl Shards {
         end
     }
 
-    /// Returns the keys of a shard's finished items by their numbers. They come from its manifest or its journal.
+    /// Maps the number of each finished item of a shard to the item's key. The keys come from the shard's manifest if
+    /// the shard is written, and otherwise from its journal.
     pub fn keys(&self, shard: u64) -> anyhow::Result<BTreeMap<u64, ItemKey>> {
         if self.state.written.contains(&shard) {
             let first_item = self.state.sharding().first_item(shard);

@@ -1,4 +1,7 @@
 //! Saves changes to [`Shards`]. An outcome goes into the journal of its shard, and an event into the state of the run.
+//!
+//! A *shard* is a group of consecutive items. An *outcome* is the result of one item. A *journal* is the file in which
+//! a shard's outcomes wait until the shard is written.
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
@@ -123,7 +126,8 @@ impl Shards {
         self.save(&[Change::event(StateEvent::ShardClosed(closed))])
     }
 
-    /// Counts a shard as written whose files another work folder has made. Its manifest must be in the state already.
+    /// Marks a shard as written, when a process with another work folder has already written its files. The shard's
+    /// manifest must be among the state files already.
     pub fn adopt(&mut self, shard: u64, notes: &ShardNotes) -> anyhow::Result<()> {
         let summary = notes.summary(shard);
         self.close(shard, summary.items)?;
@@ -139,8 +143,9 @@ impl Shards {
     /// are sealed already, this only writes the complete shards. So it is safe to repeat a call.
     pub fn seal(&mut self, first_shard: u64) -> anyhow::Result<()> {
         if first_shard > self.state.first_shard {
-            // One shard number stays unused. A late `RunClosed` from before the sealing then names fewer shards than
-            // the new `first_shard`, which is how `RunState::is_redundant` recognises it as old.
+            // The `+ 1` leaves one shard number unused. If a `RunClosed` event from before the sealing arrives late,
+            // its number of shards is therefore below the new `first_shard`. That is how `RunState::is_redundant`
+            // recognises the event as outdated.
             let unused_shard = self.state.sharding().count(self.end_index());
             self.save_event(StateEvent::Sealed { first_shard: first_shard.max(unused_shard + 1) })?;
             failpoint::pass("shards.sealed");

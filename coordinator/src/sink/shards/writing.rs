@@ -1,4 +1,8 @@
-//! Finds the [`Shards`] that have all their outcomes, and has their files written. That work is called an *assembly*.
+//! Finds the [`Shards`] that have all their outcomes, and writes their files. Writing the files of one shard is called
+//! an *assembly*.
+//!
+//! A *shard* is a group of consecutive items, and an *outcome* is the result of one item. Until the assembly, the
+//! outcomes wait in the shard's *journal*, and the collector's rejections wait in the *spool*.
 
 use assemble::Assembler;
 use dataset::{output::Layout, shard::ShardSummary};
@@ -29,7 +33,8 @@ impl Shards {
         }
     }
 
-    /// Puts a shard in line to be written, if it has all its outcomes.
+    /// Queues a shard for writing, if it has all its outcomes. A shard with functions that a model has derived or
+    /// reviewed must wait for the earlier shards, because its functions are checked for duplicates against theirs.
     pub(super) fn note_if_complete(&mut self, shard: u64) {
         if !self.has_all_outcomes(shard) || self.state.written.contains(&shard) {
             return;
@@ -86,7 +91,8 @@ impl Shards {
 
     /// Returns the first complete shard that does not have to wait for an earlier one.
     fn next_shard_to_write(&self) -> Option<u64> {
-        // `first_unwritten` skips the sealed shards, so they are below it and never wait.
+        // It is a shard's turn when no earlier shard is unwritten, apart from sealed ones. Sealed shards have numbers
+        // below `first_unwritten`, so they never wait.
         let is_its_turn = |shard: &u64| *shard <= self.state.first_unwritten;
         let in_order = self.complete_in_order.first().copied().filter(is_its_turn);
         let in_any_order = self.complete.first().copied();

@@ -1,9 +1,10 @@
-//! Reads the status of a run, or of one of its parts, from the broker. `problems` finds what keeps the run from going on,
-//! and `text` words the status for the terminal.
+//! Reads the status of a run, or of one of its parts, from the broker. `problems` finds what keeps the run from going
+//! on, and `text` formats the status for the terminal. A *part* is a share of a run that has its own coordinator and
+//! queues.
 //!
 //! The *sink* is the process that saves the results of a run and publishes its progress. That is the coordinator of
 //! `run --fleet`, or `case2code sink` in the old fleet, where `case2code submit` sends the functions. A *guest* is an
-//! `eval`, `solve` or `serve` that only has its programs run by the workers.
+//! `eval`, `solve` or `serve` command, which uses the workers only to execute its programs.
 
 mod problems;
 mod text;
@@ -50,7 +51,8 @@ struct QueueStatus {
     queue: &'static str,
     #[serde(flatten)]
     depth: Depth,
-    /// Messages that processes have received and not yet acknowledged, as they said some seconds ago.
+    /// Messages that processes have received and not yet acknowledged, according to the reports that the processes
+    /// published some seconds ago.
     unacknowledged: u64,
 }
 

@@ -1,4 +1,7 @@
-//! Finds what keeps a run on a fleet from going on, and words each problem as a sentence.
+//! Finds what keeps a run on a fleet from going on, and describes each problem in a sentence.
+//!
+//! The *sink* is the process that saves the results. With `run --fleet`, that is the coordinator. The *old fleet* uses
+//! the separate commands `submit` and `sink` instead. A *role* is a use of a model: writer, reviewer or reader.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +16,8 @@ impl FleetStatus {
         problems.extend(self.repeated_errors(connected));
         problems.extend(self.failing_servers());
 
-        // Only `run --fleet` publishes what its model has used, which tells it from the `sink` of the old fleet. It
-        // names missing workers itself, so they are looked for here only in the old fleet.
+        // Only `run --fleet` publishes what its model has used, which distinguishes it from the `sink` of the old
+        // fleet. `run --fleet` reports missing workers itself, so this function checks for them only in the old fleet.
         let is_run_with_fleet = self.sink.as_ref().is_some_and(|sink| sink.usage.is_some());
         if !is_run_with_fleet {
             problems.extend(self.missing_submit_or_sink(connected));
@@ -62,7 +65,7 @@ impl FleetStatus {
 
         let mut hosts_by_error: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
         for process in self.working_processes() {
-            // The errors of a sink that has finished and ended are over.
+            // Skip the errors of a sink that has finished the run and has exited. They no longer matter.
             if process.program == "sink" && has_sink_ended {
                 continue;
             }
@@ -85,7 +88,8 @@ impl FleetStatus {
     }
 
     fn missing_submit_or_sink(&self, connected: ConnectedProcesses) -> Vec<String> {
-        // A guest, such as `eval`, only has its programs run by the workers. It needs no `submit` and no sink.
+        // A guest, such as `eval`, is a command that uses the workers only to execute its programs. It needs no
+        // `submit` and no sink.
         if connected.has_only_guest {
             return Vec::new();
         }

@@ -1,4 +1,5 @@
-//! Words the status of a run on a fleet for the terminal.
+//! Formats the status of a run on a fleet for the terminal. The progress comes from the *sink*, the process that saves
+//! the *outcome* (the result) of each item, and writes the outcomes in groups called *shards*.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -134,7 +135,7 @@ fn out_of(total: Option<u64>) -> String {
 }
 
 /// A line with a label and a value. Anybody on the broker may have written a part of the value, so control codes are
-/// kept from the terminal.
+/// replaced before they reach the terminal.
 fn line(label: &str, value: impl Display) -> String {
     format!("{label:<18}{}\n", value.to_string().replace(char::is_control, " "))
 }

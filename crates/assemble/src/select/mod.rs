@@ -1,7 +1,10 @@
 //! Chooses the examples that a prompt shows, and the held-out ones that test an answer.
 //!
-//! Examples are named by their indices throughout. `pool` holds what is known about them, `prompt` chooses the shown
-//! ones, and `held_out` chooses the tests.
+//! Examples are identified by their indices throughout. `pool` holds what is known about them, `prompt` chooses the
+//! shown ones, and `held_out` chooses the tests.
+//!
+//! The *strict* profile chooses the examples by what they reveal about the code. The *reference* profile imitates the
+//! published dataset, and chooses them at random.
 
 mod held_out;
 mod pool;
@@ -109,7 +112,8 @@ pub(crate) fn reference(examples: &[ExecutedExample], has_maximum: bool, random:
 
 /// Chooses the example that a deduction or an abduction asks about. Its arguments and its output must be literals.
 ///
-/// Each rendering of a task gets another example. Returns `None` if none is left for this rendering.
+/// A deduction asks for an output, and an abduction for an input. A *rendering* is one of several samples for the same
+/// task, and each rendering gets a different example. Returns `None` if none is left for this rendering.
 pub(crate) fn asked_example(
     examples: &[ExecutedExample],
     function_id: &str,

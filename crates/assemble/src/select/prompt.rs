@@ -1,8 +1,12 @@
 //! Chooses the examples that a prompt shows.
 //!
 //! The prompt first gets the examples that a review has marked. Then it gains one example after another: first the
-//! *necessary* ones, which reveal new facts about the code, and then further ones while there is room. Each time, the
-//! example wins that has the highest value for its cost.
+//! *necessary* ones, which reveal new facts about the code, and then further ones while there is room. Each step takes
+//! the example with the highest ratio of value to cost.
+//!
+//! A *fact* is something that an example reveals, such as a branch that it takes. The *ordinary* examples are those
+//! that a prompt is allowed to show. The *kind* of a result is `None`, `True`, `False`, any other value, or the class
+//! of an exception.
 
 use records::Mark;
 
@@ -25,7 +29,7 @@ const VALUE_OF_RARE_RESULT: f64 = 0.1;
 /// With more bytes than this, a prompt shows further examples only if they are necessary.
 const MAX_SHOWN_BYTES: usize = 3_000;
 
-/// A marked example is redundant if this many other marked examples reveal each of its facts.
+/// A marked example is redundant if each of its facts is also revealed by at least this many other marked examples.
 const ENOUGH_REPEATS: usize = 2;
 
 /// The longest inputs are worth more as tests, so the cost of showing one is multiplied by this.

@@ -1,4 +1,8 @@
 //! The first step of the division: a part collects its files, stores the items in its spool, and sends their keys.
+//!
+//! The *division* spreads the collecting over the *parts* of a run, each of which is a process. An *item* is an
+//! accepted function or a rejection. The *spool* stores a part's items on disk, in files called *segments*. A *key* is
+//! a hash by which parts compare their items. Keys are sent as files in a shared folder, the *mail*.
 
 use std::{fs, ops::Range};
 
@@ -142,8 +146,8 @@ impl Division {
         let mut segment = SegmentWriter::new(&self.own_folder, progress.segment_ends.len())?;
         let first_item = progress.items();
         let mut item_count = 0;
-        // The collector also finds functions that `--exclude` leaves out, which are no items. A restart goes on right
-        // after an item, so a segment may not end after such a function.
+        // The collector also finds functions that `--exclude` leaves out, which are no items. A restart continues right
+        // after an item, so a segment must end with an item and not with such a function.
         let mut is_after_item = true;
 
         loop {
@@ -186,7 +190,8 @@ pub(super) fn files_of(part: u32, parts: u32, sizes: &[u64]) -> Range<usize> {
     let weights = || sizes.iter().map(|size| u128::from(*size).max(1));
     let total: u128 = weights().sum();
 
-    // All bytes are cut into equal stretches, one for each part. A file belongs to the stretch that has its middle.
+    // The bytes of all files are divided into equal ranges, one for each part. A file belongs to the part whose range
+    // contains the file's middle byte.
     let mut owners = Vec::new();
     let mut bytes_before = 0;
     for weight in weights() {

@@ -1,5 +1,9 @@
 //! The second step of the division: sorts the keys that a part owns, and finds the items that conflict with an item of
 //! an earlier part.
+//!
+//! The *division* spreads the collecting over the *parts* of a run. A *key* is a hash of an item, and that hash decides
+//! which part *owns* the key. A *letter* is a file of keys that one part sends to another. A *sketch* is a short form
+//! of a function's MinHash signature, and a *band* is a hash of a piece of that signature.
 
 use std::{
     fs,
@@ -89,8 +93,8 @@ impl Comparison {
             let conflict = group.conflict_of(key, value, near_duplicates);
             group.add(key, value);
 
-            // The other keys belong to functions that an earlier run has finished. They cause conflicts, but get no
-            // verdict.
+            // Numbers from `FIRST_FINISHED` on belong to functions that an earlier run has finished. An item can
+            // conflict with such a function, but only the item is reported.
             let is_item = key.item < FIRST_FINISHED;
             if is_item && let Some(conflict) = conflict {
                 take(key, conflict)?;

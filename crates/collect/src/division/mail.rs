@@ -2,6 +2,10 @@
 //!
 //! `ROUND/to-J/from-K-N` is the N-th letter from part K to part J. After its last letter, part K writes the *summary*
 //! `ROUND/from-K.json`, which tells the other parts that it has finished the round.
+//!
+//! A *part* is one of the processes among which a run is divided. A *key* is a hash by which items are compared, and a
+//! *verdict* says that an item conflicts with an item of an earlier part. One *round* sends the keys, and a second one
+//! the verdicts.
 
 use std::fmt::Display;
 
@@ -39,7 +43,7 @@ impl Round {
 /// What a part has sent in a round. This is the content of its summary.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SentLetters {
-    /// The number of letters to each part. All parts get equally many.
+    /// The number of letters to each part. Every part gets the same number.
     letters: u64,
     /// A hash of all these letters.
     digest: String,

@@ -13,8 +13,8 @@
 //! next step begins. A verdict only rejects or renames an item. It never depends on another verdict, so two rounds of
 //! mail are enough.
 //!
-//! The jobs of `run --parts` may never run at the same time. So any job compares the keys for a part that has not done
-//! so, and collects the files of a part that has stopped.
+//! With `run --parts`, there is no guarantee that the processes of the parts run at the same time. So any process can
+//! compare the keys for a part that has not done so, and can collect the files of a part that has stopped.
 
 mod collecting;
 mod comparison;
@@ -65,8 +65,8 @@ impl Division {
     /// Collects the files of this part, and compares its items with those of the other parts. The work goes on where an
     /// earlier process has stopped. `inputs` are the files of all parts.
     ///
-    /// While this part waits, it calls `report` again and again with the parts that it waits for. `report` returns
-    /// those of them that will never come, and this part then does their work.
+    /// While this part waits, it calls `find_stopped` again and again with the parts that it waits for. `find_stopped`
+    /// returns those of them that have stopped for good, and this part then does their work.
     ///
     /// # Errors
     /// The input or a folder cannot be used, or `stop` is cancelled.
@@ -75,7 +75,7 @@ impl Division {
         inputs: Inputs,
         settings: &CollectSettings,
         index: &Index,
-        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
+        find_stopped: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
     ) -> Result<Share, Failure> {
         let verdicts_file = self.own_folder.join(VERDICTS_FILE);
         let mut progress = SpoolProgress::load(&self.own_folder)?;
@@ -87,11 +87,11 @@ impl Division {
             index.remove()?;
 
             let collect_for = |part| self.collect_for(part, inputs.clone(), settings);
-            let sent_keys = self.wait_for_all(Round::Keys, &report, collect_for)?;
+            let sent_keys = self.wait_for_all(Round::Keys, &find_stopped, collect_for)?;
             self.compare_where_needed(&sent_keys, settings)?;
 
             let compare_for = |part| self.compare(part, &sent_keys, settings);
-            let sent_verdicts = self.wait_for_all(Round::Verdicts, &report, compare_for)?;
+            let sent_verdicts = self.wait_for_all(Round::Verdicts, &find_stopped, compare_for)?;
             let verdicts = self.receive_verdicts(&sent_verdicts, progress.items())?;
             saved_state::replace(&verdicts_file, &verdicts)?;
         }
@@ -100,7 +100,8 @@ impl Division {
         Ok(Share::new(self.part, self.own_folder.clone(), progress.segment_ends, verdicts, progress.skipped))
     }
 
-    /// Does as much of [`Self::run`] as needs no waiting. Returns the parts that have not collected their files yet.
+    /// Does the steps of [`Self::run`] that are possible without waiting for other parts. Returns the parts that have
+    /// not collected their files yet.
     ///
     /// # Errors
     /// As for [`Self::run`].
@@ -186,12 +187,12 @@ impl Division {
         Ok(verdicts)
     }
 
-    /// Waits until all parts have finished a round, and returns what each has sent. `report` is that of [`Self::run`].
-    /// `stand_in` does the work of a part that will never come.
+    /// Waits until all parts have finished a round, and returns what each has sent. [`Self::run`] describes
+    /// `find_stopped`. `stand_in` does the work of a part that will never come.
     fn wait_for_all(
         &self,
         round: Round,
-        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
+        find_stopped: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
         stand_in: impl Fn(u32) -> Result<(), Failure>,
     ) -> Result<Vec<SentLetters>, Failure> {
         let mail = self.mail_of(self.part);
@@ -199,7 +200,7 @@ impl Division {
 
         for polls in 1.. {
             let missing_parts = mail.poll(round, &mut sent_by_part)?;
-            let stopped_parts = report(&missing_parts)?;
+            let stopped_parts = find_stopped(&missing_parts)?;
             if missing_parts.is_empty() {
                 break;
             }

@@ -1,4 +1,8 @@
 //! The third step of the division: a part reads its items from the spool, and applies the verdicts of the comparison.
+//!
+//! The *division* spreads the collecting over the *parts* of a run. The *spool* stores a part's items on disk, in files
+//! called *segments*. A *verdict* says that an item conflicts with an item of an earlier part. Verdicts arrive in
+//! *letters*, which are files that parts write for each other.
 
 use std::{iter, path::PathBuf, sync::Arc};
 
@@ -12,7 +16,8 @@ use super::{
 };
 use crate::Item;
 
-/// How an item conflicts with an item of an earlier part. Each conflict is one bit, so a byte holds all of an item's.
+/// How an item conflicts with an item of an earlier part. Each conflict is one bit, so one byte holds all conflicts of
+/// an item.
 #[derive(Clone, Copy)]
 pub enum Conflict {
     RepeatedId = 1,
@@ -53,7 +58,7 @@ pub struct Share {
     part: u32,
     /// The folder of the spool.
     folder: PathBuf,
-    /// For each segment of the spool, the number after that of its last item.
+    /// For each segment of the spool, the number of its last item plus one.
     segment_ends: Vec<u64>,
     /// For each item, the bits of its conflicts.
     verdicts: Arc<Vec<u8>>,

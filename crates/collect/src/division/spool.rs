@@ -1,6 +1,8 @@
 //! The *spool* keeps the items of a part on disk, so that the part reads and parses its files only once.
 //!
 //! It consists of numbered *segments*. Each is a file of compressed JSON Lines, with one line for each item.
+//!
+//! A *part* is one of the processes among which a run is divided. An *item* is an accepted function or a rejection.
 
 use std::{
     fs::File,
@@ -26,9 +28,9 @@ const PROGRESS_FILE: &str = "progress.json";
 pub struct SpoolProgress {
     /// Identifies the version of the program that has begun the spool.
     pub collector: String,
-    /// For each segment, the number after that of its last item.
+    /// For each segment, the number of its last item plus one.
     pub segment_ends: Vec<u64>,
-    /// The letters with the keys of these segments.
+    /// A summary of the files in which the hashes of these segments' items were sent to the other parts.
     pub sent: SentLetters,
     /// Whether the spool has all items of the part.
     pub is_complete: bool,

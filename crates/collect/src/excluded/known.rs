@@ -71,7 +71,7 @@ impl CodeHashes {
             return Self { digests: vec![hash(family)], keys: Vec::new() };
         }
 
-        // If a model has mended the function, the corpus still has the original, with its bug.
+        // If a model has *mended* the function (fixed a bug in it), the corpus still has the original, with its bug.
         let program = program_of(row);
         let versions: Vec<&str> = program.as_deref().into_iter().chain(row["original_code"].as_str()).collect();
         let keys = versions.iter().flat_map(|version| keys_of(id, version)).collect();
@@ -121,8 +121,8 @@ pub(super) fn without_unique_suffix(id: &str) -> String {
 }
 
 /// Returns the two keys by which a function is recognised under any id. The first is the key for duplicates, and
-/// matches a copy in any file. The second has the file's name in place of the function's. So it matches only in that
-/// file, but also if a sample has masked the function's name.
+/// matches a copy in any file. The second has the file's name in place of the function's. So that key matches only
+/// within the same file, but it still matches if the function was renamed in a sample.
 pub(super) fn keys_of(id: &str, program: &str) -> Vec<u64> {
     let Some(function) = CanonicalFunction::of_program(program) else { return Vec::new() };
 

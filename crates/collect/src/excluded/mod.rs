@@ -8,6 +8,10 @@
 //!   the rejection out (`rejections`).
 //!
 //! `table_hashes` reads both from the earlier output.
+//!
+//! A *digest* is a hash of code that confirms a match by id. A *key* is a hash that recognises a function under any id.
+//! A *candidate* is a parsed function or a rejection. The *family* of a function stands for the parent from which
+//! `--derive` has made it.
 
 mod known;
 mod rejections;
@@ -42,7 +46,8 @@ pub(super) struct Excluded {
     /// The [`keys_of`] all functions. This is empty if the current run began with 0.7.0 or earlier.
     function_keys: HashSet<u64>,
     rejections: RejectionSet,
-    /// Whether what the collector has rejected stays out, even if it would be accepted now. Runs up to 0.9.0 do that.
+    /// Whether code that an earlier run's collector has rejected remains excluded, even if it would be accepted now.
+    /// Runs up to 0.9.0 do that.
     keeps_rejected_out: bool,
 }
 
@@ -69,8 +74,9 @@ impl Excluded {
 
     fn add_output(&mut self, folder: &Path, settings: &CollectSettings) -> anyhow::Result<()> {
         let rules = settings.item_rules;
-        // With further imports, the collector may accept what it has rejected. A run that keeps rejected code out would
-        // never try that, so it forgets this folder's rejections. Other runs judge rejected code anew anyway.
+        // If this run allows more imports than the earlier one, it may accept code that was rejected then. With
+        // `keeps_rejected_out`, that code would never be checked again, so this folder's rejections are ignored.
+        // Without it, rejected code is checked again in any case.
         let forgets_rejections = allows_further_imports(folder, settings)? && self.keeps_rejected_out;
 
         let tables = parts_of(folder)?;

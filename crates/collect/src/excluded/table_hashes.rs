@@ -1,7 +1,8 @@
 //! Reads the hashes of one table of an earlier output, such as `data/part-00003.parquet`.
 //!
-//! The manifest of the table's shard has these hashes ready. So the table itself is read only if it has no usable
-//! manifest, or was changed.
+//! `--exclude` recognises functions by these hashes. A *shard* is a group of items whose tables have the same number.
+//! Its *manifest* is a file that describes them, and already contains the hashes. So the table itself is read only if
+//! it has no usable manifest, or was changed.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -63,7 +64,8 @@ impl TableHashes {
         }
     }
 
-    /// Returns `None` if the table has no manifest that can stand for it.
+    /// Reads the hashes from the manifest. Returns `None` if the manifest is missing or cannot be used instead of the
+    /// table.
     fn in_manifest(table: &Path, rules: ItemRules) -> anyhow::Result<Option<Self>> {
         // A run with older rules hashes functions in another way than manifests do.
         if (rules as u8) < KnownFunction::RULES {

@@ -2,6 +2,8 @@
 //!
 //! The search for near-duplicates looks up 25 band hashes for each function, and nearly none of them are in the index.
 //! Without this filter, each lookup checks several files of the index.
+//!
+//! A *band* is a hash of a piece of a function's MinHash signature. Near-duplicates are likely to share a band.
 
 use fjall::Keyspace;
 
@@ -27,7 +29,8 @@ impl Default for BandFilter {
 }
 
 impl BandFilter {
-    /// Whether the disk may have this key. That is true of every key that is no band.
+    /// Whether the disk may have this key. The filter covers only bands, so the answer is true for every other kind of
+    /// key.
     pub fn may_have(&self, key: &ListKey) -> bool {
         let Some(BandBits { word_number, mask }) = BandBits::of(key) else { return true };
 
