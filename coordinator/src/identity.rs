@@ -95,7 +95,8 @@ fn count_or_flag(text: &str) -> Result<u32, &'static str> {
 
 /// Lists the input files. Also returns the part of the identity that `submit` and `run` have in common.
 ///
-/// This changes `settings`: each input on the Hub is pinned to one commit. A `saved` run keeps the commits that it had.
+/// This changes `settings`: each input on the Hugging Face Hub is pinned to one commit. A `saved` run keeps the commits
+/// that it had.
 pub async fn list_inputs(
     arguments: &[PathBuf],
     settings: &mut CollectSettings,
@@ -151,8 +152,8 @@ fn list_and_identify(
 
 /// Returns the identity of the listed files, and stores the digest of each file in `listing`.
 ///
-/// A corpus may move during a run, because its files are compared by their content. The run then keeps the file names
-/// and the arguments of its `saved` input.
+/// The input files may be moved to another path during a run, because they are compared by their content. The run then
+/// keeps the file names and the arguments of its `saved` input.
 fn identify_files(
     listing: &mut Listing,
     arguments: &[PathBuf],
@@ -196,7 +197,7 @@ fn warn_of_many_shards(listing: &Listing, settings: &CollectSettings, shard_size
     );
 }
 
-/// Returns the part of the identity that belongs to the process that writes the samples.
+/// Returns those settings of the identity that control how samples are assembled.
 pub fn of_samples(settings: &AssembleSettings) -> anyhow::Result<Identity> {
     Identity::new(json!({ "wording_file": settings.wording }))?.with(settings.identity())
 }

@@ -1,8 +1,8 @@
 //! Says which items make up each shard. A *shard* is a range of consecutive items, and becomes one file of the output.
 //!
-//! Without `--shard-size`, shards grow slowly with their number in the run. So a small run has small files and a large run
-//! has few files, and nobody needs to estimate its size. The parts of a run take the shards in turn, so their shares differ
-//! by at most one shard.
+//! Without `--shard-size`, shards grow slowly with their number in the run. So a small run has small files and a large
+//! run has few files, and nobody needs to estimate its size. If `--parts` divides a run into *parts*, the shards are
+//! assigned to the parts round-robin. So the numbers of shards in two parts differ by at most one.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ pub struct Sharding {
 }
 
 impl Sharding {
-    /// Returns the shards of the part that has this identity.
+    /// Returns the shards of one part. `identity` has the run's input and settings, and says which part is meant.
     pub fn of(identity: &Identity) -> Self {
         Self::new(identity.shard_size, identity.max_shard_size, Part::in_identity(identity))
     }

@@ -1,7 +1,8 @@
 //! `case2code benchmark`: scores a model on the held-out functions of the starter set.
 //!
-//! The starter set is a collection of built-in functions. Each has rules that can be switched on and off. A task is a
-//! *variant* of such a function, which is one choice of rules. The held-out functions are never used for training.
+//! The starter set is a collection of built-in functions. Each has *rules*, which are pieces of its behaviour that can
+//! be switched on and off. A task is a *variant* of such a function, which is one choice of rules. The held-out
+//! functions are never used for training.
 
 use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 
@@ -115,7 +116,8 @@ impl BenchmarkArgs {
         Ok(Some(ScoredModel { name, answers: AnswerSource::Model(Box::new(connected)) }))
     }
 
-    /// Makes the tasks, scores the model and the baselines on them, and saves both scores and tasks.
+    /// Makes the tasks, scores the model and the *baselines* (answers that are made without a model) on them, and saves
+    /// both scores and tasks.
     async fn score(
         &self,
         model: Option<&ScoredModel>,

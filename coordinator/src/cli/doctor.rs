@@ -98,13 +98,13 @@ async fn check_llm_servers(writer: &WriterSettings) -> Result<Option<Failure>, F
     Ok(last_failure)
 }
 
-/// Prints which backend `--sandbox auto` takes. Fails if it can take none.
+/// Prints which backend `--sandbox auto` would choose. Fails if no backend is usable.
 fn print_choice_of_sandbox(best_backend: Option<&str>, exec: &ExecSettings) -> Result<(), Failure> {
     let Some(best) = best_backend else {
         return Err(Failure::Unavailable(format!("this machine has no working sandbox; {FOR_THE_ADMINISTRATOR}")));
     };
 
-    // Only Docker has runtimes, so no other backend can replace it here.
+    // `--runtime` works only with Docker, so with that flag `auto` cannot fall back to another backend.
     if exec.runtime.is_some() && best != "docker" {
         let explanation = format!("takes nothing: without --runtime it would take {best}");
         print_line("=>", "--sandbox auto", FindingSeverity::Missing, &explanation)?;

@@ -1,7 +1,8 @@
 //! `case2code eval`: scores a model, or answers from a file.
 //!
-//! `--data` is one of two things. A *test set* has the form of the published one, and its items are put into a template.
-//! Samples and episodes, which are called *tasks* here, have prompts that are sent as they are.
+//! `--data` is one of two things. A *test set* has the form of the published Case2Code test set, and its items are put
+//! into a template. Samples and episodes, which are called *tasks* here, have prompts that are sent as they are. In an
+//! *episode*, the model may call the hidden function with tools before it answers.
 
 use std::{
     collections::HashSet,
@@ -185,7 +186,7 @@ impl EvalArgs {
         for row in dataset.samples().take(self.max_items()) {
             let (task, is_for_validation) = row?;
 
-            // Answers in a file find their task by its id, so the ids must be distinct then.
+            // Answers from `--completions` are matched to tasks by id, so with that flag the ids must be distinct.
             let is_new_id = ids.insert(task.id.clone());
             if !is_new_id && self.completions.is_some() {
                 let advice = "`case2code select` makes ids distinct";
@@ -308,7 +309,7 @@ struct TaskAnswers {
     source: AnswerSource,
 }
 
-/// Tells the rows of samples and episodes from those of a test set, by their columns.
+/// Whether a row is a sample or an episode, and not an item of a test set. The row's columns decide.
 fn is_sample_or_episode(row: &Columns) -> bool {
     let is_episode = row.contains_key("max_calls");
     let is_sample = row.contains_key("shown");

@@ -158,7 +158,7 @@ struct SplitSizes {
 #[derive(Default)]
 struct TaskCounts {
     written: u64,
-    /// Samples that are plain prompts, but are fit only for episodes.
+    /// The number of samples that were skipped because they are marked `episodes_only`, but are not episodes.
     left_out: u64,
 }
 
@@ -242,8 +242,8 @@ fn tools_for_verl() -> String {
     format!("{:#}\n", json!({ "tools": tools }))
 }
 
-/// The text of `case2code.yaml`. It names the files as they will stand in `out`. If one split has no tasks, the file of
-/// the other one takes its place.
+/// The text of `case2code.yaml`. It has the paths that the files will have once they are moved to `out`. If one split
+/// has no tasks, the file of the other one takes its place.
 fn settings_for_verl(sizes: SplitSizes, out: &Path) -> String {
     let has_train = sizes.train > 0;
     let has_validation = sizes.validation > 0;
@@ -281,7 +281,8 @@ fn instructions_for_slime(sizes: SplitSizes, out: &Path) -> String {
     )
 }
 
-/// Moves the files from `staging` to `out`, and deletes those of an earlier export that have no successor.
+/// Moves the files from `staging` to `out`, and deletes the files of an earlier export that the new export does not
+/// have.
 fn replace_earlier_export(staging: &Path, out: &Path) -> std::io::Result<()> {
     for name in OWN_FILES {
         let new = staging.join(name);

@@ -1,5 +1,5 @@
 //! The commands that run one stage as a filter over JSON Lines. In the order of the stages, they are `collect`,
-//! `write-inputs`, `execute` and `assemble`. Each prints its results to stdout, where the next one can read them.
+//! `write-inputs`, `execute` and `assemble`. Each prints its results to stdout, where the next command can read them.
 
 use std::{
     fmt::Display,
@@ -50,7 +50,7 @@ struct FilterFiles {
 }
 
 impl FilterFiles {
-    /// The name of the input in rejections.
+    /// The name by which rejections refer to the input: the file's path, or `stdin`.
     fn source(&self) -> String {
         match &self.file {
             Some(file) if file.as_os_str() != "-" => file.display().to_string(),

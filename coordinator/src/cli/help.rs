@@ -1,4 +1,5 @@
-//! Arranges the help texts. `--help` lists every option, in groups. `-h` shows an example and the common ones.
+//! Arranges the help texts. `--help` lists every option, in groups. `-h` shows an example and only the commonly used
+//! options.
 
 use clap::{Arg, Command};
 
@@ -162,8 +163,9 @@ const OLD_FLEET: &[CommandHelp] = &[
     },
 ];
 
-/// The headings of single options, by their ids. clap puts an option under the heading of its settings struct, or else
-/// under that of the struct before it. These options are in no struct with a heading, and would end up under a wrong one.
+/// Pairs of a heading and the ids of the options that are moved under it. clap puts an option under the heading of its
+/// settings struct, or else under that of the struct before it. These options are in no struct with a heading, and
+/// would end up under a wrong one.
 const HEADINGS: [(&str, &[&str]); 2] = [
     ("General", &["config", "metrics_addr", "seed"]),
     (

@@ -60,7 +60,7 @@ const OVERRIDES: [FlagOverride; 8] = [
     FlagOverride { flag: "variants", value: "0", overridden: &["distractors"] },
 ];
 
-/// Warns of the flags that the command ignores, always or beside another flag.
+/// Warns of the flags that the command ignores, either always or when a certain other flag is given.
 pub(super) fn warn(command: &str, given: &ArgMatches) {
     warn_of(idle::flags_of(command), &format!("in `{command}`"));
     warn_of_overridden(command, given);
@@ -110,7 +110,8 @@ fn warn_of_skipped_filters(given: &ArgMatches) {
 
     for rule in values_of(given, "skip-filters") {
         let is_rule_of_reference = rule == "nothing_returned" || rule == "prompt_too_long";
-        // This rule has moved from the filters of `assemble` to the screens of the collector.
+        // This rule has moved from the filters of `assemble` to the *screens*, the checks that reject functions while
+        // the input is read.
         if rule == "context_too_long" {
             tracing::warn!("--skip-filters context_too_long has no effect; give it to --without-screens");
         } else if has_value(given, "profile", "reference") && !is_rule_of_reference {
@@ -130,7 +131,7 @@ fn warn_of_unknown_licenses(given: &ArgMatches) {
     }
 }
 
-/// Warns of the flags for a model if the command asks none.
+/// Warns of the flags for a model if the command calls no model.
 fn warn_of_flags_for_no_model(command: &str, given: &ArgMatches) {
     if has_any_value(given, "completions") {
         // `--model` still names the author of the answers.
@@ -159,8 +160,8 @@ fn flags_of_workers() -> Vec<String> {
     sandbox_flags.chain(flags_of::<ServerSettings>()).collect()
 }
 
-/// A command that scores answers runs them on the workers of `--run`, or else in its own sandboxes. Warns of the flags for
-/// the way that is not taken.
+/// To score answers, a command executes them either on the workers of `--run` or in its own sandboxes. This warns about
+/// sandbox flags in the first case, and about broker flags in the second.
 fn warn_of_runner_flags(given: &ArgMatches) {
     if has_any_value(given, "run") {
         let sandbox_flags = [flags_of::<ExecSettings>(), flags_of::<CheckArgs>()].concat();

@@ -19,8 +19,8 @@ use crate::command::{Context, download, print, shell_word};
 
 #[derive(Debug, Args)]
 #[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]
-// clap makes the field `exec` `Some` if a flag of the group `ExecSettings` is given. But it leaves the group of a
-// struct empty if that struct flattens another, as `ExecSettings` does. So the group is filled here.
+// clap makes the field `exec` `Some` if a flag of the group `ExecSettings` is given. But clap leaves that group empty,
+// because `ExecSettings` contains a flattened struct. So the flags are added to the group here.
 #[command(mut_group("ExecSettings", |group| group.args(sandbox_options())))]
 pub(crate) struct MakeTestArgs {
     /// File to write (JSON Lines, in the published form)
@@ -82,7 +82,7 @@ impl MakeTestArgs {
 
         match ProgramRunner::start_local(&settings, &context.telemetry).await {
             // The sandbox settings may come from the settings file of a fleet, which is also used on machines without a
-            // sandbox. So a missing sandbox is an error only if the user has chosen a certain one.
+            // sandbox. So a missing sandbox is an error only if the user has asked for a specific backend.
             Err(Failure::Unavailable(reason)) if exec.sandbox == SandboxChoice::Auto => {
                 tracing::warn!(reason, "there is no sandbox, so the samples are not run again");
                 Ok(None)

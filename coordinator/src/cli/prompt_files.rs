@@ -16,7 +16,8 @@ macro_rules! with_texts {
     };
 }
 
-/// The files of `prompts/`. Users copy them all, so an unchanged one needs no warning.
+/// The files of `prompts/`. Users copy the whole folder to edit some of its files, so an unchanged copy of a file needs
+/// no warning.
 const BUILT_IN: &[(&str, &str)] = with_texts![
     "clarify-switches.jinja",
     "derive-hints.txt",

@@ -1,7 +1,8 @@
 //! `case2code assemble OUT --out OUT2`: makes samples again from the saved records of a run.
 //!
-//! A run saves the record of each function in `stages/`, with one file for each shard. A shard is a range of consecutive
-//! items. The items that the collector has rejected have no record, and are taken from the tables in `rejected/`.
+//! A run saves the record of each function in `stages/`, with one file for each shard. A shard is a range of
+//! consecutive items. The items that were rejected by the *collector*, the stage that reads the input, have no record,
+//! and are taken from the tables in `rejected/`.
 
 use std::{
     collections::HashSet,
@@ -116,8 +117,8 @@ fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assem
     Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record))
 }
 
-/// Warns of settings that the run had changed, but that are back at their defaults now. A user who changes one setting
-/// may expect the others to stay.
+/// Warns about settings that had a non-default value in the run, but have their default value in this command. A user
+/// who changes one setting may expect the others to stay.
 fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
     let Ok(mut saved) = AssembleSettings::from_identity(run.settings()) else { return };
 
@@ -262,8 +263,8 @@ fn items_of_shard(from: &Path, shard: u64, record_file: &Path) -> anyhow::Result
 
     let table_name = head.files.keys().find(|name| name.starts_with("rejected/") && head.has_unchanged(from, name));
     let listed_rejections = items.iter().filter(|item| !item.key.is_function).count() as u64;
-    // The table is used only if the manifest lists a place for each rejection that it counts. If not, only the counts
-    // are kept.
+    // The table is used only if the manifest's list of items has as many rejections as the manifest's counts say. If
+    // not, only the counts are kept.
     let table = match table_name {
         Some(name) if listed_rejections == head.notes.of_collector.items => from.join(name),
         _ => return Ok(ShardItems { entries: Box::new(functions), left_out: head.notes.of_collector }),

@@ -65,7 +65,7 @@ impl ReportArgs {
 
         let page = report::render(&run, &TableFiles::in_folder(&snapshot.path)?)?;
         let path = self.out.join("report.html");
-        // The run may have ended meanwhile, and left its own report.
+        // If the run has finished meanwhile, it has written its final report, which must not be overwritten.
         if !self.out.join("run.json").exists() {
             std::fs::write(&path, page)?;
         }

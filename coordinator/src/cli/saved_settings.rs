@@ -146,13 +146,15 @@ fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
         "wording_file" => "wording",
         // These entries are objects. Their field `arguments` has the values of the flag.
         "exclude" | "decontaminate" => return Some((key, value.get("arguments")?.clone())),
-        // These entries have the name of a flag, but describe what the flag has named. They are not valid values of it.
+        // These keys are also names of flags, but their values are not valid for those flags. For example, `python`
+        // stores a version, while the flag takes a program.
         "inputs" | "python" | "wording" | "version" | "reviewer" | "reader" => return None,
         // These entries say where the run is stored.
         "part" | "parts" | "shared_index" => return None,
         // `--writer builtin` stores this in place of the name of a model.
         "model" if value == "builtin" => return None,
-        // Only the user may choose less isolation, or the folder of a socket.
+        // Only `docker` and `namespace` are taken from the saved run. The user must choose any other sandbox
+        // explicitly, because it has less isolation or needs the folder of a socket.
         "sandbox" if value != "docker" && value != "namespace" => return None,
         other => other,
     };

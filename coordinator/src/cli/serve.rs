@@ -95,7 +95,8 @@ impl ServeArgs {
         Ok(())
     }
 
-    /// The tasks of `--curriculum`, if it is given.
+    /// Opens the *curriculum*, a source of tasks whose difficulty adapts to the model in training. Returns `None`
+    /// without `--curriculum`.
     fn open_curriculum(&self) -> Result<Option<Tasks>, Failure> {
         let Some(file) = &self.curriculum else { return Ok(None) };
         Tasks::open(file, self.functions_of_user()?).map(Some)

@@ -1,7 +1,8 @@
 //! `case2code solve`: lets a model answer the samples of a run, and scores its answers.
 //!
-//! The crate `solve` does that work. This module checks the flags, and connects the crate to the source of the answers, to
-//! the sandboxes and to the output folder. A `Part` is one file of the input dataset.
+//! The crate `solve` does that work. This module checks the flags, and connects the crate to the source of the answers,
+//! to the sandboxes and to the output folder. A `Part` is one file of the input dataset. An *episode* is a task in
+//! which the model may call the hidden function with tools before it answers.
 
 use std::{
     convert::Infallible,
@@ -50,7 +51,7 @@ use crate::{
 
 /// Number of samples that are worked on at once, unless the model needs more.
 const MIN_CONCURRENCY: usize = 64;
-/// The summary names at most this many ids of answers that belong to no sample.
+/// The maximum number of ids that the printed summary lists for answers that belong to no sample.
 const MAX_NAMED_IDS: usize = 5;
 /// The file that lists all such ids.
 const UNKNOWN_IDS: &str = "unknown_ids.txt";
@@ -240,7 +241,8 @@ impl SolveArgs {
             None => self.attempts_of_model(),
         };
 
-        // The settings are compared here before a server is asked, and again below with those of the model.
+        // The settings are compared with the saved ones twice: here, before any server is contacted, and again below,
+        // when the model's settings are known too.
         let mut identity = self.identity(input, answer_file.as_ref())?;
         let folder = OutputFolder::open(out, Command::Solve)?;
         folder.ensure_continues(&identity)?;
@@ -374,8 +376,8 @@ async fn keep_saving_usage(out: &Path, budget: &Budget) -> Infallible {
     }
 }
 
-/// If the budget has ended the work, words that failure again with the final usage. The answers that were on their way
-/// when the limit was reached have cost something too.
+/// If the budget has ended the work, returns a new error that states the final usage. The answers that were on their
+/// way when the limit was reached have cost something too.
 fn with_final_usage(failure: Failure, budget: &Budget) -> Failure {
     match budget.failure() {
         Some(final_failure) if matches!(failure, Failure::Limit(_)) => final_failure,

@@ -1,7 +1,8 @@
 //! `case2code vary`: makes samples without a model, from functions with switches.
 //!
-//! Each switch of such a function turns one of its rules on or off. A *variant* is the function with one choice of rules.
-//! The *starter set* is a collection of such functions that is built into the program.
+//! A *rule* is one optional piece of such a function's behaviour, and a *switch* turns one rule on or off. A *variant*
+//! is the function with one choice of rules. The *starter set* is a collection of such functions that is built into the
+//! program.
 
 use std::{ops::RangeInclusive, path::PathBuf};
 
@@ -113,7 +114,8 @@ impl VaryArgs {
         self.finish(folder, &Manifest::new(identity, counts?))
     }
 
-    /// Returns the functions to vary, and a value that changes if they do.
+    /// Returns the functions to vary, and a JSON value that identifies them, so that a restart can detect changed
+    /// input.
     fn functions(&self, inputs: &Inputs) -> Result<(Vec<VariantSource>, Value), Failure> {
         if self.inputs.is_empty() {
             let (split, name) = self.starter_split();

@@ -2,6 +2,8 @@
 //!
 //! For each part, the output has a *claim*, which names the work folder that writes the part. The work folder has *marks*,
 //! which name the output and the claim.
+//!
+//! A *part* is one of the shares into which `--parts` divides a run. A run's *identity* is its input and its settings.
 
 use std::{
     fs,
@@ -80,11 +82,12 @@ impl Destination {
     }
 }
 
-/// The file in the output that names the work folder of a part. It is not hidden, so it goes when the output is deleted.
+/// The file in the output that names the work folder of a part. It is not a hidden file, so it is deleted together with
+/// the visible files of the output.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Claim {
-    /// An id that the work folder gets with its first claim. It tells this start of the part from every other start, also from
-    /// those with the same settings.
+    /// An id that the work folder gets with its first claim. The id distinguishes this start of the part from every
+    /// other start, even from those with the same settings.
     pub start: String,
     pub work_folder: PathBuf,
     /// The input and the settings of the part's shards. `None` until the part has begun to work.
@@ -120,7 +123,7 @@ fn new_start_id() -> String {
     start
 }
 
-/// The [start](Claim::start) that a work folder belongs to. Folders of 0.6.0 and older name none.
+/// Returns the [start](Claim::start) id that is stored in a work folder. Releases up to 0.6.0 did not store one.
 pub fn start_of(folder: &Path) -> Option<String> {
     saved_state::read_json(&folder.join(START_MARK)).ok().flatten()
 }

@@ -2,6 +2,9 @@
 //!
 //! A finished part uploads the rest of its files, and checks that the output has all of them. The part that finishes last also
 //! *publishes* the run: it writes the report, the dataset card and, at the very end, `run.json`.
+//!
+//! A *part* is one of the shares into which `--parts` divides a run. A run without that flag has one part. *Paid work*
+//! is the results for which a model has been called.
 
 use std::{collections::HashSet, fs, io::ErrorKind, path::Path, sync::atomic::Ordering, time::Duration};
 
@@ -29,7 +32,8 @@ use crate::{compat, part::Part};
 const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Destination {
-    /// Uploads the rest of a part that has ended with `result`. After a failure, it uploads only the work that is paid for.
+    /// Uploads the remaining files of a part whose work has ended with `result`. After a failure, it uploads only the
+    /// work that is paid for.
     pub async fn finish_after(&self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(remote) = &self.remote else { return result };
 
@@ -62,7 +66,7 @@ impl Destination {
         Ok(identities)
     }
 
-    /// A process that ends early leaves all its paid work in the output, because its work folder may be lost with it.
+    /// Uploads all paid work of a process that ends early, because the work folder may be lost when the process ends.
     async fn upload_paid_work(&self, remote: &Remote, failure: &Failure) {
         let has_open_run = is_unfinished(&self.folder) && saved_identity(&self.folder).is_ok_and(|run| run.is_some());
         // A new work folder receives the results of batches before it opens the run.
@@ -74,15 +78,15 @@ impl Destination {
         }
 
         // With these failures the process ends of its own accord, so no signal limits its time.
-        let is_in_no_hurry = matches!(failure, Failure::Limit(_) | Failure::Waiting(_));
-        let time_limit = if is_in_no_hurry { Duration::MAX } else { ABORT_TIMEOUT };
+        let may_take_any_time = matches!(failure, Failure::Limit(_) | Failure::Waiting(_));
+        let time_limit = if may_take_any_time { Duration::MAX } else { ABORT_TIMEOUT };
         let is_last = true;
-        let is_settled = match timeout(time_limit, self.upload(remote, is_last)).await {
+        let is_saved_or_taken_over = match timeout(time_limit, self.upload(remote, is_last)).await {
             // `Failure::Usage` means that the output no longer belongs to this process, so there is nothing to warn of.
             Ok(upload) => matches!(upload, Ok(()) | Err(Failure::Usage(_))),
             Err(_elapsed) => false,
         };
-        if !is_settled {
+        if !is_saved_or_taken_over {
             tracing::warn!("the latest results are only in {}, and not in the output", self.folder.display());
         }
     }
@@ -214,7 +218,7 @@ fn ensure_complete(run: &RunManifest, uploaded: &Sizes, stored: &Sizes) -> anyho
     ensure_stored(uploaded, stored)
 }
 
-/// Removes what killed uploads have left in an output that is a folder.
+/// Removes the temporary files of interrupted uploads from an output that is a local folder.
 ///
 /// The store copies a file into a folder as `NAME#1` or `NAME#2`, and then renames it. A killed process leaves that copy, and
 /// the store does not list it. Programs that read all of `data/` would take it for a shard. Only copies of this part's shards

@@ -1,4 +1,9 @@
-//! Moves files from the work folder to the output while a run works. To *move* a file is to upload it and to delete its copy.
+//! Moves files from the work folder to the output while a run works. To *move* a file is to upload it and then to
+//! delete the local file.
+//!
+//! A *shard* is a group of consecutive input items whose results are written together. Its files are a *manifest* that
+//! lists the others, *records* with the full results, and *tables* with the samples and rejections. The *claim* is a
+//! file in the output that says which work folder may write there.
 
 use std::{
     fs,
@@ -61,14 +66,16 @@ impl Destination {
         let backup_result = backup.update(remote, is_last, async || Ok(self.hold_claim(remote).await?)).await;
 
         if self.may_move_shards.load(Ordering::Relaxed) {
-            // These are listed before the move. A shard that is written during the move may not be uploaded by it.
+            // The written shards are listed before the move, because the move might miss a shard that is written
+            // meanwhile.
             let written_shards = backup.written_shards();
             let max_time = if is_last { Duration::MAX } else { MAX_TURN };
             let have_all_moved = self.move_files(remote, is_of_shard, max_time).await?;
 
             if have_all_moved {
                 for shard in written_shards {
-                    // A process that has taken over meanwhile may not know the files of the shard, and needs its backup.
+                    // Check the claim before deleting the shard's backup. If another process has taken the output over,
+                    // it might not know the shard's files, and then needs that backup.
                     self.hold_claim(remote).await?;
                     backup.release(remote, shard).await?;
                 }

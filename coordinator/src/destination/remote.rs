@@ -1,4 +1,6 @@
-//! Reads and writes the files of an output that is not the work folder: a place in a bucket, or the folder that parts share.
+//! Reads and writes the files of an output that is not the work folder: a place in a bucket, or the folder that the
+//! processes of a run with `--parts` share. The *work folder* is the local folder in which a process writes its files
+//! before it uploads them.
 
 use std::{
     fmt::Display,
@@ -88,8 +90,8 @@ impl Remote {
         Ok(copied_bytes)
     }
 
-    /// Aborts the multipart uploads that `work_folder` has left unfinished. An error is only logged, because the next call
-    /// tries again.
+    /// Aborts the unfinished multipart uploads that are recorded in `work_folder`. An error is only logged, because the
+    /// next call tries again.
     pub async fn abort_uploads(&self, work_folder: &Path) {
         let Some(store) = self.url.multipart.as_deref() else { return };
         if let Err(error) = multipart::abort_all(store, work_folder).await {
@@ -149,7 +151,8 @@ impl Remote {
         }
     }
 
-    /// Deletes a file of the backup. Without the right to delete, it leaves the file empty, which counts as gone.
+    /// Deletes a file of the backup. If the store denies permission to delete, the file is overwritten with an empty
+    /// one, which `sizes` does not list.
     pub async fn discard(&self, name: &str) -> anyhow::Result<()> {
         match self.delete(name).await {
             Err(error) if matches!(error.downcast_ref(), Some(object_store::Error::PermissionDenied { .. })) => {

@@ -1,7 +1,12 @@
-//! Finds the finished items among the collected ones, so that a changed collector neither loses nor repeats one.
+//! Finds the finished items among the collected ones, so that no item is lost or processed twice when a run continues
+//! with a changed collector.
 //!
-//! Items are compared by their *keys*, which have a hash of the id and a hash of the code. There may be a hundred million
-//! keys on each side. So they wait on disk, and are compared in several passes. Each pass takes a share of the ids.
+//! Items are compared by their *keys*, which have a hash of the id and a hash of the code. There may be a hundred
+//! million keys on each side. So the keys are stored on disk, and are compared in several passes. Each pass takes a
+//! share of the ids.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. An item is
+//! *finished* if an earlier process of the run has saved its result.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -110,7 +115,8 @@ pub fn compare(mut finished: KeyFile, mut collected: KeyFile) -> io::Result<Vec<
 enum Strictness {
     WholeKey,
     IdAndCode,
-    /// The id alone is enough in the end, because another collector may cut the source differently.
+    /// The last resort: only the ids must be equal, because another version of the collector may extract different code
+    /// for the same function.
     IdOnly,
 }
 

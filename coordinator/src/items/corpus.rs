@@ -1,6 +1,8 @@
 //! The *corpus* is the input of a run, together with the settings for collecting it.
 //!
 //! A run may be divided into *parts*. A corpus gives only the items of its own part, and numbers them from 0.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection.
 
 use std::{
     convert::Infallible,
@@ -63,14 +65,16 @@ impl Corpus {
         })
     }
 
-    /// Collects this part's share of the input files. The corpus has only those items afterwards. See [`Division::run`].
+    /// Collects this part's share of the input files. The corpus has only those items afterwards. `report_awaited` gets
+    /// the numbers of the parts that this part waits for, and returns those that will never come. See
+    /// [`Division::run`].
     pub fn divided(
         mut self,
         division: &Division,
-        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
+        report_awaited: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
     ) -> Result<Self, Failure> {
         let inputs = std::mem::take(&mut self.inputs);
-        self.share = Some(division.run(inputs, &self.settings, &self.index, report)?);
+        self.share = Some(division.run(inputs, &self.settings, &self.index, report_awaited)?);
         Ok(self)
     }
 
@@ -79,7 +83,7 @@ impl Corpus {
         division.prepare(self.inputs, &self.settings, &self.index)
     }
 
-    /// Returns the rows of the input so far that were no items.
+    /// Returns the input rows that the collector has skipped so far without making items of them.
     pub fn skipped_rows(&self) -> SkippedRows {
         match &self.share {
             Some(share) => share.skipped,
@@ -93,7 +97,8 @@ impl Corpus {
         Ok(items)
     }
 
-    /// Collects the items of the part from the last checkpoint that is not after the item with the number `index`.
+    /// Collects the items of the part, starting at the last checkpoint at or before item number `index`. A *checkpoint*
+    /// is a saved position from which the collector can resume.
     ///
     /// Returns the number of the first item, and the items.
     pub fn items_near(&self, index: u64) -> Result<(u64, Items), Failure> {
@@ -136,7 +141,8 @@ impl Corpus {
 
     /// Estimates the items of the whole input from a few of its files. Returns 0 if there is no estimate.
     async fn estimate_from_sample(&self) -> u64 {
-        // The sample ignores `--max-functions`, because the collector's own counts say better where that ends the input.
+        // The sample ignores `--max-functions`, because `expected_items` applies that limit more accurately, with the
+        // collector's real counts.
         let settings = CollectSettings { max_functions: None, ..self.settings.clone() };
         let inputs = self.inputs.clone();
 

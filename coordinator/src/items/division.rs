@@ -2,6 +2,9 @@
 //!
 //! Each part collects only its own files. To find duplicates, the parts then compare their functions through a shared
 //! folder, before any of them publishes an item.
+//!
+//! A *part* is one of the shares into which `--parts` divides a run. A run's *identity* is its input and all settings
+//! that change its output.
 
 use std::{path::Path, sync::Arc};
 
@@ -49,7 +52,7 @@ pub fn open(
     Ok(division)
 }
 
-/// Says for which other parts this part waits. Clones share that message.
+/// Holds a message that names the other parts that this part is waiting for. All clones share the same message.
 #[derive(Clone, Default)]
 pub struct Waiting {
     message: Arc<Mutex<Option<String>>>,

@@ -2,6 +2,10 @@
 //!
 //! It also *closes* shards and the run: it tells the sink how many items they have, so that the sink knows when they are
 //! complete.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
+//! of consecutive input items whose results are written together. The *sink* is the task or process that writes those
+//! results.
 
 use std::ops::Range;
 
@@ -50,7 +54,7 @@ pub fn collect_chunks(mut items: Items) -> mpsc::Receiver<Result<Vec<Item>, Fail
     receiver
 }
 
-/// Takes up to [`CHUNK_SIZE`] items. Also returns the error that has ended them, if there is one.
+/// Takes up to [`CHUNK_SIZE`] items. If the iterator yields an error, that error is returned too.
 fn next_chunk(items: &mut Items) -> (Vec<Item>, Option<Failure>) {
     let mut chunk = Vec::with_capacity(CHUNK_SIZE);
     let mut failure = None;
@@ -89,7 +93,8 @@ pub async fn publish_chunk<Q: Queue>(
 
 /// Returns the first message for a function. Its type tells the workers what the run wants from them.
 fn message_for_workers(mut function: Function, address: Address, run: &Identity) -> Message {
-    // With `--variants`, the model writes a new function with switches.
+    // With `--variants`, the model writes a new function with *switches*: options whose values select variants of its
+    // behaviour.
     if run.variants > 0 {
         let request = SwitchRequest {
             function,

@@ -1,5 +1,9 @@
-//! Sorts the collected items. The collector's rejections go into the *spool*, a file from which the sink reads them when
-//! it writes their shard. Only the functions are passed on to the workers, in chunks.
+//! Separates the collected items into functions and rejections. The collector's rejections go into the *spool*, a file
+//! from which the sink reads them when it writes their shard. Only the functions are passed on to the workers, in
+//! chunks.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
+//! of consecutive input items whose results are written together. The *sink* is the task that writes those results.
 
 use std::{collections::BTreeMap, mem, time::Duration};
 
@@ -107,7 +111,7 @@ struct ChunkIterator<I> {
     items: I,
     /// Whether the last chunk was returned.
     has_ended: bool,
-    /// The error that has ended the items. It is returned after the last chunk.
+    /// The error at which reading the items stopped. It is returned after the last chunk.
     failure: Option<Failure>,
 }
 

@@ -1,8 +1,13 @@
 //! Tells `submit` which items the sink has finished.
 //!
-//! If the collector finds other items after a restart, the numbers of the items hold no longer. `submit` then sends an
-//! [`InventoryRequest`]. The sink *seals* its shards, which means that it writes them with the outcomes that they have.
-//! It replies with an [`Inventory`], which lists the items in the sealed shards. `submit` publishes only the others.
+//! If the collector finds other items after a restart, the saved item numbers are no longer valid. `submit` then sends
+//! an [`InventoryRequest`]. The sink *seals* its shards, which means that it writes them with the outcomes that they
+//! have. It replies with an [`Inventory`], which lists the items in the sealed shards. `submit` publishes only the
+//! others.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. The *sink* is the
+//! process that receives the results and writes the output. A *shard* is a group of consecutive input items whose
+//! results are written together. An *outcome* is the result for one input item: a sample or a rejection.
 
 use queue::{
     Consumer, Queue, QueueName,
@@ -24,7 +29,7 @@ use crate::sink::{
 /// The most items in one reply, which then has about 4 MB.
 const ITEMS_PER_PAGE: usize = 50_000;
 
-/// Has the sink seal its shards, and returns all their items. This is the side of `submit`.
+/// Asks the sink to seal its shards, and returns all items in those shards. `submit` calls this.
 ///
 /// The sink numbers the remaining items from `first_shard`, or from a later shard that its reply names.
 pub async fn request(queue: &RabbitQueue, run: &RunOpen, first_shard: u64) -> Result<Inventory, Failure> {
@@ -42,7 +47,7 @@ pub async fn request(queue: &RabbitQueue, run: &RunOpen, first_shard: u64) -> Re
     Ok(inventory)
 }
 
-/// Works like [`crate::sink::drain`], and also answers requests for the inventory. This is the side of the sink.
+/// Works like [`crate::sink::drain`], and also answers requests for the inventory. The sink calls this.
 pub async fn drain_and_answer(
     shards: Shards,
     queue: &impl Queue,

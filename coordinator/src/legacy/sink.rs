@@ -2,6 +2,10 @@
 //!
 //! The seed and the shard size come with the run, which `submit` opens. The settings for assembling samples come
 //! from the sink's own command line.
+//!
+//! The *old fleet* is the way of running in which `submit`, the workers and `sink` are separate commands that share a
+//! `--run` name on a broker. An *outcome* is the result for one input item: a sample or a rejection. A *shard* is a
+//! group of consecutive input items whose results are written together.
 
 use std::path::{Path, PathBuf};
 
@@ -144,7 +148,8 @@ impl ConnectedSink<'_> {
             settings,
             run: shards.run().cloned(),
             workers: comparison::worker_settings(&shards.state().workers),
-            // Only a sink without a run ends because of a difference. With a run, its folder is bound to its settings.
+            // If the settings of the processes differ, this sink exits only if it has not begun a run. Once it has, the
+            // settings are saved in its folder and cannot change.
             refuses: shards.run().is_none(),
             ..Statement::default()
         };
@@ -159,7 +164,8 @@ impl ConnectedSink<'_> {
         }
     }
 
-    /// Tells the user and `submit` if an earlier sink had a run of which this sink's output has nothing.
+    /// Tells the user and `submit` if an earlier sink has worked on a run with this name, but this sink's output
+    /// contains nothing of that run.
     async fn report_lost_run(&self, shards: &Shards, monitor: &RunMonitor) {
         if shards.run().is_some() {
             return;

@@ -1,4 +1,7 @@
 //! Metrics of `submit`, `sink` and `run`. The help texts say what to do about unusual values.
+//!
+//! An *outcome* is the result for one input item: a sample or a rejection. A *shard* is a group of consecutive input
+//! items whose results are written together. The *sink* saves outcomes and writes shards.
 
 use std::path::Path;
 
@@ -193,8 +196,9 @@ impl CoordinatorMetrics {
             self.show_written(sum_up_shards());
         }
 
-        // A process with a new work folder has 0 outcomes until it has restored the run. Its totals get no time until
-        // then, because readers of the metrics trust the process with the latest time.
+        // A process with a new work folder has 0 outcomes until it has restored the run. Until then, the timestamp of
+        // its totals is not set, because readers of the metrics use the totals of the process with the latest
+        // timestamp.
         if run_status.outcomes > 0 {
             self.note_known_items();
         }

@@ -8,7 +8,8 @@ use super::run_status::{FunctionProgress, UsageStatus};
 /// What a coordinator does, or why it has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CoordinatorState {
-    /// The coordinator fixes the plan, or collects again what an earlier process had collected.
+    /// The coordinator is settling the models and settings with the workers, or is rereading the input that an earlier
+    /// process had read.
     Starting,
     Running,
     Finished,
@@ -115,7 +116,7 @@ impl RunMetrics {
         }
         self.seconds_left.set(functions.seconds_left.unwrap_or(f64::NAN));
 
-        // A counter cannot be set, so it is raised by what it lacks.
+        // A counter cannot be set, so it is increased by the difference between the new value and its current one.
         let done_by_this_process = (functions.done - functions.resumed) as f64;
         let counter = self.work.with_label_values(&["functions"]);
         counter.inc_by((done_by_this_process - counter.get()).max(0.0));

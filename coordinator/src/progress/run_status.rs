@@ -1,6 +1,10 @@
 //! How far a run is, as its sink sees it. The progress line, the metrics and `case2code status` show it.
 //!
 //! The *sink* saves outcomes and writes shards. It is a part of `case2code run`, or in the old fleet the command `sink`.
+//!
+//! An *outcome* is the result for one input item: a sample or a rejection. A *shard* is a group of consecutive input
+//! items whose results are written together. The *collector* reads the input, and rejects unsuitable items. In the *old
+//! fleet*, `submit`, the workers and `sink` are separate commands.
 
 use std::{fmt, time::SystemTime};
 
@@ -20,8 +24,8 @@ pub struct RunStatus {
     pub format: u64,
     /// The id of the run. `None` until the sink has learned it.
     pub run_id: Option<RunId>,
-    /// The id of the run that an earlier sink had, while this sink has none. That run's output was deleted, or is not the
-    /// output of this sink.
+    /// The id of an earlier sink's run. It is set only while this sink has no run of its own. That run's output was
+    /// deleted, or is not the output of this sink.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_run: Option<RunId>,
     /// Number of items. `None` until all are submitted.
@@ -75,7 +79,8 @@ pub struct RunStatus {
 }
 
 impl RunStatus {
-    /// Completes a status that the sink has just counted with the fields that only the `previous` status has.
+    /// `self` has the sink's latest counts. This returns it with the other fields carried over from the `previous`
+    /// status.
     pub fn after(self, previous: &Self) -> Self {
         let submitted_at = match self.items {
             Some(_) => Some(previous.submitted_at.unwrap_or((unix_time(), self.outcomes))),
@@ -158,7 +163,8 @@ impl RunStatus {
     }
 }
 
-/// How far the functions of a run are. They take nearly all of its time, so this leaves out what the collector rejects.
+/// How far the functions of a run are. Items that the collector rejects are not counted, because the functions take
+/// nearly all of the run's time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FunctionProgress {
     /// Number of functions with an outcome on disk.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub const FILE: &str = "usage.json";
 /// The state file with the flag of the run's last limit, such as `--max-cost 5`.
 pub const LIMIT_FILE: &str = "limit.json";
-/// The state file with the run's last prices, by their flags.
+/// The state file that maps each price flag to the price that was last given with it.
 pub const PRICE_FILE: &str = "prices.json";
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -37,7 +37,8 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     save_total(to, &total)
 }
 
-/// Saves the command's limit. A command without a limit lifts the limit of its run, which may be a slip, so this warns of it.
+/// Saves the command's limit. If the run had a limit and the command has none, the run continues without a limit. That
+/// may be a mistake, so a warning is logged.
 pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
     let file = state_file(out, LIMIT_FILE);
 
@@ -53,8 +54,8 @@ pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Saves the command's prices, and warns if one has changed. A run stores tokens and computes their cost, so a new price also
-/// counts for the earlier tokens.
+/// Saves the command's prices, and warns if one has changed. A run stores tokens and computes their cost, so a new
+/// price also applies to the tokens that were used earlier.
 pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
     let file = state_file(out, PRICE_FILE);
     let saved_prices: BTreeMap<String, String> = saved_state::read_json(&file)?.unwrap_or_default();

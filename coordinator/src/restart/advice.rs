@@ -21,8 +21,8 @@ const SCOPE_SETTINGS: [&str; 4] = ["max_functions", "sample", "licenses", "impor
 
 /// Advises how to keep the work of the `saved` run, although the `current` command has other settings.
 ///
-/// There is advice only if the settings differ in nothing but the look of the samples and the scope. `samples` are the
-/// command's settings for samples, and `excluded` is its `--exclude`.
+/// There is advice only if the settings differ in nothing but the scope and the settings that format the samples.
+/// `samples` are the command's settings for samples, and `excluded` is its `--exclude`.
 pub fn for_settings(
     saved: &Identity,
     current: &Identity,
@@ -145,7 +145,8 @@ fn flags_of(samples: &AssembleSettings) -> Vec<String> {
     words
 }
 
-/// Advises the commands that make only those functions that `out` lacks, and merge them with the functions in `out`.
+/// Suggests two commands. The first processes only the functions that `out` lacks, and the second merges the new
+/// samples with those in `out`.
 pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
     format!(
         "\nTo pay only for the new functions, and to merge them with the finished ones:\n{}\n\
@@ -161,7 +162,8 @@ pub fn for_failed(failed: u64, parts: u64, out: &Path, excluded: &[PathBuf]) -> 
         return None;
     }
 
-    // A part knows only its own failures, and all parts need the same `--max-functions`. So that flag stays as it is there.
+    // With `--parts`, several processes share the run. Each knows only its own failures, and all of them need the same
+    // `--max-functions`. So that flag is changed only for a run without parts.
     let has_parts = parts > 1;
     let max_functions = if has_parts { None } else { Some(failed) };
     let when = if has_parts { " once all parts are finished" } else { "" };
@@ -200,7 +202,8 @@ fn run_and_merge_commands(out: &Path, excluded: &[PathBuf], max_functions: Optio
     format!("  case2code {run_line}\n  case2code {merge_line}")
 }
 
-/// Returns the arguments of this process for a new run. Its places get the suffix `-new{number}`, and secrets are hidden.
+/// Returns the arguments of this process for a new run. The values of `PLACE_FLAGS` get the suffix `-new{number}`, and
+/// secrets are hidden.
 fn repeated_command(number: u32, max_functions: Option<u64>) -> Vec<String> {
     let inherited_arguments = INHERITED.get().into_iter().flatten().cloned();
 

@@ -19,11 +19,11 @@ use serde::{
 
 use crate::{identity::input_of, items::item_keys};
 
-/// The file with the digests. It lies outside the run's state and outlasts it, because a finished run is refused too if
-/// its input has changed.
+/// The file with the digests. It is kept when the run's state is deleted at the end, because repeating the command of a
+/// finished run with changed input is an error too.
 const DIGESTS_FILE: &str = ".inputs.json";
 
-/// The most files that one line of a message names.
+/// The maximum number of file names in one line of a message.
 const MAX_NAMED: usize = 10;
 
 /// Saves the digests of the listed files in `folder`, unless they are saved already.
@@ -166,7 +166,8 @@ struct FileHashes {
 
 impl FileHashes {
     fn of(file: &FileDigest) -> Self {
-        // A file is no item. `item_keys::key` only serves to hash two strings, and its last argument does not matter.
+        // `item_keys::key` is meant for the id and the code of a function. Here it only hashes two strings, so its last
+        // argument, which says whether the item is a function, does not matter.
         let key = item_keys::key(&file.name, &format!("{} {}", file.bytes, file.hash), false);
         Self { name: key.id, content: key.code }
     }

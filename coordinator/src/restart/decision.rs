@@ -3,6 +3,10 @@
 //! A command writes into a *work folder*, and moves each shard from there to the output. A *claim* in the output names
 //! that work folder and a *start*, which is an id that the work folder stores too. A run may be divided into *parts*, each
 //! with its own work folder and claim.
+//!
+//! A *shard* is a group of consecutive input items whose results are written together. Its *records* are the files in
+//! `stages/` from which its samples can be made again without a model. A *sink* is the command `case2code sink`, which
+//! writes the results that it receives from a broker.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -47,7 +51,7 @@ pub struct WorkFolderState {
     pub path: PathBuf,
     /// The start that the folder stores.
     pub start: Option<String>,
-    /// Whether the folder names an output. Up to release 0.6.0, a folder does so only from its first upload on.
+    /// Whether the folder stores the URL of an output. Up to release 0.6.0, the URL is stored only at the first upload.
     pub is_marked: bool,
     /// The output that the folder names, if that is not the command's output and still exists.
     pub other_output: Option<String>,
@@ -74,7 +78,7 @@ pub enum RestartDecision {
 pub enum RestartRefusal {
     /// The work folder belongs to this other output.
     OtherOutput(String),
-    /// The output has files that no claim accounts for.
+    /// The output has no claim of this part, and has files that the other parts cannot have written.
     ForeignFiles,
     /// Another process is writing the part from this work folder.
     InUse(PathBuf),
@@ -241,7 +245,7 @@ impl StoredState {
     }
 }
 
-/// What becomes of the items that a part has collected for `--shared-index`.
+/// What happens to a part's *share*, which is the items that the part has collected for `--shared-index`.
 #[derive(Debug, PartialEq, Eq)]
 pub enum ShareDecision {
     Keep,

@@ -1,6 +1,8 @@
 //! Opens the places in which a run keeps state, and makes sure that the run uses only its own state.
 //!
-//! The output says which run there is. Once the output is deleted, no other state counts.
+//! The output determines which run is being continued. If the output is deleted, the state in all other places is
+//! ignored. A run's *identity* is its input and its settings. A *part* is one of the shares into which `--parts`
+//! divides a run.
 //!
 //! A run may write into a *work folder* first, and move each shard to the output later. It then puts a *claim* into the
 //! output, which names the work folder and a *start*. The start is an id that the work folder stores too.
@@ -110,7 +112,8 @@ impl Places {
         Ok(in_folder.or_else(|| self.claimed_identity().cloned()))
     }
 
-    /// Returns the identity in the output's claim. It binds the command only if the output has paid work.
+    /// Returns the identity in the output's claim. The command must match that identity only if the output has shards
+    /// or a backup of this part, so the result is `None` otherwise.
     fn claimed_identity(&self) -> Option<&Identity> {
         let stored = self.stored.as_ref()?;
         if !stored.has_paid_work() {
@@ -151,7 +154,7 @@ impl Places {
         self.destination.take_over().await
     }
 
-    /// Gives an open run the shards and the outcomes that only the output has.
+    /// Restores into `shards` the results that are in the output but missing from the work folder.
     pub async fn restore(&self, shards: &mut Shards) -> Result<(), Failure> {
         let Destination { remote: Some(remote), backup: Some(backup), part, .. } = &self.destination else {
             return Ok(());

@@ -1,4 +1,8 @@
-//! Gives a run the shards and the outcomes that only its output has. That needs no model.
+//! Restores the results that are in a run's output but missing from its work folder. That needs no model.
+//!
+//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
+//! one input item: a sample or a rejection. Until a shard is written, its outcomes are kept in a file called its
+//! *journal*. The *collector* reads the input, and rejects unsuitable items.
 //!
 //! In the output, a shard has *tables* with its samples and rejections, *records* with its outcomes, and a *manifest* that
 //! lists those files. If all listed files are there, the shard stays as it is. Any other shard is *reopened*: its records go
@@ -73,12 +77,12 @@ pub async fn restore(shards: &mut Shards, remote: &Remote, part: Part, backup: &
 struct StoredShard {
     /// The number of the shard within its part.
     number: u64,
-    /// The number of the shard in the whole run, which the names of its files have.
+    /// The number of the shard in the whole run. This is the number in the shard's file names.
     file_number: u64,
     files: Sizes,
 }
 
-/// Returns the shards of a part that have some of these files, in order.
+/// Groups `files` by shard, in the order of the shards. Files that belong to no shard of `part` are skipped.
 fn group_by_shard(files: Sizes, part: Part) -> Vec<StoredShard> {
     let mut files_by_number: BTreeMap<u64, Sizes> = BTreeMap::new();
     for (name, bytes) in files {
@@ -140,7 +144,8 @@ impl Restorer<'_> {
         Manifest::open(&path).with_context(|| damage_message(name))?.context("its copy is gone")
     }
 
-    /// Notes the files of a complete shard as uploaded. `listed` are the files that its manifest names.
+    /// Notes the files of a complete shard as uploaded. `listed` are the files in the shard's manifest. An outdated
+    /// table is instead noted for deletion.
     fn keep_files(&mut self, shard: &StoredShard, listed: &Sizes) -> anyhow::Result<()> {
         for (name, bytes) in &shard.files {
             if is_outdated_table(name, listed) {

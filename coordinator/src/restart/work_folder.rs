@@ -1,6 +1,10 @@
 //! Replaces a work folder that does not belong to the output.
 //!
-//! The old folder may hold answers of the model that were paid for. So it is renamed, and deleted only if it has none.
+//! The old folder may hold answers of the model that were paid for. So the folder is renamed, and is deleted only if it
+//! holds no answers and no other results.
+//!
+//! A run writes into a *work folder*, and moves finished files from there to the output. The *claim* is a file in the
+//! output that says which work folder belongs to it. A *part* is one of the shares into which `--parts` divides a run.
 
 use std::{
     fs, io,
@@ -29,7 +33,7 @@ use crate::{
     progress::usage,
 };
 
-/// Deletes a folder. It is renamed first, so that a crash leaves no half of it under its name.
+/// Deletes a folder. It is renamed first, so that a crash cannot leave a half-deleted folder under the original name.
 pub fn remove(folder: &Path) -> io::Result<()> {
     let renamed = folder.with_added_extension("deleted");
     // A folder with that name exists only if an earlier process was killed here.
@@ -73,7 +77,8 @@ fn entries_of(folder: &Path) -> Vec<PathBuf> {
 
 /// Moves the old state of a work folder out of the way.
 ///
-/// The model's old answers are exported to a cache, but not used. The user may have deleted the output because of them.
+/// The model's old answers are exported to a cache, but not used. The user may have deleted the output because those
+/// answers were bad.
 pub fn start_anew(folder: &Path) -> Result<(), Failure> {
     let Some(old_folder) = set_aside(folder)? else { return Ok(()) };
 
@@ -90,7 +95,8 @@ pub fn start_anew(folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Gives the work folder the state of a part that is finished in the output. So a part that runs twice does nothing twice.
+/// Gives the work folder the state of a part that is finished in the output. So repeating the command of a finished
+/// part repeats none of its work.
 pub async fn recall(folder: &Path, remote: &Remote, stored: &StoredState) -> Result<(), Failure> {
     let name = final_name(stored.part);
     let manifest: Option<RunManifest> = remote.read_json(&name).await.map_err(|error| unavailable(remote, error))?;

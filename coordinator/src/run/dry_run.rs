@@ -1,4 +1,6 @@
 //! `case2code run --dry-run`: estimates what a run would cost, without a model.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -111,7 +113,8 @@ impl DryRun<'_> {
         text
     }
 
-    /// Says what a run needs whose input is `factor` times as large. `model_estimate` must be scaled by that factor already.
+    /// Describes the resources that a run would need if its input were `factor` times as large as the items read so
+    /// far. `model_estimate` must be scaled by that factor already.
     fn describe_needs(&mut self, factor: f64) -> Result<String, Failure> {
         let model_needs = self.model_estimate.describe()?;
         let machine_needs = self.forecast.describe(factor, self.collect, self.variants)?;

@@ -1,9 +1,12 @@
-//! Stops a run in which most functions fail. The cause is then the run's settings or its servers, so the failed functions
-//! stay open: they get no outcome, and the next start tries them again.
+//! Stops a run when the majority of its recent functions fail. The cause is then the run's settings or its servers, so
+//! the failed functions stay open: they get no outcome, and the next start tries them again.
 //!
 //! For that, the outcome of a failed function is *held* back from the sink until later functions have shown that the run
 //! works. The failure then becomes *final*, and goes to the sink. A held outcome is only in memory, so its function is also
 //! tried again after a stop or a crash.
+//!
+//! An *outcome* is the result for one input item: a sample or a rejection. The *sink* is the task that saves outcomes
+//! and writes the output files. A *result* is an outcome that is not a failure. The *guard* is `FailureGuard`.
 
 use std::{
     collections::{BTreeSet, VecDeque},
@@ -21,7 +24,7 @@ use tokio::sync::SetOnce;
 use super::admission::Admission;
 use crate::sink::{monitor::RunMonitor, shards::Shards};
 
-/// The state file with the number of failures that the run was holding when they last stopped it.
+/// The state file that stores how many failures were held when the guard last stopped the run.
 const HELD_COUNT_FILE: &str = "failures.json";
 
 /// A run stops if more than half of a *streak* of this many consecutive functions fail. The functions are ordered by their
@@ -282,7 +285,7 @@ impl<T> FailureTally<T> {
             return None;
         }
 
-        // The run has got past the bad streak, so the next one stops it at once again.
+        // The run has got past the bad streak. Reset `patience`, so that the next bad streak stops the run at once.
         if self.has_bad_streak {
             self.has_bad_streak = false;
             self.patience = 0;
@@ -290,8 +293,8 @@ impl<T> FailureTally<T> {
         self.held.pop_front().map(|failure| failure.outcome)
     }
 
-    /// A run that has mostly worked must be able to end, even with a bad streak: after a restart, its failing functions may
-    /// be the only ones that are left.
+    /// Whether the held failures may become final now that no further result can come. Even a bad streak must not block
+    /// a run that has mostly worked, because after a restart the failing functions may be the only ones left.
     fn may_end_with_held_failures(&self) -> bool {
         if !self.has_bad_streak {
             return true;

@@ -1,5 +1,9 @@
 //! Publishes the items of a run as they are admitted, and saves their outcomes. The queues lead to the stages of this
 //! process, or to a fleet.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A function is
+//! *admitted* when the budget and the workers allow it to begin. Its *outcome* is a sample or a rejection. A *shard* is
+//! a group of consecutive input items whose results are written together.
 
 use std::{convert::Infallible, sync::Arc};
 
@@ -25,7 +29,8 @@ use crate::{
     sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
 };
 
-/// Finds the items that have no outcome yet. Another thread does this, so it takes `shards` and gives them back.
+/// Finds the items that have no outcome yet. The search runs on another thread, so this function takes ownership of
+/// `shards` and returns it with the result.
 pub async fn remaining(
     corpus: &Corpus,
     mut shards: Shards,
@@ -104,7 +109,8 @@ impl<Q: Queue> ItemFlow<'_, Q> {
                 tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
             })?;
 
-            // The collector's rejections pass through no queue. They are in the spool on disk already.
+            // The collector's rejections are only counted here, not published. They are already in the *spool*, a file
+            // that the sink reads.
             for (reason, count) in spooled {
                 self.monitor.metrics.count_spooled(reason, count);
             }

@@ -1,4 +1,7 @@
 //! Estimates the CPU time, the files and the disk that a run will need, apart from what the model's server needs.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
+//! of consecutive input items whose results are written together.
 
 use collect::{CollectSettings, Item};
 use dataset::output::{
@@ -9,7 +12,7 @@ use records::{RawRejection, Rejection, json_size};
 
 use crate::sharding::Sharding;
 
-// These are CPU seconds. docs/performance.md has the measurements.
+// The CPU seconds needed for one function, variant or item. docs/performance.md has the measurements.
 const COLLECTED_FUNCTION_S: f64 = 0.075;
 const DERIVED_FUNCTION_S: f64 = 0.17;
 const VARIANT_S: f64 = 0.04;
@@ -30,7 +33,7 @@ const FILE_BYTES: f64 = 1_500.0;
 /// Each run has four files that belong to no shard: `run.json`, the card, the report and the list of inputs.
 const OTHER_FILES: u64 = 4;
 
-/// One in this many row groups of rejections is compressed, to see how small rejections get.
+/// To estimate the compression ratio of rejections, one in this many of their row groups is really compressed.
 const MEASURED_EVERY: u64 = 50;
 
 /// Counts the items of a dry run, and estimates from them what the real run needs.
@@ -169,7 +172,8 @@ impl Forecast {
         let shards = self.sharding.count((factor * self.items as f64) as u64);
         let rejection_files = shards;
 
-        // The counted shards say nothing about a larger input, so there every shard is assumed to have a function.
+        // If only some of the input was counted, the other shards are unknown, so every shard is assumed to have a
+        // function.
         let shards_with_functions = if factor > 1.0 { shards } else { self.shards_with_functions };
         let splits = if has_validation { 2 } else { 1 };
         let sample_files = shards_with_functions * splits;

@@ -1,4 +1,6 @@
-//! `case2code run`: the coordinator of a run. The stages work in this process, or with `--fleet` on standing workers.
+//! `case2code run`: the coordinator of a run. The stages work in this process, or with `--fleet` on *standing workers*,
+//! which are long-lived processes that serve any run on their broker. The *sink* is the last stage, which writes the
+//! results.
 //!
 //! A process makes one *part* of a run, which without `--parts` is the whole run. It takes these steps:
 //!
@@ -57,7 +59,8 @@ impl RunArgs {
 
         let monitor = RunMonitor::of_run(part)?;
         if args.chosen_part_name()?.is_some() {
-            // The state is served this early so that Prometheus also sees a Kubernetes Job that fails at its start.
+            // The metric for the run's state is registered this early so that Prometheus also sees a Kubernetes Job
+            // that fails at its start.
             monitor.register_state(&context.telemetry)?;
         }
 
@@ -107,8 +110,8 @@ impl RunArgs {
         }
 
         // Only a run on a fleet also waits for a Prometheus that has not found the process yet.
-        let is_patient = self.fleet.fleet;
-        let last_scrape = telemetry.wait_for_last_scrape(is_patient);
+        let waits_for_first_scrape = self.fleet.fleet;
+        let last_scrape = telemetry.wait_for_last_scrape(waits_for_first_scrape);
         if !stop.is_cancelled() {
             stop.run_until_cancelled(last_scrape).await;
         } else if telemetry.was_scraped() {

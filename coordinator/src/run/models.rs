@@ -1,6 +1,7 @@
 //! The models of a run that works without a fleet, with their budget and their batches.
 //!
-//! Before a model reviews or derives functions, it takes the *review test*. The result of that test is its *grade*.
+//! To *derive* is to write a harder function from a collected one. Before a model reviews or derives functions, it
+//! takes the *review test*. The result of that test is its *grade*.
 
 use std::{
     path::{Path, PathBuf},
@@ -49,7 +50,7 @@ pub struct RunModels {
 }
 
 impl RunModels {
-    /// Connects to the servers, takes the batches of earlier processes, and tests a model that derives functions.
+    /// Connects to the servers, waits for the batches of earlier processes, and tests a model that derives functions.
     pub async fn start(
         mut settings: WriterSettings,
         derives: bool,
@@ -67,8 +68,8 @@ impl RunModels {
             return Err(budget.failure().unwrap_or(Failure::Interrupted));
         }
 
-        // Only one of the two enforces the limits. With batches, the clients do, by sending no more requests than the
-        // limits allow. Without batches, admission does, by beginning no more functions.
+        // The limits are enforced in only one place. With batches, the LLM clients send no more requests than the
+        // limits allow. Without batches, `Admission` stops new functions from beginning.
         let has_batches = has_batches(&settings);
         let client_budget = if has_batches { budget.clone() } else { budget.without_limits() };
         let admission_budget = if has_batches { budget.without_limits() } else { budget.clone() };

@@ -1,4 +1,7 @@
 //! `run --parts`: one job makes one part of a run. The jobs share only folders, so they need not run at the same time.
+//!
+//! A *part* is a share of the run's items, and a *job* is the process that works on it. A run's *identity* is its input
+//! and all settings that change its output.
 
 use std::{
     fs,
@@ -77,8 +80,8 @@ pub fn work_name(part: Part) -> String {
     if part == Part::WHOLE { "run".into() } else { format!("run.part-{}-of-{}", part.number, part.count) }
 }
 
-/// Takes those steps of a process that the other parts must know of or agree with. A run without parts takes the same steps,
-/// but has nobody to tell.
+/// Performs the steps that must be coordinated with the other parts, such as checking that the settings agree and
+/// reporting this part's status. A run without parts performs the same steps, but writes no status.
 pub struct PartJob {
     part: Part,
     out: PathBuf,
@@ -172,8 +175,9 @@ impl PartJob {
         Ok(Some(corpus))
     }
 
-    /// Binds the output to the whole identity, opens the run, and restores what the output has of it. `services` is the part
-    /// of the identity that only the models and the sandboxes know. Returns the run and its whole identity.
+    /// Records the complete identity in the output, opens the run, and restores the results that the output already
+    /// has. `services` has the settings that are known only once the models and the sandboxes have started, such as the
+    /// Python version. Returns the run and its whole identity.
     pub async fn open_run(
         &self,
         setup: &RunSetup,

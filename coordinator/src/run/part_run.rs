@@ -1,4 +1,7 @@
 //! The steps of one part of a run, from listing its input to writing its `run.json`.
+//!
+//! A *part* is one of the shares into which `--parts` divides a run. A run without that flag has one part. A run's
+//! *identity* is its input and all settings that change its output.
 
 use assemble::{AssembleSettings, Assembler};
 use collect::content_identity;
@@ -89,7 +92,8 @@ impl PartRun<'_> {
         // This reports invalid settings before anything is paid for.
         Assembler::new(&args.assemble, args.shared.seed)?;
 
-        // A part that begins late takes the identity of another part, so that both read the same commits of the Hub.
+        // A part that begins late takes the identity of another part, so that both read the same commits of datasets on
+        // the Hugging Face Hub.
         let saved = places.saved_identity()?;
         let earlier = saved.clone().or_else(|| job.earlier_identity());
         let mut collect = args.collect.clone();
@@ -121,8 +125,8 @@ impl PartRun<'_> {
             .with(identity::of_samples(assemble)?)?)
     }
 
-    /// A run with other input or settings is refused, with the advice to start anew. If there is a remedy that keeps the
-    /// paid work, this puts it before that advice.
+    /// Extends `refusal`, the error for a command whose input or settings differ from the saved run. That error advises
+    /// the user to start anew. If a remedy exists that keeps the finished work, it is inserted before that advice.
     fn with_cheapest_remedy(&self, refusal: Failure, setup: &RunSetup) -> Failure {
         let Self { args, places, .. } = *self;
         let Ok(Some(saved)) = places.saved_identity() else { return refusal };

@@ -1,4 +1,7 @@
 //! Connects the stages of a run with queues in memory, and passes its items through them.
+//!
+//! The stages ask the model for inputs, execute the functions, and save the results. The last stage is called the
+//! *sink*. A run's *identity* is its input and all settings that change its output.
 
 use std::{convert::Infallible, path::Path, sync::Arc, time::Duration};
 
@@ -95,7 +98,8 @@ impl<'a> LocalPipeline<'a> {
         let metrics = StageMetrics::register(&context.telemetry.registry).map_err(anyhow::Error::from)?;
         context.telemetry.ready_while(|| true);
 
-        // A budget that was spent before the start must not stop the run, which then only has shards left to write.
+        // Let the budget stop the run, unless the budget was already spent at the start. In that case only output files
+        // are left to write, and the run must be able to finish them.
         let stop = &if models.has_budget { budget.stops(&context.stop) } else { context.stop.child_token() };
         let queue = &self.start_workers(metrics, stop);
         let rounds = models.rounds();
@@ -126,7 +130,7 @@ impl<'a> LocalPipeline<'a> {
         result.map_err(|failure| self.explained_by_budget(failure))
     }
 
-    /// If the budget has stopped the run, returns the budget's own account of it in place of `failure`.
+    /// If the budget has stopped the run, returns the budget's error, which has the final usage, in place of `failure`.
     fn explained_by_budget(&self, failure: Failure) -> Failure {
         let is_due_to_budget = match failure {
             // No signal has come, so the budget has interrupted the run.
@@ -182,7 +186,8 @@ impl<'a> LocalPipeline<'a> {
     }
 }
 
-/// Renews the permit that each request to a model needs. No request begins after a stop, or far beyond the limit.
+/// Renews the permit that each request to a model needs. The permit is revoked when the run is stopped, and it allows
+/// no requests once the usage is far beyond the budget's limit.
 async fn keep_permitting(budget: &Budget, admission: &Admission, stop: &CancellationToken) -> Infallible {
     while !stop.is_cancelled() {
         let total = budget.total();

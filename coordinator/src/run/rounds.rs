@@ -3,6 +3,9 @@
 //! A record whose request has no answer yet is *deferred*: it waits in a temporary file. When all records are finished or
 //! deferred, the batches are sent. Once their answers have come, the deferred records are published again, and the next
 //! round begins. A killed run loses the temporary file, and makes the records again from the stored answers.
+//!
+//! The *writer* is the model that writes inputs for the functions. The *review test* checks whether the reviewing model
+//! judges samples well enough.
 
 use std::{
     convert::Infallible,
@@ -22,7 +25,8 @@ use records::{
 use runtime::error::Failure;
 use worker_llm::{Writer, task::LlmWorker};
 
-/// The steps with which a function begins. A batch takes their requests last, so that begun functions finish first.
+/// The names of the steps that make a function's first request. Such requests are added to a batch last, so that
+/// functions that have already begun finish first.
 const FIRST_STEPS: [&str; 2] = ["inputs", "derive"];
 
 /// The type, shard, index and attempt of a deferred message.
@@ -60,7 +64,8 @@ impl<'a> BatchRounds<'a> {
         Ok(())
     }
 
-    /// Plays rounds until no record is deferred. All items must have been published.
+    /// Sends batches and republishes the deferred records, round after round, until no record is deferred. Call this
+    /// only after all items have been published.
     pub async fn play(&self, queue: &MemoryQueue, run: &RunOpen) -> Result<(), Failure> {
         while self.has_batches() {
             queue.wait_until_idle().await;

@@ -1,4 +1,8 @@
-//! Words an executed function, a sample or a rejection for the terminal.
+//! Formats an executed function, a sample or a rejection as text for the terminal.
+//!
+//! The *writer* is the model that writes the inputs, and the *reviewer* is the model that checks the result. The *blind
+//! reader* tries to solve a sample without seeing its code. A *switch* turns one rule of a function on or off, and each
+//! choice of switches gives a *variant*.
 
 use dataset::output::distributions::origin_name;
 use records::{ExecutedFunction, Execution, Measures, Mutant, Outcome, Rejection, Sample, derive::Lineage};
@@ -26,7 +30,8 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
     text + "\n"
 }
 
-/// With `--derive`, a model has written the function after the example of a parent function.
+/// Describes the parent of a derived function. With `--derive`, a model writes a new function that is based on a
+/// *parent* function.
 fn describe_parent(executed: &ExecutedFunction) -> String {
     let Some(Lineage { parent, level, seed, intent, .. }) = executed.function.lineage.as_deref() else {
         return String::new();
@@ -115,7 +120,7 @@ fn describe_review(executed: &ExecutedFunction) -> String {
     text
 }
 
-/// If the review has mended a fault in the function, shows that fault and the code as it was.
+/// If the review has repaired a fault in the function, shows that fault and the code as it was.
 fn describe_original(executed: &ExecutedFunction) -> String {
     let Some(original) = &executed.original else { return String::new() };
 

@@ -1,4 +1,4 @@
-//! Finds the samples and rejections that an id, the name of a function or a file stands for.
+//! Finds the samples and rejections that match a query. The query is an id, a function's name, or a file's path.
 
 use std::path::{Path, PathBuf};
 
@@ -109,8 +109,9 @@ fn in_columns(file: &Path, needed: &[&str], query: &str) -> Matches {
     Ok(found)
 }
 
-/// Whether a table of rejections may have this id. The manifest of the table's shard lists the hashes of its ids, so it can
-/// rule the table out. It cannot if it is missing, or if the table has changed since.
+/// Whether a table of rejections may have this id. The manifest of the table's shard lists the hashes of its ids, so
+/// the table need not be read. If the manifest is missing, or the table has changed since it was written, the result is
+/// `true`.
 fn may_have_id(out: &Path, table: &Path, id: &str) -> anyhow::Result<bool> {
     let name = table.strip_prefix(out)?.to_string_lossy();
     let Some(shard) = shard_of(&name) else { return Ok(true) };
@@ -128,7 +129,7 @@ fn may_have_id(out: &Path, table: &Path, id: &str) -> anyhow::Result<bool> {
 /// query somewhere.
 fn in_rejections(file: &Path, query: &str) -> Matches {
     let needle = Path::new(query).file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    // The record is JSON, so there the needle stands with JSON's escapes.
+    // The record is JSON text, so it is searched for the JSON-escaped form of the needle.
     let quoted = json!(needle).to_string();
     let escaped_needle = &quoted[1..quoted.len() - 1];
 
@@ -181,7 +182,7 @@ fn is_derived_from(function_id: &str, parent_id: &str) -> bool {
     function_id.strip_prefix(parent_id).is_some_and(|rest| rest.starts_with('~'))
 }
 
-/// An id begins with the path of its file, which `#`, `@` or `:` ends. A colon may also belong to the path, so both
+/// An id begins with the path of its file, followed by `#`, `@` or `:`. A colon may also belong to the path, so both
 /// readings are tried.
 fn is_file_in_id(function_id: &str, query: &str) -> bool {
     let with_colons = function_id.split(['#', '@']).next().unwrap_or_default();

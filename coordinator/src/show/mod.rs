@@ -1,4 +1,5 @@
-//! `case2code show`: prints what became of one function, or lists those of a name or a file.
+//! `case2code show`: prints what became of one function, or lists the functions that have a given name or come from a
+//! given file.
 
 mod describe;
 mod find;
@@ -133,8 +134,8 @@ fn describe_rejection_in(file: &Path, rows: &[MatchingRow]) -> Result<String, Fa
     Ok(String::new())
 }
 
-/// Finds the record of a function in `stages/`. `table` is the file with its row. The records of a shard are in a file
-/// with the same number, so only that file is searched.
+/// Finds the record of a function in `stages/`. `table` is the file with its row. The records for a table's rows are in
+/// the file that has the same number as the table, so only that file is searched.
 fn find_executed(out: &Path, id: &str, table: &Path) -> anyhow::Result<Option<ExecutedFunction>> {
     let quoted = serde_json::to_string(id)?;
     for (_shard, file) in &stages::outcome_parts(out)? {

@@ -1,6 +1,10 @@
 //! An *assembly* writes the files of a complete shard: its tables, its records and its manifest.
 //!
 //! It borrows nothing from the sink, so it can run on another thread while the sink takes more outcomes.
+//!
+//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
+//! one input item: a sample or a rejection. The *sink* receives the outcomes, and keeps those of an unwritten shard in
+//! a *journal* file. A *screen* is a check that rejects functions that repeat earlier ones.
 
 use std::{collections::BTreeMap, iter, path::PathBuf};
 
@@ -66,7 +70,8 @@ impl Assembly {
             Target { out: &self.out, shard: self.file_number, layout: self.layout, keep_stages: self.keep_stages };
         let written = write_parts(target, entries, &self.assembler, &mut screen)?;
 
-        // The manifest is saved before the files get their names, because it tells a restart which files there must be.
+        // The manifest is saved before the files get their final names, because a restarted process learns from the
+        // manifest which files must exist.
         let files = self.file_sizes(&written)?;
         let notes = ShardNotes {
             of_functions: written.of_functions,
@@ -79,7 +84,8 @@ impl Assembly {
             file.commit()?;
         }
 
-        // The screen for derived functions needs no such step, because it remembers each function as it checks it.
+        // Add this shard's reviewed functions to the screen, so that later shards are checked against them. The screen
+        // for derived functions does not need this, because it remembers each function while checking it.
         if let Some(Screens::Mended(mended)) = &self.screens {
             mended.add(self.shard, &head.notes.kept.reviewed);
         }

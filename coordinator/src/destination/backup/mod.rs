@@ -1,4 +1,5 @@
-//! Copies the paid work from the state of a work folder to the output, so that a lost work folder costs next to nothing.
+//! Backs up the state of a run's work folder in the output, so that few model requests must be paid for again if the
+//! work folder is lost.
 //!
 //! A *journal* is the state file with the outcomes of an unwritten shard. The backup has two kinds of files:
 //!
@@ -7,6 +8,10 @@
 //! - Other state files are copied whole: batches whenever they change, the usage and the cursor at longer intervals.
 //!
 //! All of it is in `parts/K.backup/`, which is deleted when the part is finished.
+//!
+//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
+//! one input item: a sample or a rejection. A *part* is one of the shares into which `--parts` divides a run. K is the
+//! part's number. The *cursor* records how many functions `run --fleet` has sent to the broker.
 
 mod pieces;
 
@@ -42,7 +47,8 @@ pub const CURSOR_FILE: &str = "published.json";
 
 /// The least time between two backups.
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
-/// The time between two copies of the journals grows with the number of pieces, so that a slow shard does not make thousands.
+/// The time between two copies of the journals grows with the number of pieces, so that a slow shard does not produce
+/// thousands of pieces.
 const INTERVAL_PER_PIECE: Duration = Duration::from_secs(1);
 const MAX_JOURNAL_INTERVAL: Duration = Duration::from_secs(120);
 
@@ -53,7 +59,7 @@ const BUSY_FILE_INTERVAL: Duration = Duration::from_secs(24);
 /// How many bytes of each journal are in pieces, by the journal's shard.
 type CopiedBytes = BTreeMap<u64, u64>;
 
-/// Tells one version of a state file from another.
+/// The size and the modification time of a state file, which show whether the file has changed.
 #[derive(PartialEq)]
 struct FileVersion {
     bytes: u64,
@@ -137,8 +143,9 @@ impl Backup {
         Ok(())
     }
 
-    /// Copies what has changed, unless the last backup is too recent. If this backup `is_last` for the process, nothing waits
-    /// for its interval. `ensure_may_write` must succeed before anything is written.
+    /// Copies what has changed, unless the last backup is too recent. `is_last` says that the process is about to end.
+    /// All changes are then copied at once, whatever the intervals. `ensure_may_write` must succeed before anything is
+    /// written.
     pub async fn update(
         &mut self,
         remote: &Remote,

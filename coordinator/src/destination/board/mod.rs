@@ -1,5 +1,6 @@
-//! The *board* is where the jobs of a run in parts meet. Each job keeps its status in `parts/K.status.json` of the output, and
-//! checks there that it has the same input and settings as the others. [`status`] reads these files.
+//! `--parts` divides a run into *parts*, and a *job* is the process that works on one part. The *board* is the set of
+//! status files through which the jobs learn about each other. Each job keeps its status in `parts/K.status.json` of
+//! the output, and checks there that it has the same input and settings as the others. [`status`] reads these files.
 
 mod status;
 
@@ -41,7 +42,7 @@ pub struct PartBoard {
     out: PathBuf,
     /// The URL of `--shared-index`.
     shared_index: Option<String>,
-    /// The identity of some part, if one had begun before this process.
+    /// The identity (the input and the settings) of the first part that had a status file when this process started.
     pub earlier_identity: Option<Identity>,
     /// The task that rewrites the status file. It ends when this value is dropped.
     _heartbeat: JoinSet<Infallible>,
@@ -101,8 +102,9 @@ impl PartBoard {
 
     /// Returns the status of the part that was the first to reach the stage of `own`.
     ///
-    /// Parts that start together see no status of each other. So each tries to create the same file, and the one that succeeds
-    /// decides on the settings. While that part `is_alone` on the board, it may change them.
+    /// Parts that start together see no status of each other. So each tries to create the same file, and the one that
+    /// succeeds decides on the settings. That part may still change its settings as long as no other part has a status
+    /// file, which is what `is_alone` says.
     async fn first_to_join(&self, own: &PartStatus, is_alone: bool) -> anyhow::Result<PartStatus> {
         let remote = &self.file.remote;
         let name = format!("{PARTS}/first-{:?}.json", own.stage).to_lowercase();

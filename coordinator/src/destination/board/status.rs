@@ -1,4 +1,6 @@
 //! The content of the parts' status files, and how other jobs and `case2code status` read them.
+//!
+//! A *part* is one of the shares into which `--parts` divides a run. A *job* is the process that works on one part.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -101,8 +103,9 @@ pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> 
     Ok(statuses)
 }
 
-/// Like [`read_all`], but it also checks the files of each part whose job has ended. If the output has the manifest of such a
-/// part, the part is finished if all its uploads are there, and stopped if not.
+/// Like [`read_all`], but it also checks the files of each part whose job has ended. Only parts whose manifest is in
+/// the output are checked. Such a part is reported as finished if the output still has all files that the part
+/// uploaded, and as stopped otherwise.
 pub async fn read_checked(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> {
     let remote = Remote::new(out)?;
     let mut statuses = read_all(out).await?;

@@ -1,4 +1,9 @@
-//! The *cursor* saves how far a submission is. It also shows whether the collector still finds the published items.
+//! The *cursor* records how many items `submit` has published. It also shows whether the collector still finds the
+//! published items.
+//!
+//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. Items are numbered
+//! in order, and then published to the broker. The *sink* is the process that receives the results and writes the
+//! output.
 
 use std::path::Path;
 
@@ -108,8 +113,9 @@ impl NumberedItems {
 
     /// Works like [`Self::items_from`], but collects from the start and compares the digest of the numbered items.
     fn verified_items_from(&self, next: u64, corpus: &Corpus, sealed: &[ItemKey]) -> Result<Option<Items>, Failure> {
-        // The check also uses up the numbered items from `next` on, which must still be published. If they are few, they
-        // are kept in memory. If not, the input is collected a second time.
+        // Computing the digest consumes the iterator up to `self.end`, including the items from `next` on, which must
+        // still be published. If there are few such items, they are kept in memory. Otherwise, the input is collected a
+        // second time.
         let keeps_unconfirmed = self.end.saturating_sub(next) <= CHUNK_SIZE as u64;
         let mut unconfirmed = Vec::new();
 

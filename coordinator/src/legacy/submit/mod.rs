@@ -5,6 +5,10 @@
 //! - `registration` makes the run known on the broker.
 //! - `remaining` finds the items that are left, and `publisher` publishes them.
 //! - `sink_progress` reads how far the sink is.
+//!
+//! The *old fleet* is the way of running in which `submit`, the workers and `sink` are separate commands that share a
+//! `--run` name on a broker. An *item* is a function from the input, or a rejection. The *sink* is the process that
+//! receives the results and writes the output.
 
 mod cursor;
 mod preparation;
@@ -126,7 +130,7 @@ struct PreparedRun {
     /// With `--shared-index`, this divides the input files among the parts.
     division: Option<Division>,
     cursor: SubmitCursor,
-    /// Whether no earlier process has got the broker's confirmation for an item, or has completed the submission.
+    /// True unless an earlier process has completed the submission, or has had an item confirmed by the broker.
     is_new: bool,
 }
 
@@ -146,7 +150,8 @@ impl Submission<'_> {
         }
         changed_input::remember(&self.state, &listing)?;
 
-        // The guard ends the thread of the division if this function returns early.
+        // With `--shared-index`, another thread divides the input among the parts. The guard stops that thread if this
+        // function returns early.
         let division_stop = self.context.stop.child_token();
         let _division_guard = division_stop.drop_guard_ref();
         let is_new = saved.as_ref().is_none_or(|cursor| cursor.next == 0 && !cursor.complete);

@@ -1,4 +1,8 @@
-//! Publishes the items of a run once the run has its name on the broker. The cursor on disk follows each step.
+//! Publishes the items of a run after the run has claimed its name on the broker. The cursor is saved after each step.
+//!
+//! The *cursor* is the saved record of how many items `submit` has published. The *sink* is the process that receives
+//! the results and writes the output. The *corpus* is the run's input. A *part* is one of the shares into which
+//! `--parts` divides a run.
 
 use collect::{Division, Item};
 use queue::{
@@ -169,7 +173,8 @@ async fn absent_parts(broker: &BrokerSettings, parts: &[u32]) -> Vec<u32> {
 
 /// Whether the `submit` of the part behind `queue` has compared its functions already, or has begun and then ended.
 async fn has_left_shared_index(queue: &RabbitQueue) -> bool {
-    // A sink gets its run only after its `submit` has compared.
+    // A sink learns the run's id only after its `submit` has compared its functions with those of the other parts. So a
+    // status with an id shows that the comparison is done.
     let has_compared = last_status(queue).await.is_some_and(|status| status.run_id.is_some());
     let has_begun = claim::holder(queue).await.is_ok_and(|run| run.is_some());
     if has_compared {

@@ -1,5 +1,8 @@
 //! The steps of `submit` between connecting to the broker and publishing items: it compares its settings with those of
 //! the other processes, and claims the `--run` name for its run.
+//!
+//! The *sink* is the process that receives the results and writes the output. The *cursor* is the saved record of how
+//! many items `submit` has published.
 
 use queue::{
     QueueError,
@@ -26,8 +29,8 @@ impl Submission<'_> {
         Ok(metrics)
     }
 
-    /// Publishes the run's settings, and compares them with those of the other processes. Only a new run is refused
-    /// because of a difference.
+    /// Publishes the run's settings, and compares them with those of the other processes. A difference is an error only
+    /// if the run `is_new`.
     pub(super) async fn compare_settings(
         &self,
         queue: &RabbitQueue,
@@ -78,8 +81,8 @@ impl Submission<'_> {
             return Ok(false);
         }
 
-        // The sink first publishes that the run is finished, and then gives up the name. Reading both in the opposite
-        // order ensures that a run that is just ending does not look lost.
+        // The sink first publishes that the run is finished, and then gives up the name. So the name is checked first
+        // here, and the progress second. Otherwise, a run that ends between the two reads would look lost.
         let holds_name = claim::is_held_by(queue, &cursor.run_id).await.map_err(anyhow::Error::from)?;
         let sink = SinkProgress::read(queue, &cursor.run_id).await.map_err(anyhow::Error::from)?;
         if !sink.is_finished() && !holds_name {

@@ -1,8 +1,13 @@
 //! Finds the items that a restarted `submit` has left to publish.
 //!
 //! Usually these are the items after the cursor. But if the collector now finds other items, only the sink knows which
-//! are finished. `submit` then has the sink *seal* its shards and list their items (see [`inventory`]). The other items
-//! get new numbers, from a shard that has never been used.
+//! are finished. `submit` then asks the sink to seal its shards and list their items (see [`inventory`]). The other
+//! items get new numbers, from a shard that has never been used.
+//!
+//! The *cursor* is the saved record of how many items `submit` has published. The *collector* reads the input. Each
+//! *item* that it finds is either a function or a rejection. The *sink* is the process that receives the results and
+//! writes the output. A *shard* is a group of consecutive input items whose results are written together. To *seal* a
+//! shard is to write it with the results that it has so far.
 
 use std::path::Path;
 
@@ -44,14 +49,14 @@ pub async fn items(
             return Ok(None);
         }
 
-        // The next round of the loop has the sink seal all shards before this one.
+        // In the next round of the loop, the sink is asked to seal all shards before `first_new_shard`.
         let first_new_shard = cursor.end().div_ceil(run.shard_size) + 1;
         cursor.restart_at(first_new_shard * run.shard_size);
         cursor.save(state)?;
     }
 }
 
-/// Has the sink seal the shards before the start of the cursor, and returns their items. Returns `None` if the sink
+/// Asks the sink to seal the shards before the start of the cursor, and returns their items. Returns `None` if the sink
 /// finishes the run instead of replying.
 async fn sealed_items(
     queue: &RabbitQueue,
@@ -78,7 +83,8 @@ async fn sealed_items(
     Ok(Some(inventory.items))
 }
 
-/// Returns the items from the cursor on, or `None` unless the collector still finds the items that have numbers.
+/// Returns the items from the cursor on, if the collector still finds the same items that were numbered before.
+/// Otherwise, returns `None`.
 async fn items_with_same_numbers(
     corpus: &Corpus,
     cursor: &mut SubmitCursor,

@@ -1,7 +1,10 @@
-//! Decides when a function may begin. Near a limit of the budget none does, so that the rest of the budget finishes the
-//! begun functions. On a fleet, the window in [`begun`] is a second limit.
+//! Decides when a function may begin. Near a limit of the budget, no new function begins, so that the rest of the
+//! budget can pay for the functions that have begun already. On a fleet, the window in [`begun`] is a second limit.
 //!
 //! Amounts of the budget are measured as a *share* of the limit: 0 is nothing, and 1 is the limit itself.
+//!
+//! The *budget* is the run's limits on tokens and cost. The *window* is the number of functions that the workers of a
+//! fleet should have at once. An *outcome* is the result for one input item: a sample or a rejection.
 
 mod begun;
 
@@ -20,9 +23,9 @@ use crate::progress::run_status::AdmissionState;
 // about half as many, even with its review.
 const ASSUMED_PROMPT_TOKENS: u64 = 8_500;
 const ASSUMED_COMPLETION_TOKENS: u64 = 1_500;
-/// The mean cost of a function is multiplied by `1 + DOUBT / (4 + finished functions)`, because the first functions may be
-/// cheap by chance.
-const DOUBT: f64 = 24.0;
+/// The mean cost of a function is multiplied by `1 + COST_MARGIN / (4 + finished functions)`, because the first
+/// functions may be cheap by chance.
+const COST_MARGIN: f64 = 24.0;
 /// If the usage reaches this share of the limit, the estimate was wrong, and no further request begins.
 const MAX_SHARE: f64 = 1.1;
 /// At [`MAX_SHARE`], the run stops once nothing has happened for this long. Functions that need no further request finish
@@ -79,7 +82,7 @@ impl Admission {
         }
     }
 
-    /// Lets a last single function finish, whatever it costs.
+    /// Exempts a function from the budget's limit while it is the only one under way, so that it can finish.
     pub fn finishing_last(self) -> Self {
         Self { finishes_last: true, ..self }
     }
@@ -156,7 +159,7 @@ impl Admission {
         let finished = functions.finished_in_order() as f64;
         let mean_share = (used_share - self.share_used_before + assumed_share) / (finished + 1.0);
 
-        let cautious_share = mean_share * (1.0 + DOUBT / (4.0 + finished));
+        let cautious_share = mean_share * (1.0 + COST_MARGIN / (4.0 + finished));
         let affordable = ((1.0 - used_share) / cautious_share) as usize;
         Some(affordable.max(1))
     }
@@ -181,7 +184,8 @@ impl Admission {
         self.functions.lock().window = Some(window);
     }
 
-    /// Waits until the functions under way have gone so far beyond the limit that they cannot be finished.
+    /// Waits until the usage is so far beyond the limit that no request may begin, and the functions under way have
+    /// stopped making progress.
     pub async fn overrun(&self) -> Failure {
         let mut last_tokens = 0;
         let mut last_under_way = 0;

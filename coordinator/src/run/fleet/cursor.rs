@@ -4,6 +4,10 @@
 //! Messages name their items by number. So queued messages are of use only if the collector still finds the same functions
 //! under those numbers. To check this, the cursor keeps a *digest* for each unwritten shard: the sum of the hashes of its
 //! published functions. The version of the program may change between the two processes.
+//!
+//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
+//! one input item: a sample or a rejection. The *collector* reads the input and finds the items. To *publish* a
+//! function is to put it into the broker's queue.
 
 use std::{
     collections::BTreeMap,
@@ -26,8 +30,8 @@ use crate::{
 /// The digest of each shard, by the shard's number.
 type ShardDigests = BTreeMap<u64, u64>;
 
-/// The cursor is stored with the journals, and the output has a backup of both. After the loss of a work folder, the restored
-/// cursor may count on outcomes that are gone. Their functions are then published again.
+/// The cursor is stored with the journals, and the output has a backup of both. After the loss of a work folder, the
+/// restored cursor may cover functions whose outcomes were lost. Those functions are then published again.
 #[derive(Serialize, Deserialize)]
 pub struct Cursor {
     /// The name of the run on the broker.
@@ -46,7 +50,8 @@ pub struct Cursor {
     /// The first shard that needs a digest. The functions of earlier shards all have outcomes.
     #[serde(default)]
     first_digest: u64,
-    /// The functions from `next` on that have outcomes already. They will not be published, but count in the digests.
+    /// The functions whose number is `next` or higher and that already have outcomes. They will not be published, but
+    /// their hashes are included in the digests.
     #[serde(skip)]
     finished: BTreeMap<u64, ItemKey>,
     #[serde(skip, default = "placeholder_sharding")]

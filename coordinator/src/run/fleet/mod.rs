@@ -1,4 +1,6 @@
-//! `case2code run --fleet`: standing workers do the stages, and this process owns the run.
+//! `case2code run --fleet`: *standing workers*, which are long-lived processes that serve any run on their broker,
+//! process the functions. This process coordinates the run and writes its output. A function's *outcome* is its sample
+//! or its rejection.
 //!
 //! - [`args`] has the flags, [`name`] the run's id and name, and `command_line` the command that `status` shows.
 //! - `owner` makes this process the run's only coordinator.
@@ -7,10 +9,10 @@
 //! - `transport` carries functions and outcomes, and `cursor` remembers which functions are published.
 //! - `window` keeps as many functions under way as the workers can use.
 //!
-//! The output holds the plan and the usage, so the broker may lose both. A report has all that its worker has used for
-//! the run so far, so a lost or repeated report changes no total. The coordinator keeps each begun function until its
-//! outcome is on disk. It publishes a function again if all queues and workers are idle, or if thousands of later functions
-//! have finished before it.
+//! The output holds the plan and the usage, so the broker may lose both. Each report from a worker states that worker's
+//! total usage for the run so far, so a lost or repeated report changes no total. The coordinator keeps each begun
+//! function until its outcome is on disk. It publishes a function again if all queues and workers are idle, or if
+//! thousands of later functions have finished before it.
 
 pub mod args;
 pub(crate) mod command_line;
@@ -72,7 +74,7 @@ use crate::{
     sink::{monitor::RunMonitor, shards::Shards},
 };
 
-/// Returns the plan as far as the flags give it.
+/// Returns a draft of the plan, with only those values that the flags determine.
 pub fn draft(writer: &WriterSettings, execution: ExecutionPlan) -> Result<RunPlan, Failure> {
     if has_batches(writer) {
         return Err(Failure::Usage("batches do not work with --fleet".into()));
@@ -160,7 +162,7 @@ impl FleetCoordinator<'_> {
         Ok(())
     }
 
-    /// Fixes the plan, opens the run, and lets the workers process its functions.
+    /// Finalizes the plan, opens the run, and lets the workers process its functions.
     async fn plan_and_process(
         &self,
         link: &FleetLink<'_>,
@@ -257,8 +259,8 @@ impl FleetCoordinator<'_> {
         };
 
         let is_idle_at_limit = matches!(result, Err(Failure::Limit(_))) && admission.is_idle();
-        // If most functions have failed, those are open but in no queue. The queues are then given up, so that the next start
-        // publishes all open functions again.
+        // If the run stops because most functions have failed, the failed functions have no saved outcome and are in no
+        // queue. The queues are then deleted, so that the next start publishes every function without an outcome again.
         let have_most_failed = flow.alarm.initialized();
         if have_most_failed {
             self.context.stop.run_until_cancelled(link.wait_for_last_requests()).await;

@@ -21,7 +21,7 @@ use crate::{
     progress::run_status::{RunPhase, RunStatus, last_status},
 };
 
-/// The note in the output that has the run's id and its default name.
+/// The name of the small file in the output that stores the run's id and its default name.
 const ID_NOTE: &str = "fleet.json";
 
 /// The content of [`ID_NOTE`].
@@ -36,8 +36,8 @@ pub struct RunName {
     pub id: String,
     /// The names of the run's queues begin with this.
     pub name: String,
-    /// A hash that tells the run's `--out` from all others, also from the same path on another machine. It stays the same if
-    /// the output is deleted and made again.
+    /// A hash that distinguishes the run's `--out` from all others, even from the same path on another machine. It
+    /// stays the same if the output is deleted and made again.
     pub place: String,
     /// The default name in 0.8.0, which depends on the path alone.
     pub name_by_path: String,
@@ -95,7 +95,8 @@ impl RunName {
             return has_other_path && !self.has_used_name;
         };
 
-        // Another id in the same place is that of a deleted output, whose queues may be taken over.
+        // A run with another id but the same `place` wrote to this `--out` before the output was deleted. Its queues
+        // may be taken over.
         let is_other_run = other.id != self.id && other.place != self.place;
         is_other_run && other.state != RunPhase::Finished
     }

@@ -1,4 +1,5 @@
-//! Makes this coordinator the only one of its run. Only the owner announces the run, and says how far it is.
+//! Makes this coordinator the only one of its run. That coordinator is called the run's *owner*. Only the owner
+//! announces the run to the workers, and publishes the run's progress.
 
 use std::{
     convert::Infallible,
@@ -94,7 +95,8 @@ impl RunOwner {
     }
 }
 
-/// Waits until this process has the ownership, and no other process has the lock of the run's sink.
+/// Waits until this process has the ownership, and no other process has the lock of the run's *sink*, which is the
+/// process that writes the results.
 ///
 /// It fails only if another process is still in the way after `patience`. While the broker is down or blocked, it waits.
 async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Duration) -> Result<(), Failure> {
@@ -129,7 +131,8 @@ async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Dur
     }
 }
 
-/// Returns the status that the last owner has published. A failed read is repeated, because it must not pass for an unused name.
+/// Returns the status that the last owner has published. A failed read is repeated, because returning `None` would
+/// wrongly suggest that no run uses this name.
 async fn read_status_until_it_works(queue: &RabbitQueue) -> Option<RunStatus> {
     loop {
         match queue.peek(QueueName::Progress).await {

@@ -1,8 +1,11 @@
-//! Fixes the plan of a run. The flags give a draft with gaps. The workers fill in what only they know: the names of the
-//! models, the version of Python, and the *grade*, which is the reviewer's result in the review test.
+//! Finalizes ("fixes") the *plan* of a run, which is the models and settings that all its workers must use. The flags
+//! give a draft with gaps. The workers fill in what only they know: the names of the models, the version of Python, and
+//! the *grade*, which is the reviewer's result in the review test. The *reviewer* is the model that judges samples, and
+//! the *review test* checks how well it does so. An *offer* is a worker's reply to a draft, and says which models or
+//! which Python the worker has.
 //!
-//! The first part that stores a complete plan fixes it for all parts. Messages carry the plan's id, so no result of another
-//! plan counts.
+//! If `--parts` divides the run, all parts use the first complete plan that one of them stores. Messages carry the
+//! plan's id, so no result of another plan counts.
 
 use std::{
     collections::BTreeSet,
@@ -21,7 +24,7 @@ use super::link::{FleetLink, PlanStage};
 use crate::{destination::names::PLAN_NOTE, progress::review_test, run::admission::headroom};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-/// After the first offers, slower workers have this long for theirs.
+/// How long to wait for the offers of slower workers after the first offers have arrived.
 const OFFER_TIME: Duration = Duration::from_millis(500);
 /// A model is *proven* once one of its servers has solved an easy task. Until then, workers that are still starting have this
 /// long for their offers, because the quickest server may be broken.
@@ -228,8 +231,8 @@ async fn try_review_test(
     Ok(())
 }
 
-/// When no other servers are left, the last grade of the failed tests counts. Fails if there is no grade and an examiner has
-/// halted.
+/// Puts the last grade of the failed tests into the draft. This is called when no other servers are left to try. Fails
+/// if there is no grade and an examiner has halted.
 fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> Result<(), Failure> {
     draft.writing.grade = failed_tests.last_grade.take();
 

@@ -1,6 +1,10 @@
 //! The workers that have answered the current announcement, and their LLM servers.
 //!
 //! A *server group* is the servers that one worker-llm has for one role, such as the writer or the reviewer.
+//!
+//! An *announcement* is the coordinator's message that tells the workers the run's *plan*: its models and settings. An
+//! *assignment* is the id of one worker's work on an announcement. A *worker-llm* sends requests to the models, and a
+//! *worker-exec* executes Python code.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -189,7 +193,7 @@ impl Roster {
         self.all_reports().any(|report| report.state == WorkerState::Starting)
     }
 
-    /// Whether some worker has messages of the run.
+    /// Whether some worker is processing messages of this run.
     pub fn is_busy(&self) -> bool {
         self.all_reports().any(|report| report.is_busy)
     }
@@ -200,8 +204,8 @@ impl Roster {
         serving.map(|report| report.capacity.min(u16::MAX.into())).sum()
     }
 
-    /// Says why the run must end, if a worker-llm has halted and one of the `roles` has no other servers. A worker halts when
-    /// further requests to its servers would be useless.
+    /// Returns the reason to end the run, if there is one. The run must end when a worker-llm has halted and one of the
+    /// `roles` has no other servers. A worker halts when further requests to its servers would be useless.
     pub fn reason_to_halt(&self, roles: &[Role]) -> Option<String> {
         let recent_servers = self.servers();
         let has_servers =

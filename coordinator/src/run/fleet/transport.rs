@@ -2,6 +2,10 @@
 //!
 //! Only functions and their outcomes pass through the broker. The coordinator keeps a copy of each function until its outcome
 //! is on disk, and publishes the copy if the function is lost.
+//!
+//! A function's *outcome* is its sample or its rejection, and the *sink* is the task that writes outcomes to disk. The
+//! *plan* is the models and settings that all workers of a run must use. A function is *under way* from its admission
+//! until its outcome is saved.
 
 use std::{
     collections::BTreeMap,
@@ -41,7 +45,8 @@ const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
 pub struct FleetTransport {
     broker: RabbitQueue,
     ownership: Arc<Ownership>,
-    /// The coordinator's own messages to its sink, which close shards, take this queue.
+    /// The in-memory queue for the coordinator's messages to its own sink. Those messages close *shards*, the groups of
+    /// items that are written together.
     local_queue: MemoryQueue,
     run_id: RunId,
     /// On the broker, messages have this id in place of `run_id`.
@@ -105,7 +110,7 @@ impl FleetTransport {
         ))
     }
 
-    /// Publishes functions again that the broker has lost, or that have become dead letters.
+    /// Republishes the functions that the broker has lost or has moved to its dead-letter queue.
     pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> Infallible {
         let mut idle_timer = BackoffTimer::with_shortest_wait();
         let mut declare_timer = BackoffTimer::with_shortest_wait();
@@ -127,7 +132,8 @@ impl FleetTransport {
                 declare_timer = BackoffTimer::with_shortest_wait();
             }
 
-            // Standing workers declare nothing, so they would wait for ever for a queue or a binding that was deleted.
+            // Declare the queues and bindings again, in case one was deleted. The workers never declare them, and would
+            // wait for ever.
             if declare_timer.has_expired() {
                 // The consumers log an outage, so the error is not logged here.
                 let _ = self.broker.declare().await;

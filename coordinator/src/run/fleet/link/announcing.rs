@@ -1,5 +1,9 @@
 //! Announces the run to the workers: its plan, the servers that may answer its requests, and each worker's *allowance*, which
 //! is the total of tokens at which the worker stops sending requests.
+//!
+//! The *plan* is the models and settings that all workers of a run must use. The *roster* lists the workers that have
+//! answered the announcement. A *worker-llm* is a worker that sends requests to the models, and its *assignment* is the
+//! id under which its usage is counted.
 
 use std::{collections::BTreeMap, convert::Infallible, time::Instant};
 
@@ -14,9 +18,9 @@ use crate::run::{
     fleet::roster::{Roster, SERVER_MEMORY},
 };
 
-/// A run that has this many tokens left gives no allowances. That keeps its announcements small, because allowances
-/// list all workers. It is safe: no fleet spends so much on one part before it hears the next announcement, or notices
-/// that none comes.
+/// While a run has at least this many tokens left, its announcements contain no allowances, so the workers are not
+/// limited. That keeps its announcements small, because allowances list all workers. It is safe: no fleet spends so
+/// much on one part before it hears the next announcement, or notices that none comes.
 const AMPLE_TOKENS: u64 = 1_000_000_000;
 
 /// The allowance of each worker-llm, by its assignment.
@@ -77,7 +81,8 @@ impl FleetLink<'_> {
     /// The server groups that may answer a request. `None` while the first workers may have yet to name their servers.
     fn servers(&self) -> Option<ServersByRole> {
         let roster = self.roster();
-        // A starting worker gets as long as the servers of a restarting worker are waited for.
+        // If a worker is still starting, wait for `SERVER_MEMORY`, the same time that a restarting worker gets to come
+        // back.
         let time_to_answer = if roster.has_starting_worker() { SERVER_MEMORY } else { ANSWER_TIME };
         if self.announced_at.get().elapsed() < time_to_answer {
             return None;

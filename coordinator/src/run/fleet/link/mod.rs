@@ -1,4 +1,7 @@
-//! The coordinator's link to the workers. It has four jobs, each in its own file:
+//! The coordinator's link to the workers. The *plan* is the models and settings that all workers of a run must use. An
+//! *announcement* sends the plan to the workers, and the *ledger* records how many tokens they have used.
+//!
+//! The link has four duties, each in its own file:
 //!
 //! - `announcing` tells the workers the plan again and again. An announcement is also their permission to spend.
 //! - `reports` reads what the workers answer, and saves their usage.
@@ -54,13 +57,15 @@ pub struct FleetLink<'a> {
     announcement: watch::Sender<Announcement>,
     /// When the current plan was first announced.
     announced_at: Cell<Instant>,
-    /// The roles that the announced plan needs. Empty while the run needs no worker.
+    /// The roles (uses of a model, such as writer or reviewer) that the announced plan needs. Empty while the run needs
+    /// no worker.
     roles: RefCell<&'static [Role]>,
 
     roster: RefCell<Roster>,
     /// When the run last had all workers that it needs.
     last_served: Cell<Instant>,
-    /// Says so if a node of the broker has no replica of the stream, so that its workers may not hear the announcements.
+    /// An error message if a node of the broker has no replica of the stream. The workers on that node might then miss
+    /// the announcements.
     missing_replica: RefCell<Option<String>>,
 
     ledger: RefCell<Ledger>,

@@ -1,4 +1,5 @@
-//! Reads the workers' reports, and saves the usage in them.
+//! Reads the workers' reports, and saves the token usage that they report. The *ledger* adds up that usage, and the
+//! *roster* keeps each worker's latest state.
 //!
 //! A report is acknowledged only once its usage is saved in the output, so a crash loses no usage.
 
@@ -51,8 +52,8 @@ impl FleetLink<'_> {
         self.roster.borrow_mut().enter(record_type, report);
     }
 
-    /// Waits until all reports are read that the broker has now. For that, it puts a *marker* at the end of their queue, and
-    /// waits until the marker comes back.
+    /// Waits until this process has read every report that is now on the broker. For that, it puts a *marker* at the
+    /// end of their queue, and waits until the marker comes back.
     pub async fn catch_up(&self) {
         let marker = Report { assignment: unique_id(), ..Report::default() };
         let mut returned_markers = self.last_marker.subscribe();
@@ -84,7 +85,7 @@ impl FleetLink<'_> {
             self.ownership.held().await;
             let has_changed = self.ledger != self.saved_ledger;
             match self.save_usage().await {
-                // The interval begins only if something was written. An unchanged ledger is not.
+                // `save_usage` does not write an unchanged ledger, so the next upload is postponed only after a change.
                 Ok(()) if has_changed => next_upload = Instant::now() + UPLOAD_INTERVAL,
                 Err(error) if log_throttle.allows("usage") => {
                     tracing::warn!(%error, "cannot save the usage; trying again");

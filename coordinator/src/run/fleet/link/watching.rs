@@ -39,8 +39,9 @@ impl FleetLink<'_> {
         if may_still_come { None } else { Some(missing) }
     }
 
-    /// Returns the failure that ends the run if its workers have halted, or are missing at its start. A run that has had its
-    /// workers once waits for them without a limit.
+    /// Watches the workers, and returns only when the run must end. That happens if workers are missing at the start,
+    /// or have *halted*, which means that they have given up on their LLM servers. If workers go missing after the run
+    /// has had all that it needs, the run waits for them without a time limit.
     pub(super) async fn watch_workers(&self) -> Failure {
         let log_throttle = LogThrottle::default();
         let mut was_served = false;
@@ -82,7 +83,8 @@ impl FleetLink<'_> {
         }
     }
 
-    /// Returns the LLM servers that fail now. If they are more than `failing_before`, it logs the new ones.
+    /// Returns the LLM servers that fail now. If more servers fail now than in `failing_before`, the newly failing ones
+    /// are logged.
     fn log_failing_servers(&self, failing_before: &BTreeSet<String>) -> BTreeSet<String> {
         let failing = self.roster().failing_servers();
         if failing.len() > failing_before.len() {
