@@ -1,4 +1,7 @@
 //! Runs the programs of an evaluation, either in sandboxes of this process or on the workers of a fleet.
+//!
+//! A *fleet* is a group of worker processes that receive requests through a message broker. An *item* is a row of a
+//! test set: a prompt, a reference solution and examples. A *generator* is Python code that draws random inputs.
 
 use std::{
     fmt,
@@ -32,10 +35,10 @@ const OUTAGE_RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Largest request as JSON. The broker refuses larger messages.
 const MAX_REQUEST_BYTES: usize = 3 * json_size::MAX_BYTES;
 
-/// CPU time in which a generator makes one call.
+/// The CPU time that a generator may use to draw the arguments of one call.
 const DRAW_LIMIT_MS: u64 = 1_000;
 
-/// Why one program has no result, although others run.
+/// Why one program could not be run. This does not affect the other programs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotRun {
     /// The broker would refuse the request.
@@ -208,8 +211,8 @@ impl ProgramRunner {
         }
     }
 
-    /// Executes a function in the same way as a run that makes samples, on the examples that the code `inputs` builds.
-    /// `None` if it cannot be called.
+    /// Executes a function on the examples that the code `inputs` builds, in the same way as when a dataset is
+    /// generated. Returns `None` if the function cannot be called.
     pub async fn measure(&self, function: &Function, inputs: &str) -> Result<Option<ExecutedFunction>, Failure> {
         let work = Work::Measure { examples: inputs.to_owned() };
         match self.run(EvaluationRequest { function: function.clone(), work, cpu_limit_ms: None }).await? {
@@ -219,7 +222,8 @@ impl ProgramRunner {
         }
     }
 
-    /// Does [`Work::Steps`] with a program. A program that cannot be sent has no results.
+    /// Calls the program's function `step(index)` as often as `steps`, a [`Work::Steps`], says. Returns the text from
+    /// each call, or `None` for a call that fails. The list is empty if the program is too long to be sent.
     pub async fn run_steps(&self, id: &str, program: &str, steps: Work) -> Result<Vec<Option<String>>, Failure> {
         match self.run(request(id, "step", program, steps)).await? {
             Ok(RunResult::Steps(texts)) => Ok(texts),
@@ -272,6 +276,7 @@ impl ProgramRunner {
 
         match answer {
             None => Ok(Err(NotRun::SandboxFailed)),
+            // `place` describes the sandbox and the limits with which the program has run.
             Some(answer) if answer.place != self.environment => Err(Failure::Usage(format!(
                 "the workers of this run differ: one has {:?}, another {:?}; give all of them the same image and limits",
                 self.environment, answer.place
@@ -308,7 +313,7 @@ fn wrong_reply() -> Failure {
     Failure::Other(anyhow::anyhow!(message))
 }
 
-/// Has the workers run a trivial program, to learn their sandbox and limits from the reply.
+/// Sends a trivial program to the workers, because the reply says which sandbox and limits they use.
 async fn environment_of_workers(caller: &Caller) -> Result<ExecutionEnvironment, Failure> {
     let calls = Calls { examples: "examples = [{'n': 1}]\n".into(), ..Calls::default() };
     let test = request("test", "test", "def test(n):\n    return n\n", Work::Once(calls));

@@ -1,4 +1,6 @@
 //! Computes pass@k: the share of items that are solved by at least one of k answers.
+//!
+//! An *item* is one task of a test set.
 
 use std::fmt;
 
@@ -39,7 +41,8 @@ pub struct Score {
     pub unbiased: Option<f64>,
     /// The 95% confidence interval.
     pub ci95: Option<[f64; 2]>,
-    /// Items for which one of the first k answers in the file is right, as the published evaluation counts.
+    /// The number of items for which one of the first k answers in the file is right. This is how the published
+    /// evaluation counts solved items.
     pub passed: usize,
     /// Number of items.
     pub items: usize,
@@ -62,6 +65,7 @@ pub fn pass_at_k(items: &[(&str, Vec<bool>)], k: usize) -> Score {
         let right = correct.iter().filter(|is_correct| **is_correct).count();
         unbiased(correct.len(), right, k)
     };
+    // The items of one function are averaged first, so that all functions have the same weight.
     let estimate = mean_of(&by_function(items.iter().map(|(id, correct)| (*id, estimate_for_item(correct)))));
     let unbiased = estimate.map(|estimate| estimate.mean);
     let ci95 = estimate.map(|estimate| [estimate.low, estimate.high]);
@@ -72,7 +76,8 @@ pub fn pass_at_k(items: &[(&str, Vec<bool>)], k: usize) -> Score {
 
 /// The estimate for one item with `n` answers of which `c` are right: 1 - C(n-c, k) / C(n, k).
 fn unbiased(n: usize, c: usize, k: usize) -> f64 {
-    // With fewer than k wrong answers, every choice of k answers has a right one, if there is any.
+    // With fewer than k wrong answers, every choice of k answers includes a right one, unless no answer is right at
+    // all.
     if n.saturating_sub(c) < k {
         return if c > 0 { 1.0 } else { 0.0 };
     }

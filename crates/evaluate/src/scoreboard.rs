@@ -1,4 +1,7 @@
 //! Turns the outcomes of attempts into the field `result`, which `eval`, `benchmark` and `solve` all write.
+//!
+//! An *attempt* is one try of a model at a task. Several tasks can come from the same function. A *split* is a named
+//! part of the dataset, such as the test set.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -7,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{outcome::Outcome, statistics};
 
-/// The outcomes so far. It can be stored, and added to another one.
+/// The outcomes so far. A scoreboard can be stored, and two scoreboards can be merged.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Scoreboard {
     tasks: u64,
@@ -86,7 +89,8 @@ impl Scoreboard {
     }
 }
 
-/// The share of right answers, in which each function counts once, with a 95% interval.
+/// The share of right answers, averaged so that all functions have the same weight. `low` and `high` are the ends of
+/// its 95% confidence interval.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MeanScore {
     functions: usize,
@@ -98,7 +102,8 @@ pub struct MeanScore {
 }
 
 impl MeanScore {
-    /// `counted` gives the number of a function's attempts by which its right answers are divided.
+    /// Computes the share of right answers for each function, and averages these shares. `counted` selects the
+    /// denominator of a share: either the function's scored attempts or all its attempts.
     fn of<'a>(functions: impl Iterator<Item = &'a Tally>, counted: fn(&Tally) -> u32) -> Self {
         let mut means = Vec::new();
         let mut answers = 0;

@@ -1,4 +1,9 @@
 //! The summary of an evaluation, `summary.json`. The same evaluation always gives the same file.
+//!
+//! An *item* is one task of the test set, and a *completion* is one answer to an item. The *raw* verdict on an answer
+//! compares printed text. The *clean* verdict compares values, and only on the *scoreable* inputs, on which the
+//! reference solution reliably gives the expected output. The other inputs are *excluded*, which the field names call
+//! "set aside".
 
 use std::{collections::BTreeMap, fmt};
 
@@ -19,8 +24,8 @@ const RAW_VERDICTS: [RawVerdict; 5] =
     [RawVerdict::Correct, RawVerdict::Wrong, RawVerdict::NoOutput, RawVerdict::Truncated, RawVerdict::Missing];
 const CLEAN_VERDICTS: [CleanVerdict; 3] = [CleanVerdict::Correct, CleanVerdict::Wrong, CleanVerdict::Unscoreable];
 
-/// The kinds of verdicts, each with a function that says whether the answer is correct. It returns `None` if the item has
-/// no input by which this can be judged.
+/// The kinds of verdicts, each with a function that says whether the answer is correct. The function returns `None` if
+/// the item has no scoreable input for that kind of verdict.
 #[expect(clippy::type_complexity, reason = "it is used only here")]
 pub const VERDICT_KINDS: [(&str, fn(&Verdict) -> Option<bool>); 4] = [
     ("raw", |verdict| Some(verdict.raw == RawVerdict::Correct)),
@@ -78,7 +83,8 @@ pub struct Summary {
     pub completions: usize,
     /// Number of ignored completions, which belong to no item.
     pub unknown: usize,
-    /// Largest number of completions for one item. Those that other items lack count as missing.
+    /// Largest number of completions for one item. If an item has fewer completions, the rest get the verdict
+    /// `missing`.
     pub completions_per_item: usize,
     /// Number of completions for each raw verdict.
     pub raw: BTreeMap<RawVerdict, usize>,
@@ -136,6 +142,7 @@ impl Scores {
     /// Computes pass@k by each kind of verdict. Items on which a verdict cannot be given are left out of its score.
     fn of(items: &[&JudgedItem], k: usize) -> Self {
         let score = |is_correct: fn(&Verdict) -> Option<bool>| {
+            // An item is *void* if the sandboxes failed on one of its programs.
             let judged = items.iter().filter(|item| !item.is_void).filter_map(|item| {
                 let correct: Option<Vec<bool>> = item.verdicts.iter().map(is_correct).collect();
                 Some((item.excluded.id.as_str(), correct?))

@@ -12,15 +12,15 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tables::{Options, Row};
 
-/// What the rows of a table are.
+/// Describes which columns to read from a table, and what to call the table and its rows in error messages.
 pub struct RowKind<'a> {
-    /// The flag that names the file, for errors.
+    /// The command-line flag with which the user has given the file. Error messages mention it.
     pub flag: &'static str,
     /// The name of a row, for errors.
     pub name: &'static str,
     /// The columns to read.
     pub columns: &'a [&'static str],
-    /// Those of them that may hold lists.
+    /// The subset of `columns` whose cells may hold lists.
     pub list_columns: &'static [&'static str],
     /// An empty cell in these columns is `null`, not a missing field.
     pub nullable: &'a [&'static str],
@@ -46,7 +46,7 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path, kind: &RowKind) -> Result<(
     Ok((all, combined_hash(&hashes)))
 }
 
-/// Returns one hash for the hashes of several files. A single file keeps its own.
+/// Returns one hash for the hashes of several files. If there is only one file, its hash is returned unchanged.
 pub(crate) fn combined_hash(hashes: &[String]) -> String {
     match hashes {
         [only] => only.clone(),
@@ -79,6 +79,7 @@ pub fn rows<T: DeserializeOwned>(
     let opened = hashed(path).and_then(|(file, hash)| Ok((tables::open(file, &options)?, hash)));
     let (table, hash) = opened.map_err(|error| usage_error("", &error))?;
 
+    // Only the nullable columns that the table declares are filled with `null`.
     let nullable: Vec<&str> = kind.nullable.iter().copied().filter(|name| table.lists(name)).collect();
     let rows = table.map(move |row| {
         let Row { number, columns, .. } = row.map_err(|error| usage_error("", &error))?;

@@ -1,6 +1,9 @@
 //! Runs the answers to an item and gives each two verdicts. The *raw* verdict compares printed text, as the published
 //! evaluation does. The *clean* verdict compares values, and only on the *scoreable* inputs: those on which the reference
 //! solution reliably gives the output of the test set.
+//!
+//! An *item* is a row of the test set: a prompt, a reference solution and examples. An input that is not scoreable is
+//! called *excluded*.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -24,7 +27,7 @@ use super::{
     runner::ProgramRunner,
 };
 
-/// From this length on, the text of an error message is not exact.
+/// An error message of at least this length may not be recorded exactly, so only the class of the error is compared.
 const LONG_MESSAGE_BYTES: usize = 4096;
 
 /// The clean verdict on an answer.
@@ -234,7 +237,8 @@ impl ItemJudge<'_> {
         self.runner.run_once(self.item, source, calls, self.reference.cpu_limit_ms).await
     }
 
-    /// If an excluded input has ended the process, runs the remaining scoreable inputs in a new one and adds their calls.
+    /// If the process ended during the call with an excluded input, runs the remaining scoreable inputs in a new
+    /// process, and appends these calls to `run`.
     async fn resume_after_excluded_input(&self, programs: &AnswerPrograms, run: &mut SingleRun) -> Result<(), Failure> {
         let last_input = run.calls.last().and_then(|call| self.reference.inputs.get(call.index));
         let is_last_excluded = last_input.is_some_and(|input| input.expected.is_err());
@@ -317,7 +321,8 @@ impl ItemJudge<'_> {
     }
 }
 
-/// Whether the raw run decides an example, so that a second run of the same code would give the same verdict on it.
+/// Whether the result of the raw run can be reused for the clean verdict on an example, because running the same code
+/// again would give the same verdict.
 fn is_settled(raw_run: &SingleRun, example: usize, passes: impl Fn(&SingleRun, usize) -> bool) -> bool {
     match raw_run.call(example).map(|call| &call.outcome) {
         // Only the clean run can recognise a wrong signature.
@@ -329,7 +334,8 @@ fn is_settled(raw_run: &SingleRun, example: usize, passes: impl Fn(&SingleRun, u
     }
 }
 
-/// Judges by the published rule, but does not accept expected text that the program merely printed.
+/// Compares the printed text as the published evaluation does. In addition, the calls must really have the expected
+/// results, so a program cannot pass just by printing the expected text.
 fn raw_verdict(item: &Item, run: &SingleRun) -> RawVerdict {
     let Some(printed) = &run.printed else { return RawVerdict::NoOutput };
     match published::judge_output(printed, item.expected_lines()) {
@@ -360,7 +366,7 @@ fn call_gives_line(run: &SingleRun, example: usize, line: &str) -> bool {
 }
 
 /// The outcome without memory addresses, which differ between runs. On a scoreable input, a returned value is changed
-/// only if parsing it finds an address.
+/// only if the parsed value contains an address.
 fn reproducible_outcome(outcome: &Outcome, input: Option<&Input>) -> Outcome {
     match outcome {
         Outcome::Return(repr)

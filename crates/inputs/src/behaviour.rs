@@ -2,6 +2,9 @@
 //! the parameters, so functions with equal results get equal fingerprints, whatever their names.
 //!
 //! Any change of these inputs changes all fingerprints, and datasets can then no longer be compared.
+//!
+//! A *round* is a list of inputs that the sandbox tries together. Work is counted in *steps*, which are calls and turns
+//! of loops.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,9 +19,10 @@ use crate::{
 };
 
 const INPUTS: usize = 96;
-/// The steps of one call.
+/// The maximum number of steps that one call may take.
 const MAX_STEPS: u64 = 3_000;
-/// A fixed input is left out if an argument has more scalars. Their number grows exponentially with a type's depth.
+/// A fixed input is left out if one of its arguments contains more scalars than this. The number of scalars grows
+/// exponentially with a type's depth.
 const MAX_VALUES: usize = 3_000;
 /// A number with more digits counts as no result, like a call that takes too long. So a recursive function that runs
 /// out of steps on a large input gets the same fingerprint as a loop that computes the huge result.
@@ -89,7 +93,7 @@ impl ProbedType {
         })
     }
 
-    /// How many scalars [`Self::value`] has.
+    /// Returns how many scalars [`Self::value`] generates for the input with this number.
     fn value_count(&self, number: usize) -> usize {
         match self {
             Self::List(element) | Self::Set(element) => length(number).saturating_mul(element.value_count(number)),
@@ -172,11 +176,12 @@ impl Probe {
         Self { types, indices, round }
     }
 
-    /// Returns the fingerprint, from what the round has observed. If the fixed inputs miss the function's domain,
-    /// unrelated functions would have equal results. The fingerprint is then the hash of the code without its names.
+    /// Returns the fingerprint, from what the round has observed. If the results hardly vary, for example because the
+    /// function rejects the fixed inputs, unrelated functions would get the same fingerprint. In that case the
+    /// structure of the code is hashed instead, without its identifiers.
     pub fn fingerprint(&self, function: &Function, observations: &[Observation]) -> String {
         let results = self.results_by_input(observations);
-        let text = if self.are_telling(&results) {
+        let text = if self.vary_enough(&results) {
             format!("{:?} {results:?}", self.types)
         } else {
             format!("{:?}", with_module(&function.program(), |module| module.structure_of_all()))
@@ -198,7 +203,7 @@ impl Probe {
 
     /// Whether the results vary enough to identify the function. A result that only repeats the single argument does
     /// not count, because it shows nothing of the function.
-    fn are_telling(&self, results: &BTreeMap<usize, &str>) -> bool {
+    fn vary_enough(&self, results: &BTreeMap<usize, &str>) -> bool {
         let is_echo = |at: usize, result: &str| {
             let Input(arguments) = &self.round.candidates[self.indices[at]].input;
             matches!(&arguments[..], [(_, only)] if only.source() == result)

@@ -1,6 +1,8 @@
-//! The domain of a function, as far as its first inputs show it: their types, and the properties that all of them have.
+//! Infers the *domain* of a function, which is the set of inputs that a caller would pass. The evidence is the *first
+//! inputs*, those known before any are varied: their types, and the properties that all of them have.
 //!
-//! A property does not count if the program checks it, because then callers may violate it.
+//! If the program itself checks a property, new inputs need not have that property, because the program expects that
+//! some callers violate it.
 
 mod collections;
 mod properties;
@@ -171,7 +173,7 @@ impl ValueShape {
         shape
     }
 
-    /// Allows the types that the program names for the parameter, even if no first input has them.
+    /// Allows the types that the program's code mentions for the parameter, even if no first input has such a type.
     fn allow_named_types(&mut self, parameter: &Parameter) {
         if let Type::AnyOf(kinds) = &parameter.kind
             && kinds.contains(&Type::None)
@@ -201,7 +203,7 @@ impl ValueShape {
         self.parts.get(&self.part_index(value, at))
     }
 
-    /// Returns the values inside `value`, each after its [`Self::part_index`].
+    /// Returns a pair for each value inside `value`: its [`Self::part_index`], and the inner value itself.
     fn parts_of<'a>(&self, value: &'a Literal) -> Vec<(usize, &'a Literal)> {
         let indexed = |(at, part)| (self.part_index(value, at), part);
         match value {
@@ -258,7 +260,8 @@ pub fn reversed_bounds(Input(arguments): &Input) -> Option<(usize, usize)> {
     })
 }
 
-/// Returns the length that all these different values have. One tuple is enough to show it, but other types need four.
+/// Returns the common length of these distinct values, if there is enough evidence that the length is fixed. One value
+/// is enough for tuples, but other types need four values.
 fn fixed_length(values: &[Literal]) -> Option<usize> {
     let min_support = if matches!(values[0], Literal::Tuple(_)) { 1 } else { 4 };
     let first_length = length(&values[0])?;

@@ -24,9 +24,10 @@ pub struct ProgramFacts {
     pub imports_pandas: bool,
     /// The different numbers in its code.
     pub numbers: Vec<f64>,
-    /// Its short texts, without patterns, formats and messages. Also characters that it escapes.
+    /// The short string constants of the program, except for patterns, format strings and messages. If the program
+    /// quotes URLs, some characters that need escaping are added.
     pub texts: Vec<String>,
-    /// Infinity and NaN, if it checks for them.
+    /// The values infinity and NaN, each only if the program checks for that value.
     pub special_floats: Vec<Literal>,
 }
 

@@ -1,4 +1,5 @@
-//! Compares the types in the calls of a generator with the function's annotations and with known calls.
+//! Checks the argument types in the calls that a *generator* makes, which is Python code that draws random calls of a
+//! function. The types are compared with the function's annotations and with known calls.
 //!
 //! Types are compared by *place*. A place is a parameter such as `rows`, or a part of it: `rows[]` stands for the elements
 //! of `rows`, `rows[]['id']` for a field of these, and `ages.keys()` and `ages.values()` for the parts of a dict.
@@ -28,7 +29,7 @@ struct PlacedType {
 #[derive(Debug, Default)]
 pub struct Types {
     known: BTreeSet<PlacedType>,
-    /// The places whose annotation says `int`. At others, a caller may pass a float for an int.
+    /// The places whose annotation says `int`. At any other place, a float is accepted where only ints are known.
     int_places: BTreeSet<String>,
     /// The places whose annotation says `Any`. They and their parts take every type.
     open_places: BTreeSet<String>,
@@ -97,7 +98,7 @@ impl Types {
         }
     }
 
-    /// Allows the types that an annotation names, at the place and at its parts.
+    /// Allows the types that occur in an annotation, both at the place itself and at its parts.
     fn declare(&mut self, place: &str, annotation: &Expr) {
         match annotation {
             Expr::BinOp(union) => {
@@ -214,7 +215,8 @@ fn add_types(types: &mut BTreeSet<PlacedType>, place: String, value: &Literal) {
             items.iter().for_each(|item| add_types(types, format!("{place}[]"), item));
         }
         Literal::Dict(entries) => {
-            // Each field of a record is a place of its own. In any other dict, all values share one place.
+            // A dict whose values have different types counts as a *record*, and each of its fields is a place of its
+            // own. In any other dict, all values share one place.
             let is_record = has_mixed_values(entries);
             for (key, item) in entries {
                 add_types(types, format!("{place}.keys()"), key);

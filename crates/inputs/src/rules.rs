@@ -1,4 +1,6 @@
-//! Writes the first inputs of a function without a model. Calls that people wrote come first, and set the domain.
+//! Writes the first inputs of a function without a model. The heuristics that guess these inputs are called the
+//! *rules*. Calls that people wrote come first. They set the *domain*: the types and properties that all further inputs
+//! must have too.
 //!
 //! A *hint* is a known call that lacks arguments, or whose values were passed to a related function. A record marks it
 //! with [`Origin::Rules`].
@@ -19,7 +21,7 @@ use crate::{
 const INPUTS: usize = 20;
 /// Maximum number of attempts to write distinct inputs. A single bool allows only two.
 const MAX_ATTEMPTS: usize = 80;
-/// With this many known calls, changed copies of them are better than guesses.
+/// If at least this many calls are known, nothing is guessed, because changed copies of those calls make better inputs.
 const ENOUGH_CALLS: usize = 5;
 /// A function with one of these in its name expects sorted lists.
 const NEED_SORTED_LISTS: [&str; 8] =
@@ -88,7 +90,7 @@ fn sort_where_expected(Input(arguments): &mut Input, function_name: &str) {
     }
 }
 
-/// Gives all lists that the function pairs the length of the shortest one.
+/// Truncates the lists that the function passes to `zip`, so that all are as long as the shortest one.
 fn shorten_zipped_lists(Input(arguments): &mut Input, parameters: &[Parameter]) {
     let mut lists = Vec::new();
     for (name, value) in arguments {
@@ -110,7 +112,8 @@ fn take_values_from_hint(input: &mut Input, parameters: &[Parameter], hints: &[I
     let percent_copied = (40 + 10 * hints.len()).min(90);
 
     for (name, value) in hinted {
-        // A hint may come from another function's parameter of the same name. A lambda fits only if ours is called.
+        // A hint may come from another function's parameter of the same name. A lambda is copied only if this function
+        // calls its parameter.
         let is_lambda = matches!(value, Literal::Code { pieces, .. } if pieces[0].starts_with("lambda"));
         let is_called =
             |parameter: &Parameter| parameter.name == *name && matches!(parameter.kind.first(), Type::Function(_));
@@ -135,8 +138,8 @@ fn put_bounds_in_order(input: &mut Input) {
     }
 }
 
-/// Whether rules need not guess: all parameters are evidently plain numbers or truth values, with names that give them
-/// no unit or meaning.
+/// Whether the valid inputs are obvious from the code. That is the case if each parameter is evidently a boolean, or a
+/// number whose name suggests no unit or meaning.
 pub fn has_evident_domain(function: &Function) -> bool {
     let is_plain = |parameter: &Parameter| {
         let has_plain_name =

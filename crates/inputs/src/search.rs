@@ -1,9 +1,14 @@
-//! The search for inputs that determine a function: its policy and its budget. The sandbox only carries out rounds.
+//! Searches for inputs whose results distinguish a function from similar ones. This module decides which inputs to try
+//! and how much work to spend. The sandbox only runs them, in lists that are called *rounds*.
 //!
-//! The first round measures the written inputs. Later ones try changed inputs, and keep those that kill a mutant or show
-//! a behaviour that has too few examples. The last ones shrink what was found. No input is tried twice.
+//! The first round measures the *written* inputs, which exist before the search starts. They come from people, from a
+//! model, or from the *rules*, which are built-in heuristics that guess inputs. Later rounds try changed inputs, and
+//! keep those that kill a mutant or show a behaviour that has too few examples. The last rounds *shrink* the kept
+//! inputs, that is, they look for simpler ones. No input is tried twice.
 //!
-//! An input *kills* a mutant if the mutant has another result for it. A *find* is an input that the search has added.
+//! A *mutant* is a copy of the function with one small change. An input *kills* a mutant if the mutant and the function
+//! have different results for that input. A *path* identifies the places in the function that a call reaches. A *find*
+//! is an input that the search has added.
 
 mod limits;
 mod round;
@@ -24,7 +29,7 @@ use crate::{
     written::written_inputs,
 };
 
-/// Each mutant should be killed by two examples to show, and by two to test an answer with.
+/// Each mutant should be killed by four inputs: two that a prompt can show, and two that can test an answer.
 const WANTED_KILLS: u32 = 4;
 /// With [`Extent::Survivors`], a mutant needs only one example to show, and one to test with.
 const WANTED_KILLS_OF_SURVIVORS: u32 = 2;
@@ -46,7 +51,8 @@ const MIN_SIZE_TO_SHRINK: usize = 16;
 /// of a loop.
 const MEASURE_STEPS: u64 = 300_000;
 const SEARCH_STEPS: u64 = 60_000;
-/// The steps of one call with an input that somebody wrote, that rules guessed, and that the search made.
+/// The step limits of one call. They apply, in this order, to an input that somebody wrote, to an input that the rules
+/// guessed, and to an input that the search made.
 const WRITTEN_STEPS: u64 = 5_000;
 const GUESSED_STEPS: u64 = 600;
 const CANDIDATE_STEPS: u64 = 200;
@@ -56,14 +62,15 @@ const CANDIDATE_STEPS: u64 = 200;
 pub enum Extent {
     /// Only calls the function, on the [`crate::affordable`] inputs if there are any. It measures no mutants.
     Calls,
-    /// Finds all mutants that each affordable input kills.
+    /// Finds all mutants that each affordable input kills. An input is affordable if its call is fast enough to be run
+    /// on the mutants.
     Affordable,
     /// Finds all mutants that each written input kills.
     Measure,
     /// Also takes the fingerprint of the function's [`crate::behaviour`].
     Fingerprint,
-    /// Measures the first inputs fully. Among the next ones, it only finds some that kill each mutant. The rest are
-    /// only called.
+    /// Divides the inputs into three groups. The first group runs on all mutants. The second group, the *screened*
+    /// inputs, runs on a mutant only until that mutant has enough kills. The remaining inputs run on no mutant.
     Screened {
         /// The number of inputs that run on all mutants.
         measured: usize,
@@ -90,7 +97,8 @@ pub struct Find {
     pub origin: Origin,
     /// What it does.
     pub observation: Observation,
-    /// The mutants for which it was kept. Empty once no step makes it simpler.
+    /// The mutants for which the input was kept, and which a simpler version must kill too. The list is emptied once
+    /// the input cannot be simplified further.
     required: Vec<u32>,
 }
 
@@ -98,7 +106,7 @@ pub struct Find {
 pub struct Search<'a> {
     function: &'a Function,
     written: Vec<Option<Input>>,
-    /// Whether all inputs are guesses of rules, so that further guesses are as good.
+    /// Whether the rules have guessed all written inputs. New guesses are then as trustworthy as the written inputs.
     are_guessed: bool,
     extent: Extent,
     variations: Variations,
@@ -140,7 +148,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Leaves out the written inputs that are not `kept`. A call without arguments holds the place of each.
+    /// Leaves out the written inputs that are not `kept`. Each is replaced with a call without arguments, so that the
+    /// other inputs keep their indices.
     pub fn keep_only(&mut self, kept: &[usize]) {
         for (_, input) in self.written.iter_mut().enumerate().filter(|(index, _)| !kept.contains(index)) {
             *input = Some(Input(Vec::new()));

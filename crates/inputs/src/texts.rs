@@ -1,4 +1,8 @@
 //! Writes texts that look as if people had written them, and that contain what a function looks for.
+//!
+//! A *fragment* is a string that the function looks for in a text. A *piece* is a fragment that comes from another
+//! argument, such as a separator that the caller passes. A *topic* is a set of sample texts that suit a parameter's
+//! name, such as URLs.
 
 use basics::random::Random;
 use python::literals::Literal;
@@ -50,7 +54,7 @@ pub struct TextType {
     pub(crate) is_numeric: bool,
     /// Whether the function looks inside it. Otherwise it is only compared or passed on.
     pub(crate) is_inspected: bool,
-    /// Its role in another argument, if the function looks for it there.
+    /// If the function searches another argument for this text: the position at which it expects the text there.
     pub(crate) piece: Option<FragmentPosition>,
 }
 
@@ -125,7 +129,7 @@ impl TextType {
         let fragments = self.fragments.iter().filter(|fragment| !fragment.text.is_empty());
         let (wholes, parts): (Vec<_>, Vec<_>) = fragments.partition(|fragment| fragment.is_whole());
 
-        // The more texts the function compares it with, the more often it is one of them.
+        // The more constants the function compares this text with, the more often one of these constants is returned.
         let percent_of_wholes = if self.is_inspected { 15 * wholes.len().min(4) } else { 30 * wholes.len().min(3) };
         if !wholes.is_empty() && random.chance(percent_of_wholes) {
             return random.pick(&wholes).text.clone();
@@ -174,7 +178,8 @@ impl TextType {
     fn plain(&self, wholes: &[&Fragment], random: &mut Random) -> String {
         let special_topic = self.topic.filter(|topic| *topic != Topic::general());
 
-        // A number replaces no text of a topic that allows only its own texts, or whose texts have digits already.
+        // If the function converts the text to a number, a plain number is often returned. That is skipped if the topic
+        // allows only its own texts, or if the topic's texts contain digits already.
         let topic_suffices =
             |topic: &Topic| topic.is_closed || topic.texts[0].contains(|character: char| character.is_ascii_digit());
         let percent_of_numbers = if special_topic.is_some() { 35 } else { 75 };

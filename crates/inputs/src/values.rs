@@ -35,7 +35,8 @@ fn hashable(kind: &Type) -> &Type {
 
 /// Writes one input. Some inputs use the defaults of some parameters.
 pub fn random_arguments(parameters: &[Parameter], random: &mut Random) -> Input {
-    // With many options, some random value is nearly always invalid. So some inputs set only few of them.
+    // If a function has many optional parameters and all get random values, one of the values is nearly always invalid.
+    // So some inputs set only a few of these parameters, or none.
     let percent_of_options = *random.pick(&[0, 40, 80]);
     let mut writer = ValueWriter::new(random);
 
@@ -285,7 +286,8 @@ impl<'r> ValueWriter<'r> {
         self.random.between(min, max.min(min + width))
     }
 
-    /// Draws an integer. Sometimes it is one of the `known` ones, which the function compares it with, or the next one.
+    /// Draws an integer. `known` lists the constants that the function compares the integer with. Sometimes the result
+    /// is one of these constants, or that constant plus 1.
     fn int(&mut self, known: &[i64], is_small: bool) -> i64 {
         let max = if is_small { 25 } else { i64::MAX };
         let known: Vec<i64> = known.iter().copied().filter(|value| *value <= max).collect();

@@ -1,4 +1,8 @@
-//! Makes further inputs of a function by changing those that it has.
+//! Makes further inputs of a function by changing copies of its known inputs.
+//!
+//! The *first inputs* are those that are known at the start. They set the *domain*: the types and properties that all
+//! new inputs must have too. A *parent* is an input of which changed copies are made. The *shape* of an argument
+//! describes the values that it has in the first inputs.
 
 mod change;
 mod widen;
@@ -42,7 +46,8 @@ pub struct Variations {
 }
 
 impl Variations {
-    /// `examples` is the code that builds the known inputs. Returns `None` if it writes out none of them.
+    /// `examples` is the code that builds the known inputs. Returns `None` if no input that could be changed is spelled
+    /// out in that code.
     pub fn new(function: &Function, examples: &str, random: Random) -> Option<Self> {
         let inputs = written_inputs(&function.program(), examples).into_iter().flatten();
         let mut variations = Self::without_inputs(function, random);
@@ -88,9 +93,10 @@ impl Variations {
         })
     }
 
-    /// Makes up to `count` new inputs by adding a number of the program to an argument, or subtracting it. The function
-    /// often treats such an input like its parent, as a check of `n % 7` treats `n + 7`. So these inputs show whether
-    /// an answer has learned the rule, or only the parent by heart.
+    /// Makes up to `count` new inputs by adding a numeric constant from the program's code to an argument, or by
+    /// subtracting such a constant. The function often treats such an input like its parent, as a check of `n % 7`
+    /// treats `n + 7`. So these inputs show whether an answer has learned the general behaviour, or has only memorised
+    /// the result for the parent.
     pub(crate) fn take_shifted(&mut self, count: usize) -> Vec<Input> {
         let numbers = self.facts.numbers.iter().filter(|number| (2.0..1e9).contains(&number.abs()));
         let shifts: Vec<i64> = numbers.map(|number| *number as i64).flat_map(|shift| [shift, -shift]).collect();
@@ -174,7 +180,8 @@ impl Variations {
         }
     }
 
-    /// Chooses a parameter, and sometimes removes its argument or gives it a wholly new value. Returns whether it has.
+    /// Chooses a parameter, and sometimes removes its argument or gives it a wholly new value. Returns true if the
+    /// input was changed.
     ///
     /// Both changes are needed: the effect of a default shows only if an input leaves the argument out, and that of any
     /// other value only if an input sets it.
@@ -218,8 +225,8 @@ impl Variations {
     }
 }
 
-/// Sometimes returns a value whose type the function expects too: a type that it names and that no first input has, or
-/// `None` if the function compares the parameter with that.
+/// Sometimes returns a value of another type that the function also expects. This is either a type that the function's
+/// code mentions but that no first input has, or Python's `None` if the function compares the parameter with `None`.
 fn value_of_other_type(parameter: &Parameter, shape: Option<&ValueShape>, random: &mut Random) -> Option<Literal> {
     if let Some(shape) = shape
         && !parameter.named_kinds.is_empty()

@@ -35,8 +35,8 @@ struct FormatFile {
 
 /// A folder of replies.
 ///
-/// An entry is named after the hash of the API and the request's whole body. The server's address is not part of it, so
-/// servers with different models of the same name must not share a folder.
+/// An entry is named after the hash of the API and the request's whole body. The server's address is not part of the
+/// hash. So two servers must not share a folder if they serve different models under the same name.
 ///
 /// Several processes can share a folder, because an entry appears only when it is complete.
 #[derive(Debug)]
@@ -104,7 +104,7 @@ fn read_format(folder: &Path) -> io::Result<u64> {
     Ok(format)
 }
 
-/// Waits for the disk, because the file must not be empty after a power cut.
+/// Writes `format.json` and syncs it to disk, because the file must not be empty after a power cut.
 fn write_format(folder: &Path) -> io::Result<()> {
     let mut file = NewFile::in_folder(folder)?;
     file.write_all(&serde_json::to_vec(&FormatFile { format: FORMAT })?)?;

@@ -53,7 +53,8 @@ fn format_1_hashes(request: &Request) -> Vec<blake3::Hash> {
     hashes
 }
 
-/// `from_extra_body` names one of [`FORMAT_1_FIELDS`] that is sorted like a field of `--extra-body`.
+/// Hashes a request with its fields in the order of format 1. If `from_extra_body` is set, it is one of
+/// [`FORMAT_1_FIELDS`], and that field is sorted as if it had come from `--extra-body`.
 fn format_1_hash(request: &Request, from_extra_body: Option<&str>) -> blake3::Hash {
     let extra_body_rank = FORMAT_1_FIELDS.len();
     let rank = |name: &str| match name {
@@ -67,7 +68,8 @@ fn format_1_hash(request: &Request, from_extra_body: Option<&str>) -> blake3::Ha
     Request { body: fields.into_iter().collect(), ..*request }.hash_in_format(1)
 }
 
-/// The file in which releases up to 0.6.0 kept the recent replies. It reads like today's file with a single line.
+/// The file in which releases up to 0.6.0 kept the recent replies. Its content can be read like a file of the current
+/// format that has a single line.
 pub(crate) fn old_replies_path(current_path: &Path) -> PathBuf {
     current_path.with_extension("json")
 }

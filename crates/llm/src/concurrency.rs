@@ -23,7 +23,7 @@ const MIN_ANSWERS: usize = 16;
 pub struct ConcurrencyLimit {
     /// How many requests the server may get at once now.
     pub current: usize,
-    /// Whether the server has rejected a request since the last adjustment, because it got too many.
+    /// Whether the server has rejected a request with a rate limit since the last adjustment.
     pub is_too_high: bool,
     /// Whether the server's queue was ever in use. The limit is then nearly right and grows slowly.
     has_seen_queue: bool,
@@ -31,7 +31,8 @@ pub struct ConcurrencyLimit {
     answers: usize,
     /// The time that those answers took together.
     total_latency: Duration,
-    /// The lowest mean time that a measurement has found.
+    /// The lowest mean latency of the measurements. A *measurement* averages the latency of all answers since the
+    /// previous one.
     best_latency: Duration,
 }
 

@@ -70,7 +70,7 @@ impl From<CallError> for StageError {
 pub(crate) struct RequestError {
     /// The HTTP status, or 0 if the server sent none or if its answer is invalid.
     pub status: u16,
-    /// What happened. It can become part of a record, so it contains nothing that the server said.
+    /// What happened. This text may be stored in the run's output, so it never quotes the server.
     pub description: String,
     /// The server's message, for logs and errors.
     pub server_message: String,
@@ -200,7 +200,8 @@ impl RequestError {
         self.has_client_status() && !invites_retry && !self.is_out_of_quota
     }
 
-    /// The error for a request that is given up, because the server answers only other requests.
+    /// Converts this error for the case that the client gives up on the request, because the server fails on it while
+    /// answering other requests.
     pub fn blamed_on_request(&self) -> CallError {
         if self.is_refusal() {
             return CallError::Refused(self.description.clone());
@@ -313,8 +314,8 @@ fn reports_small_context(error: &Value) -> bool {
     CONTEXT_CODES.into_iter().any(has_code) || CONTEXT_WORDS.iter().any(|words| message.contains(words))
 }
 
-/// Relies on codes where a provider has them, because Gemini describes a limit per minute in the same words in which
-/// OpenAI describes an empty account.
+/// Whether an error says that the account's quota is used up. Error codes are preferred to messages where a provider
+/// has them, because Gemini describes a limit per minute in the same words in which OpenAI describes an empty account.
 fn reports_used_up_quota(error: &Value) -> bool {
     let has_quota_code = QUOTA_CODES.into_iter().any(|code| error["code"] == code || error["type"] == code);
     let message = error["message"].as_str().unwrap_or_default();

@@ -1,4 +1,8 @@
 //! An answer together with its tests, as a client sends it or as it is made from a sample.
+//!
+//! A *sample* is a row of the dataset. It asks one of three kinds of question: an *induction* asks for a function that
+//! fits the examples, a *deduction* for the result of a call, and an *abduction* for arguments that give a certain
+//! result.
 
 use python::with_module;
 use records::{Example, Sample, Traits};
@@ -29,8 +33,8 @@ pub struct Task {
     pub function_name: String,
     /// Inputs with their expected results.
     pub examples: Vec<TestCase>,
-    /// Indices of the examples that the prompt showed. The other examples are the tests, and a shown one is added to
-    /// them only if the answer fails it. If the prompt showed every example, all of them are tests.
+    /// Indices of the examples that the prompt showed. The other examples are the tests. A shown example counts as a
+    /// test too, but only if the answer fails on it. If the prompt showed every example, all of them are tests.
     #[serde(default, deserialize_with = "null_as_default")]
     pub shown: Vec<usize>,
     /// The sample's own code. An abduction runs it. Inputs such as `datetime.date(2024, 2, 29)` use its imports.
@@ -39,7 +43,8 @@ pub struct Task {
     /// The code that the prompt gives. It runs before the answer, and inputs can use it.
     #[serde(default, deserialize_with = "null_as_default")]
     pub given: String,
-    /// The column `generator`. Only an episode uses it.
+    /// Python code that draws new inputs. It is used only in an *episode*, in which the model may call the hidden
+    /// function before it answers.
     #[serde(default)]
     pub generator: Option<String>,
     /// The kind of question: `induction`, which is the default, `deduction` or `abduction`.
@@ -88,7 +93,7 @@ impl Task {
         }
     }
 
-    /// The same answer with other tests.
+    /// Returns a copy of the task that tests the same answer on `examples`. The answer must pass all of them.
     pub fn with_examples<'e>(&self, examples: impl IntoIterator<Item = &'e Example>) -> Self {
         let examples = examples.into_iter().take(MAX_EXAMPLES).map(Into::into).collect();
         Self { examples, shown: Vec::new(), partial: false, ..self.clone() }

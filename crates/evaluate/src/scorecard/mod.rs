@@ -1,6 +1,10 @@
 //! Scores a model on fixed tasks, which are prompts or episodes. `benchmark` and `eval` use it.
 //!
 //! A *player* is the model or a *baseline*, which gives a fixed answer to compare the model with.
+//!
+//! In an *episode*, the model may call the hidden function before it answers. A *variant* is a function in which some
+//! optional behaviours, its *rules*, are switched on. The *identity* of an evaluation consists of the settings that the
+//! model's answers depend on.
 
 mod summary;
 
@@ -27,7 +31,7 @@ use crate::{
 /// At least this many tasks are worked on at once.
 const MIN_CONCURRENCY: usize = 16;
 
-/// A hash of the prompts and tests of some tasks. Only scores with the same one can be compared.
+/// A hash of the prompts and tests of some tasks. Two scores can be compared only if their tasks have the same hash.
 pub fn version_of(tasks: &[Sample]) -> String {
     let content = |task: &Sample| json!([task.id, task.prompt, task.examples, task.traits.generator, task.published]);
     blake3::hash(tasks.iter().map(content).collect::<Value>().to_string().as_bytes()).to_hex()[..8].to_owned()
@@ -43,7 +47,7 @@ pub struct Scorecard<'a> {
     pub splits: Vec<&'static str>,
     /// Runs the answers.
     pub referee: Referee<'a>,
-    /// The name of the model, and its answers. Without one, only the baselines answer.
+    /// The name of the model, and the source of its answers. If this is `None`, only the baselines answer.
     pub model: Option<(&'a str, &'a AnswerSource)>,
     /// The number of the model's answers to each task.
     pub attempts: u32,
@@ -94,7 +98,7 @@ impl<'a> Scorecard<'a> {
         let mut identity = self.identity();
         format::begin_generation(folder.path(), &identity)?;
         // The tolerance is added only after the folder's identity was checked, so that stored answers may be scored
-        // again with another one.
+        // again with a different tolerance.
         identity["float_tolerance"] = self.referee.float_tolerance.into();
 
         let store = AnswerStore::open(&folder.state_file("answers.jsonl"))?;
@@ -123,7 +127,8 @@ impl<'a> Scorecard<'a> {
     /// Returns the rows of all tasks, in their order.
     async fn score_all(&self, store: &AnswerStore) -> Result<Vec<ScorecardRow<'a>>, Failure> {
         let asked = self.model.and_then(|(_, source)| source.model());
-        // Each task makes `attempts` requests. So these tasks make twice the requests that may be in flight.
+        // Each task makes `attempts` requests. The number of concurrent tasks is chosen so that together they make
+        // twice as many requests as may be in flight.
         let concurrency = 2 * asked.map_or(0, |model| model.max_in_flight) / self.attempts as usize;
         let work = self.tasks.iter().zip(&self.splits).map(|(task, split)| self.score(task, split, store));
         let mut results = stream::iter(work).buffered(concurrency.max(MIN_CONCURRENCY));

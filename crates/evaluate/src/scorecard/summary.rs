@@ -1,4 +1,7 @@
 //! Sums up a scorecard: the score of each player, overall and by the number of rules that a variant has switched on.
+//!
+//! A *player* is the model or a *baseline*, which gives a fixed answer to compare the model with. A *variant* is a
+//! function in which some optional behaviours, its *rules*, are switched on.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -27,7 +30,8 @@ struct Player {
     name: String,
     all: MeanScore,
     by_rules: BTreeMap<u32, MeanScore>,
-    /// The number of answers for each way of ending. Those that are `unknown` do not count in the scores.
+    /// The number of answers with each finish reason, such as `stop` or `length`. Answers whose reason is `unknown` do
+    /// not count in the scores.
     finish_reasons: BTreeMap<&'static str, u64>,
 }
 
@@ -48,7 +52,8 @@ impl Player {
     }
 }
 
-/// Adds up rows of one player.
+/// Adds up rows of one player. `old_answers` is the number of answers that were stored already. It does not affect the
+/// scores, so callers that need only a score pass 0.
 fn totals<'a>(rows: impl Iterator<Item = &'a ScorecardRow<'a>>, old_answers: u64) -> Totals {
     let mut board = Scoreboard::default();
     // The rows of a task follow each other, and the first has the index 0.

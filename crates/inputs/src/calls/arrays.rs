@@ -1,4 +1,5 @@
-//! The arrays and data frames that a recorded call may pass: those that are certain to be built without an error.
+//! Decides which numpy arrays and pandas data frames are accepted as arguments of the calls found in a repository. One
+//! is accepted only if its constructor is certain not to raise an error.
 
 use python::{AllowedImports, Module, imports_of, literals::Literal};
 
@@ -78,7 +79,8 @@ fn labels_fit(arguments: &StaticArguments, axis: &str, count: usize) -> bool {
     keyword(arguments, axis).is_none_or(|labels| length(labels, is_scalar) == Some(count))
 }
 
-/// The data of a frame is either a matrix, or it names its columns itself.
+/// Whether `DataFrame` is certain to accept `data`. The data must be a matrix, or else contain the column names, as a
+/// dict of columns or a list of records does.
 fn is_valid_frame(data: &StaticValue, arguments: &StaticArguments, fits: EntryTest) -> bool {
     if let Some(&[columns, rows]) = shape(data, fits).as_deref() {
         return labels_fit(arguments, "columns", columns) && labels_fit(arguments, "index", rows);
@@ -175,7 +177,9 @@ impl Aliases {
         Self { by_package: PACKAGES.map(alias_of) }
     }
 
-    /// Writes an argument with these names. `None` if the program lacks a package, because the sandbox may lack it too.
+    /// Replaces `__import__('numpy')` and the like in the source of an argument with the program's aliases. Returns
+    /// `None` if the source needs a package that the program does not import, because the sandbox may lack that
+    /// package.
     pub fn applied_to(&self, mut source: String) -> Option<String> {
         for (package, alias) in PACKAGES.iter().zip(&self.by_package) {
             let import = format!("__import__('{package}')");

@@ -17,7 +17,8 @@ use super::{
 };
 
 impl FileCalls {
-    /// Reads the file at `path` of a repository. Texts with one of its `secrets` count as unknown values.
+    /// Reads the file at `path` of a repository. `secrets` are strings that must not be copied into any input. A
+    /// literal that contains one counts as an unknown value.
     pub fn of(module: &Module, path: &str, is_test: bool, secrets: &[String]) -> Self {
         let origin = if is_test { Origin::Test } else { Origin::CallSite };
         let mut scanner = Scanner::new(module.source, path, origin, secrets);
@@ -46,7 +47,7 @@ impl<'a> StatementVisitor<'a> for DefinitionCollector<'a> {
 
 impl Scanner {
     /// Reads the definitions of a scope. They are read after its other statements, because a function also sees names
-    /// that are bound below it. `class` is the name of the class if the scope is its body.
+    /// that are bound below it. If the scope is the body of a class, `class` is the name of that class.
     fn read_definitions<'a>(&mut self, module: &Module, body: impl Iterator<Item = &'a Stmt>, class: Option<&str>) {
         let mut definitions = DefinitionCollector::default();
         body.for_each(|statement| definitions.visit_stmt(statement));

@@ -1,4 +1,4 @@
-//! Evaluates expressions without running them. Whatever might raise is unknown.
+//! Evaluates expressions without running them. An expression that might raise an exception gets the value `Unknown`.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use super::{
     value::{GlobalName, MAX_CALL_CHARS, MAX_PARTS, StaticArguments, StaticValue},
 };
 
-/// The builtins that an argument may name.
+/// The builtins that may appear in a recorded argument.
 pub(super) const BUILTINS: [&str; 30] = [
     "abs",
     "all",
@@ -242,7 +242,8 @@ impl Environment {
     }
 }
 
-/// Returns the result of calling something from an absolute import. A call that is certain to work becomes code.
+/// Returns the result of calling something from an absolute import. If the call is certain to succeed, the result is
+/// the source code of the call.
 fn result_of_imported(callee: GlobalName, mut arguments: StaticArguments) -> Option<StaticValue> {
     let dotted = callee.dotted();
     // `pytest.param` only wraps the values of a test case.

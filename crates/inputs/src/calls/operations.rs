@@ -102,7 +102,8 @@ pub(super) fn range(arguments: &[StaticValue]) -> Option<Vec<StaticValue>> {
     Some((0..length).map(|at| StaticValue::Literal(Literal::Int(start + at * step))).collect())
 }
 
-/// Returns the result of a builtin function. A list, tuple or dict is computed. Any other result stays a call in code.
+/// Returns the result of a builtin function. A list, tuple or dict is computed. For any other type of result, the
+/// source code of the call is returned instead.
 pub(super) fn builtin_result(name: &str, arguments: &StaticArguments) -> Option<StaticValue> {
     let StaticArguments { positional, keywords } = arguments;
     if name == "dict" && positional.is_empty() {
@@ -190,7 +191,8 @@ fn is_duration(StaticArguments { positional, keywords }: &StaticArguments) -> bo
         return false;
     }
 
-    // The positional arguments have set the first units, so a keyword must not name these again.
+    // The positional arguments stand for the first entries of `UNITS`, so only the remaining units may be passed as
+    // keywords.
     let remaining_units = &UNITS[positional.len()..];
     let mut amounts = positional.iter().chain(keywords.iter().map(|(_, amount)| amount));
     keywords.iter().all(|(unit, _)| remaining_units.contains(&unit.as_str()))

@@ -96,8 +96,8 @@ impl<'p, 'a> Resolver<'p, 'a> {
         Some(callee)
     }
 
-    /// Returns a global of the caller under the name that it has in the callee's file. It is unknown if another file
-    /// defines it.
+    /// Translates a global that the caller passes into the name that this global has in the callee's file. The result
+    /// is `Unknown` unless the callee's file defines the global.
     fn as_global_of_callee(
         &mut self,
         caller_file: &'a FileCalls,
@@ -180,8 +180,8 @@ fn documented_function<'a>(file: &'a FileCalls, call: &UnboundCall) -> Option<Re
     }
 }
 
-/// Returns the argument for each parameter, if the call has one. The result is `None` if Python would refuse the call
-/// for an argument too many.
+/// Returns the argument for each parameter, if the call has one. The result is `None` if Python would reject the call
+/// because an argument is surplus, has an unknown keyword, or is given twice.
 fn arguments_by_parameter(arguments: StaticArguments, signature: &CalleeSignature) -> Option<Vec<Option<StaticValue>>> {
     let StaticArguments { mut positional, keywords } = arguments;
     if positional.len() > signature.max_positional {

@@ -22,9 +22,10 @@ use super::{
     value::{GlobalName, MAX_CALL_CHARS, StaticValue, joined, spread},
 };
 
-/// A statement is read at most this often, for all loops and parametrized cases around it together.
+/// The scanner reads a statement at most this many times. The limit applies to the product of the repetitions of all
+/// loops and parametrized test cases around the statement.
 const MAX_REPEATS: usize = 48;
-/// A call with this many positional arguments is not recorded.
+/// A call with at least this many positional arguments is not recorded.
 const TOO_MANY_ARGUMENTS: usize = 32;
 /// An argument or an expected result with more parts counts as unknown.
 const MAX_ARGUMENT_PARTS: usize = MAX_CALL_CHARS / 3;
@@ -35,7 +36,7 @@ const MUTATING_METHODS: [&str; 10] =
 pub(super) struct Scanner {
     pub file: FileCalls,
     pub names: Environment,
-    /// The origin that a call at the current place gets.
+    /// The kind of code that is being scanned, such as a test. It is recorded with each call.
     pub origin: Origin,
     /// The outermost function around the current place. It is empty outside of functions.
     pub caller: Arc<str>,
@@ -43,7 +44,7 @@ pub(super) struct Scanner {
     repeats: usize,
     /// The limit for recorded calls, which keeps the memory proportional to the file's size.
     max_calls: usize,
-    /// For the place of each call in a test, the index of that call in `file.calls`.
+    /// Maps the source range of each call in a test to the index of that call in `file.calls`.
     tested_calls: HashMap<TextRange, usize>,
     /// For each variable that holds the result of a call in a test, the index of that call in `file.calls`.
     tested_results: HashMap<Name, usize>,
@@ -190,7 +191,8 @@ impl Scanner {
         }
 
         match (last_name(&call.func), call.arguments.args.first()) {
-            // These functions change their first argument. Any other call may change the object whose method it is.
+            // These functions change their first argument. Any other call may be a method call that changes its
+            // receiver.
             ("fill_diagonal" | "shuffle" | "copyto", Some(array)) => self.forget_object(array),
             _ => self.forget_object(&call.func),
         }
@@ -263,8 +265,8 @@ impl Scanner {
         }
     }
 
-    /// Forgets an array or another object of an imported class, because a statement may change it. The expression may
-    /// also be a part of that object, as in `a[0].fill`.
+    /// Marks an array or another object of an imported class as unknown, because a statement may change the object. The
+    /// expression may also be a part of that object, as in `a[0].fill`.
     fn forget_object(&mut self, expression: &Expr) {
         let is_object =
             matches!(self.names.value(expression), StaticValue::Code(source) if source.starts_with("__import__"));

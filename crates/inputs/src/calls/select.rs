@@ -1,5 +1,7 @@
-//! Chooses the calls that go into the record of one function. If it has few complete calls, it also gets hints: calls
-//! that lack arguments, and values that people pass to related parameters.
+//! Chooses the calls that go into the record of one function. If few complete calls of the function are known, the
+//! record also gets *hints*: calls that lack arguments, and values that people pass to related parameters.
+//!
+//! A parameter is *related* to another if its value is passed on to that one, or if both have the same name.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -29,7 +31,8 @@ pub(super) struct BoundCall {
     pub origin: Origin,
     /// The calling function, if it is in the same file as the callee.
     pub caller: Option<Arc<str>>,
-    /// The argument for each parameter, if the call has one. Globals have their names in the callee's file.
+    /// The argument for each parameter, if the call has one. An argument that is a global has the name under which the
+    /// callee's file knows it.
     pub arguments: Vec<Option<StaticValue>>,
     /// The result that a test expects.
     pub expected: StaticValue,
@@ -106,7 +109,7 @@ impl ModuleCalls {
         arguments_of_hints.into_iter().map(KnownCall::hint).collect()
     }
 
-    /// Returns the strings that are arguments of calls, each after the name of its parameter.
+    /// Returns a pair for each string argument of a call: the name of the parameter, and the string.
     pub fn passed_texts(&self) -> impl Iterator<Item = (&str, &str)> {
         self.functions.values().flat_map(|CalledFunction { signature, calls }| {
             let arguments = calls.iter().flat_map(|call| signature.parameters.iter().zip(&call.arguments));
@@ -123,8 +126,9 @@ impl ModuleCalls {
         calls.iter().filter_map(|call| Some((call, call.arguments[position].as_ref()?))).take(4 * MAX_RELATED).collect()
     }
 
-    /// Returns the sources of what people pass to functions that hand it on to this parameter. If there is nothing,
-    /// returns what they pass to parameters of the same name in other functions.
+    /// Returns values for a parameter, as Python source. They are the arguments of other functions that forward them to
+    /// this parameter. If there are no such arguments, the arguments for parameters of the same name in other functions
+    /// are used.
     fn related(&self, function: &str, parameter: &str, globals: &ProgramGlobals) -> Vec<String> {
         let handed_on = self.sources_passed_to(&self.senders_of(function, parameter), globals);
         if !handed_on.is_empty() {

@@ -37,8 +37,8 @@ pub(super) struct StaticArguments {
     pub keywords: Vec<(Name, StaticValue)>,
 }
 
-/// A module, or a dotted name in it. Names are copied very often. With these types of fields, the copy of a short name
-/// allocates nothing.
+/// A module, or a dotted name in it. Names are copied very often. The field types are chosen so that cloning a short
+/// name needs no allocation.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct GlobalName {
     /// A path without `.py`. It starts with `/`, unless it is from an absolute import and has to be searched for.
@@ -67,7 +67,8 @@ pub(super) fn joined(first: &str, second: &str) -> Name {
 }
 
 impl StaticValue {
-    /// Forgets a value that is deeply nested or has more than `max_parts` parts.
+    /// Returns `Unknown` if the value is too deeply nested or has more than `max_parts` parts, and otherwise the value
+    /// itself. The value and each value nested in it count as one part.
     pub fn limited(self, mut max_parts: usize) -> Self {
         if self.fits(&mut max_parts, 0) { self } else { Self::Unknown }
     }

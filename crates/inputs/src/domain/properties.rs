@@ -1,4 +1,7 @@
 //! The properties that all values in one place of the first inputs may have, such as being sorted.
+//!
+//! The *first inputs* are those that are known before any are varied. A *place* is an argument or a position inside
+//! one, such as the elements of a list.
 
 use std::cmp::Ordering;
 
@@ -14,7 +17,8 @@ const MAX_REPEATS: usize = 3;
 pub struct Property {
     /// Tests a value. The result is `None` if the value says nothing about the property.
     pub holds: fn(&Literal) -> Option<bool>,
-    /// If fewer different values have the property, they may have it by chance.
+    /// The minimum number of distinct values that must have the property. With fewer values, the property may hold by
+    /// chance.
     min_support: usize,
     /// Whether the program checks the property itself. Then callers may violate it.
     is_checked: fn(&ProgramFacts) -> bool,
@@ -111,7 +115,8 @@ pub fn is_mostly_digits(value: &Literal) -> Option<bool> {
     Some(digits > 0 && digits >= letters)
 }
 
-/// Whether a text is a code, such as a board or a serial number, and does not consist of words. Short texts do not tell.
+/// Whether a text is a code, such as a board or a serial number, and does not consist of words. Returns `None` for a
+/// text that is too short to decide.
 pub fn is_code(value: &Literal) -> Option<bool> {
     let text = non_empty_text(value).filter(|text| text.len() > 4)?;
     Some(!text.contains(char::is_lowercase))

@@ -1,4 +1,7 @@
 //! Turns annotations, and the classes in `isinstance`, into evidence about a value.
+//!
+//! The evidence is a *vote* for a *kind*, such as integer or list. The argument `weight` says how much that vote
+//! counts.
 
 use python::{literals::Literal, with_module};
 use ruff_python_ast::{Expr, ExprSubscript, Operator};
@@ -98,7 +101,8 @@ impl Evaluator<'_> {
             return;
         }
 
-        // A short name, such as `T` or `KT`, is taken for a type variable. The length also covers `Any`.
+        // A short name, such as `T` or `KT`, is taken for a type variable. `Any` needs no case of its own, because it
+        // is just as short.
         let allows_any_value = name.len() <= 3 || matches!(name.as_str(), "object" | "hashable");
         if !allows_any_value {
             self.graph.add_trait(value, Trait::UnknownClass);

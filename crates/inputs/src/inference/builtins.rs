@@ -1,4 +1,7 @@
 //! Collects what calls of builtin functions show about their arguments.
+//!
+//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. The number passed to `vote` is
+//! that weight. To *unify* two values is to merge them because they must have the same type.
 
 use python::literals::Literal;
 use ruff_python_ast::Expr;
@@ -108,7 +111,8 @@ impl<'a> Evaluator<'a> {
         })
     }
 
-    /// Handles the builtins that make, measure or go through a collection. Returns `None` for all others.
+    /// Handles the builtins that create a collection, return its length or iterate over it. Returns `None` for all
+    /// others.
     fn result_of_iteration(
         &mut self,
         name: &str,

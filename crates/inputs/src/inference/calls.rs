@@ -1,4 +1,5 @@
-//! Follows a call to whatever knows its callee: a module, a method, a builtin function, or a function of the program.
+//! Collects what a call shows about the types of its arguments. Each sort of callee has its own handler: a function of
+//! a module, a method, a builtin function, or a function of the program.
 
 use ruff_python_ast::{self as ast, Expr, name::UnqualifiedName};
 
@@ -61,7 +62,7 @@ impl<'a> Evaluator<'a> {
         keywords
     }
 
-    /// In a method of a data frame, keyword arguments such as `by='day'` name columns.
+    /// Records the columns of a data frame whose names occur in keyword arguments of its method, such as `by='day'`.
     fn add_columns_in_keywords(&mut self, object: ValueId, keywords: &[(&str, ValueId)]) {
         if !self.graph.may_be(object, ValueKind::Frame) {
             return;

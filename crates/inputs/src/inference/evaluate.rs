@@ -1,4 +1,8 @@
 //! Follows the values through a program and collects what its statements and expressions show about them.
+//!
+//! The program is not run. A *value* is a node in a graph that stands for whatever an expression may evaluate to. A
+//! *vote* is weighted evidence that a value has some *kind*, such as integer or list. The number passed to `vote` is
+//! that weight. To *unify* two values is to merge them because they must have the same type.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -151,7 +155,7 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// Calls a function. Returns its result.
+    /// Records a call: unifies each argument with its parameter, and returns the value that stands for the result.
     pub fn call(&mut self, function: ValueId, arguments: &[ValueId], keywords: &[(&str, ValueId)]) -> ValueId {
         self.graph.vote(function, &[ValueKind::Function], 3);
         let by_position = (0..).zip(arguments).map(|(position, value)| (ValuePart::Item(position), *value));
@@ -193,7 +197,7 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// Notes that the function goes through `iterated`, and returns the element that a loop gets.
+    /// Records that the function iterates over `iterated`, and returns the value that stands for its elements.
     pub fn element_of(&mut self, iterated: ValueId) -> ValueId {
         self.graph.vote(iterated, SEQUENCE, 2);
         self.graph.add_trait(iterated, Trait::Inspected);
@@ -274,7 +278,8 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// The result is the first operand. If that may be `None`, as in `name or ""`, it is the last one.
+    /// Returns the value of an `and` or `or` expression. The first operand stands for the result, unless that operand
+    /// may be `None`, as in `name or ""`. In that case the last operand is used.
     fn value_of_and_or(&mut self, operation: &'a ast::ExprBoolOp) -> ValueId {
         let operands: Vec<ValueId> = operation.values.iter().map(|operand| self.value_of(operand)).collect();
         operands.iter().for_each(|operand| self.graph.add_trait(*operand, Trait::Condition));

@@ -1,5 +1,9 @@
 //! The values in a program and what is known about them. Values that must have the same type are merged, as in a
 //! union-find structure.
+//!
+//! A *kind* is a type without its details, such as a list with any elements. Each use of a value casts weighted *votes*
+//! for the kinds that allow this use. A *part* is a value that is reached from another one, such as an element or an
+//! attribute. A *fragment* is a string that the function looks for inside a text.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,11 +75,11 @@ pub(super) enum Trait {
     Inspected,
     /// The function looks for this text in another one.
     Piece(FragmentPosition),
-    /// Its annotation names a class that rules cannot build.
+    /// The value is annotated with a class for which this crate cannot build an instance.
     UnknownClass,
     /// The function pairs its elements with those of another value.
     Zipped,
-    /// An annotation or an `isinstance` names this kind.
+    /// This kind is mentioned in an annotation or in a call of `isinstance`.
     Named(ValueKind),
 }
 
@@ -227,7 +231,8 @@ impl Graph {
         }
     }
 
-    /// Returns the elements that a loop gets, and those at constant indices.
+    /// Returns the parts that stand for the elements of a value: the one that a loop over the value yields, and those
+    /// that are accessed with a constant index.
     pub fn elements_of(&mut self, value: ValueId) -> Vec<ValueId> {
         let parts = &self.facts(value).parts;
         let is_element = |part: &ValuePart| matches!(part, ValuePart::Element | ValuePart::Item(_));

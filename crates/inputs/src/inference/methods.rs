@@ -1,4 +1,7 @@
 //! Collects what calls of methods show about their objects and arguments.
+//!
+//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. The number passed to `vote` is
+//! that weight. A *fragment* is a string that the function looks for inside a text.
 
 use python::literals::Literal;
 use ruff_python_ast::Expr;
@@ -182,8 +185,9 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Returns what a method makes of a text. A slightly changed text counts as the text itself, so that what the function
-    /// looks for in it also applies to the argument.
+    /// Returns the result of a string method. For methods such as `strip` and `lower`, the result is treated as the
+    /// original text. So if the function searches the result for a fragment, that fragment is also recorded for the
+    /// original.
     fn text_after_method(&mut self, text: ValueId, name: &str) -> ValueId {
         match name {
             "partition" | "rpartition" | "rsplit" | "split" | "splitlines" => {

@@ -1,4 +1,7 @@
 //! Collects what calls into imported modules show about their arguments.
+//!
+//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. A *topic* is a set of sample
+//! texts, such as paths or URLs.
 
 use ruff_python_ast::Stmt;
 
@@ -104,7 +107,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Gives the text in `strptime(text, format)` some times in that format. Returns the likely kinds of all arguments.
+    /// For `strptime(text, format)`, adds a few sample timestamps in that format to the constants of `text`. Returns
+    /// the likely kinds of all arguments.
     fn note_time_format(&mut self, arguments: &[ValueId]) -> &'static [ValueKind] {
         if let [text, format, ..] = *arguments
             && let Some(Literal::Str(format)) = self.graph.facts(format).constants.first()
@@ -201,7 +205,7 @@ impl Evaluator<'_> {
         true
     }
 
-    /// Takes the constant texts in `names` for columns of a data frame.
+    /// Records each string constant of `names` as the name of a column of `frame`.
     pub fn add_columns(&mut self, frame: ValueId, names: ValueId) {
         for name in self.graph.constants_of(names) {
             if let Literal::Str(name) = name {

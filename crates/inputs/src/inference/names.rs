@@ -1,4 +1,7 @@
 //! What a value's name tells about the value.
+//!
+//! A *kind* is a type without its details, such as integer or list. A *topic* is a set of sample texts that suit a
+//! name, such as URLs. A topic is *closed* if only its own texts are valid.
 
 use super::kind::ValueKind;
 use crate::topics::{Topic, has_word};
@@ -44,7 +47,7 @@ const LIST_NAMES: &str = "arr array elements grid items list lst matrix numbers 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct UsualKind {
     pub kind: ValueKind,
-    /// If the code allows `kind`, the value does not have these kinds, although the code may allow them too.
+    /// The kinds that the name rules out. They are ruled out only if the code is compatible with `kind`.
     pub ruled_out: &'static [ValueKind],
 }
 
@@ -123,7 +126,7 @@ pub(super) fn topic_by_function(function: &str, parameter: &str) -> Option<&'sta
     if parameter_says_little && !names_result { Some(topic) } else { None }
 }
 
-/// Returns the topic of the first telling word in a name.
+/// Returns the topic of the first word in a name that has a topic. General words and closed topics are skipped.
 fn special_topic(name: &str) -> Option<&'static Topic> {
     let words = words(name);
 

@@ -5,7 +5,8 @@ use crate::topics::has_word;
 
 /// A type of object. The lists of words are separated by spaces.
 pub struct StandardObject {
-    /// Its classes in annotations and `isinstance`, and the last words of names for it. All are in lower case.
+    /// The words that suggest this type, in lower case. A word is either a class name, as it appears in annotations and
+    /// `isinstance`, or the last word of a variable's name.
     names: &'static str,
     /// The attributes and methods by which it is recognised.
     members: &'static str,
@@ -13,7 +14,8 @@ pub struct StandardObject {
     pub expressions: &'static [&'static str],
 }
 
-/// The row of [`STANDARD_OBJECTS`] for arguments that are classes themselves, and their kind.
+/// The index in [`STANDARD_OBJECTS`] of the entry for arguments that are classes themselves. `CLASS` is the kind of
+/// such arguments.
 pub(super) const CLASS_ROW: usize = 0;
 pub(super) const CLASS: ValueKind = ValueKind::Standard(CLASS_ROW);
 

@@ -1,4 +1,7 @@
 //! Collects what arithmetic and comparisons show about their operands.
+//!
+//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. To *unify* two values is to
+//! merge them because they must have the same type.
 
 use python::literals::Literal;
 use ruff_python_ast::{self as ast, CmpOp, Expr, Operator};
@@ -52,7 +55,8 @@ impl<'a> Evaluator<'a> {
         self.graph.new_value_of(ValueKind::Int)
     }
 
-    /// A literal text that is only appended says nothing about the content of the other operand.
+    /// Clears the constants of an operand that is a literal text, before the two operands are unified. A text that is
+    /// only appended says nothing about the content of the other operand.
     fn forget_appended_text(&mut self, operand: &Expr, value: ValueId) {
         if operand.is_string_literal_expr() || operand.is_bytes_literal_expr() {
             self.graph.facts(value).constants.clear();
@@ -63,7 +67,8 @@ impl<'a> Evaluator<'a> {
         !self.graph.may_be(value, ValueKind::Int) && SEQUENCE.iter().any(|kind| self.graph.may_be(value, *kind))
     }
 
-    /// Votes that an operand is a number. Beside a small float, as in `1.0 - share`, it is more likely a float.
+    /// Votes that an operand is a number. If the other operand is a float literal of at most 1, as in `1.0 - share`,
+    /// this operand gets an extra vote for a float.
     fn vote_as_number(&mut self, value: ValueId, other_operand: &Expr) {
         if matches!(self.literal(other_operand), Some(Literal::Float(..=1.0))) {
             self.graph.vote(value, &[ValueKind::Float], 1);

@@ -1,4 +1,7 @@
 //! The result of the inference: the parameters of a function, and their types.
+//!
+//! The *rules* are the heuristics that write inputs without a model. A *stand-in* is a made-up value that only imitates
+//! a real argument, such as an object that has just the attributes that the function reads.
 
 use python::literals::Literal;
 
@@ -83,7 +86,7 @@ pub struct Parameter {
     pub other_kinds: Vec<Type>,
     /// What is known about the texts in it, whatever its type.
     pub text: TextType,
-    /// The types that its annotation or an `isinstance` names, if the function expects several.
+    /// If the function expects several types: those that are mentioned in the annotation or in a call of `isinstance`.
     pub named_kinds: Vec<Type>,
     /// Whether the function pairs its elements with those of another value.
     pub is_zipped: bool,
@@ -93,7 +96,7 @@ pub struct Parameter {
     pub has_unknown_class: bool,
     /// The literals that the function compares it and its parts with.
     pub constants: Vec<Literal>,
-    /// Whether a call can leave it out. A default that calls could change, such as a list, does not count.
+    /// Whether a call can leave it out. This is false if the default is mutable, such as a list.
     pub is_optional: bool,
 }
 

@@ -9,7 +9,8 @@ use basics::random::Random;
 const TEXTS_PER_PATTERN: usize = 12;
 /// Number of parts of a pattern that are visited for one text. Nested repetitions could need billions.
 const MAX_STEPS: usize = 300;
-/// A character of a class comes from the first of these groups that has one.
+/// To match a character class, a character is taken from the first of these strings that contains a member of the
+/// class.
 const CHARACTERS: [&str; 2] = ["abcdenost0123456789ABCKT", " \n\t.,:;-_+*/=<>()[]{}'\"\\#%&@!?$|"];
 
 /// Some texts that match `pattern`. There are none if it has a feature that the parser lacks.
@@ -27,8 +28,9 @@ pub fn matching_texts(pattern: &str) -> Vec<String> {
     texts
 }
 
-/// Writes a pattern of Python in the syntax of the parser, which has no look-around. A positive look-around becomes an
-/// ordinary group. A negative one becomes a group that is repeated zero times, so that its text is never written.
+/// Translates a Python regular expression into the syntax of the `regex_syntax` parser, which has no look-around. A
+/// positive look-around becomes an ordinary group. A negative one becomes a group that is repeated zero times, so that
+/// its text is never written.
 fn translated(pattern: &str) -> String {
     let mut text = String::new();
     let mut rest = pattern;
@@ -84,7 +86,8 @@ fn push_escape(text: &mut String, escaped: char) {
 fn natural_run(repetition: &Repetition, random: &mut Random) -> Option<String> {
     let HirKind::Class(Class::Unicode(class)) = repetition.sub.kind() else { return None };
 
-    // The first run that matches is taken. The word usually gets the first try, and sometimes the number does.
+    // A *run* is a candidate text for the whole repetition. The first run that matches is taken. The word usually gets
+    // the first try, and sometimes the number does.
     let word = *random.pick(&WORDS);
     let mut runs = [word.to_owned(), word.to_uppercase(), random.between(1, 120).to_string(), " ".to_owned()];
     if random.chance(15) {

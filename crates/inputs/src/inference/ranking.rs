@@ -1,4 +1,7 @@
 //! Orders the kinds that a value may have by their votes, after some corrections of those votes.
+//!
+//! A *kind* is a type without its details, such as a list with any elements. Each use of a value in the program has
+//! cast weighted *votes* for the kinds that allow this use.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -13,7 +16,8 @@ type Votes = BTreeMap<ValueKind, u32>;
 
 impl Graph {
     /// Returns the kinds that a value may have. The most likely one comes first, and `None` comes last.
-    /// `looks_for_text` says whether the function looks for fragments in the value after it has converted it to a text.
+    /// `looks_for_text` says whether the function converts the value to a string and then searches that string for
+    /// substrings.
     pub fn ranked_kinds(&mut self, value: ValueId, looks_for_text: bool) -> Vec<ValueKind> {
         let mut votes = self.possible_votes(value);
         if votes.is_empty() && self.has_trait(value, Trait::Condition) {
@@ -58,7 +62,7 @@ impl Graph {
         votes
     }
 
-    /// Tells lists from texts by what is known about their elements.
+    /// Adds votes that distinguish a list from a text, based on what is known about the value's elements.
     fn vote_by_elements(&mut self, value: ValueId, votes: &mut Votes) {
         let elements = self.elements_of(value);
 
@@ -68,7 +72,8 @@ impl Graph {
             *votes.entry(ValueKind::List).or_default() += 2;
         }
 
-        // Elements that are compared with single characters belong to a text.
+        // An element suggests a text if it is compared only with single characters, or if its topic is *closed*, that
+        // is, has a fixed set of values.
         let is_character = |constant: &Literal| matches!(constant, Literal::Str(text) if text.chars().count() == 1);
         for element in elements {
             let facts = self.facts(element);

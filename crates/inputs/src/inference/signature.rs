@@ -1,4 +1,7 @@
 //! Runs the inference over a program, and describes each parameter of one function.
+//!
+//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. A *topic* is a set of sample
+//! texts that suit a name, such as URLs.
 
 use python::{Module, SyntaxError, with_module};
 use ruff_python_ast::{AnyParameterRef, Expr, StmtFunctionDef, visitor::Visitor};
@@ -76,8 +79,8 @@ fn add_topic_of_function(graph: &mut Graph, value: ValueId, function_name: &str,
     }
 }
 
-/// A value that is used like a list is probably bytes if a name says so. Words after `to` do not count,
-/// because they describe the result, as in `int_to_bytes`.
+/// Votes for bytes if a value is used like a list, and the name of the parameter or of the function contains the word
+/// `bytes`. Words after `to` do not count, because they describe the result, as in `int_to_bytes`.
 fn vote_for_named_bytes(graph: &mut Graph, value: ValueId, function_name: &str, parameter_name: &str) {
     let names_bytes =
         |name: &str| names::words(name).iter().take_while(|word| *word != "to").any(|word| word == "bytes");

@@ -1,4 +1,7 @@
 //! Turns the evidence about a value into its type.
+//!
+//! The evidence consists mainly of weighted *votes* for *kinds*. A kind is a type without its details, such as a list
+//! with any elements. A *part* is a value that is reached from another one, such as an element or an attribute.
 
 use std::collections::HashSet;
 
@@ -19,7 +22,7 @@ const MAX_DEPTH: usize = 5;
 /// Maximum number of kinds to consider for one parameter.
 const MAX_KINDS: usize = 3;
 
-/// Greatest number of items that a sequence needs because of constant indices.
+/// A constant index is ignored if a sequence would need more items than this for the index to be valid.
 const MAX_ITEMS: usize = 40;
 
 /// Sequences up to this length can be records, whose items have different types.
@@ -54,7 +57,8 @@ impl Graph {
         self.has_trait(value, Trait::Choice) && !self.facts(value).constants.is_empty()
     }
 
-    /// The plain types that a function with a type check names for a value.
+    /// If the function checks the type of a value, returns the builtin types that its checks or annotations mention for
+    /// that value.
     pub fn named_types_of(&mut self, value: ValueId) -> Vec<Type> {
         let traits = self.facts(value).traits.clone();
         let kinds = [
@@ -202,14 +206,15 @@ impl Graph {
         if attributes.is_empty() { self.type_of_kind(value, CLASS, depth) } else { Type::Object(attributes) }
     }
 
-    /// Returns the type of a data frame or a series. A series is its own only column, which has no name.
+    /// Returns the type of a data frame or a series. A series is represented as a frame with a single column whose name
+    /// is empty.
     fn type_of_frame(&mut self, value: ValueId, kind: ValueKind, depth: usize) -> Type {
         let columns = if kind == ValueKind::Frame { self.columns_of(value) } else { vec![(String::new(), value)] };
         let columns = columns.into_iter().map(|(name, column)| (name, self.type_of_cells(column, depth + 1))).collect();
         Type::Frame { pandas: self.pandas.clone().unwrap_or_default(), columns }
     }
 
-    /// Returns the columns that the function names. Made-up columns are added if it names fewer than two.
+    /// Returns the columns that the function accesses by name. If there are fewer than two, made-up columns are added.
     fn columns_of(&mut self, frame: ValueId) -> Vec<(String, ValueId)> {
         let as_column = |(part, column): (&ValuePart, &ValueId)| match part {
             ValuePart::Entry(name) if !name.is_empty() => Some((name.clone(), *column)),

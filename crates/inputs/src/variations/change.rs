@@ -1,7 +1,8 @@
 //! Changes one argument of an input. Its type stays the same.
 //!
 //! Most methods draw a number, and choose the kind of change by it. If a change does not suit the value, a later arm of
-//! the `match` takes over. The parameter `shape` has the values that the first inputs have in the value's place.
+//! the `match` takes over. The *first inputs* are those that were known before any change. The parameter `shape` lists
+//! the values that they have in the same position as the value being changed.
 
 use basics::random::Random;
 use python::literals::Literal;
@@ -17,7 +18,8 @@ use crate::{
 
 /// Larger numbers are hard to read.
 const MAX_NUMBER: f64 = 1e16;
-/// A text grows to a length that the program names only up to this many characters.
+/// A text may be resized to a length that matters to the program, but only if that length is at most this many
+/// characters.
 const MAX_LENGTH: f64 = 80.0;
 /// A program with one of these numbers may treat characters beyond ASCII differently.
 const CHARACTER_CODE_LIMITS: [f64; 6] = [127.0, 128.0, 255.0, 256.0, 65_535.0, 65_536.0];
@@ -46,7 +48,8 @@ impl ValueChanger<'_> {
 
     /// Returns a changed copy of the value.
     pub fn value(&mut self, value: &Literal, shape: Option<&ValueShape>) -> Literal {
-        // `None` cannot be changed, so a value of the first inputs replaces it. That also happens to some other values.
+        // `None` cannot be changed, so a value of the first inputs replaces it. Any other value is occasionally
+        // replaced in the same way.
         if let Some(shape) = shape
             && (*value == Literal::None || self.random.chance(12))
         {
@@ -100,8 +103,8 @@ impl ValueChanger<'_> {
         let mut items = items.to_vec();
         let at = self.random.below(items.len());
 
-        // Elements of different types keep their number and their order. So only the choices 0 to 4, which change
-        // elements in place, apply to them.
+        // If the elements have different types, none is added, removed or moved. So only the choices 0 to 4, which
+        // change elements in place, apply to them.
         let is_uniform = items.iter().all(|item| item.has_same_type(&items[0]));
         match self.random.below(if is_uniform { 10 } else { 5 }) {
             _ if items.is_empty() => {
@@ -136,7 +139,8 @@ impl ValueChanger<'_> {
         let value_shape = shape.and_then(|shape| shape.part(dict, at));
         let mut changed = entries.to_vec();
 
-        // A record keeps its keys, so only the first choice applies to it.
+        // A *record* is a dict that has the same keys in all first inputs. It must keep these keys, so only the first
+        // arm, which changes a value, applies to it.
         let is_record = shape.is_some_and(|shape| shape.is_record);
         match self.random.below(if is_record { 1 } else { 4 }) {
             0 | 1 => {
@@ -201,7 +205,8 @@ impl ValueChanger<'_> {
         if changed.abs() < MAX_NUMBER { (changed * 1e4).round() / 1e4 + 0.0 } else { value }
     }
 
-    /// Changes a text in a way that suits what it is: the name of a choice, a code, or a free text.
+    /// Changes a text in a way that suits what it is: the name of a choice, a code such as a serial number, or a free
+    /// text.
     fn text(&mut self, text: &str, shape: Option<&ValueShape>) -> String {
         static ANY: TextType = TextType::ANY;
         let text_type = match self.kind.map(Type::first) {

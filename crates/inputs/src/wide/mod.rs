@@ -1,11 +1,12 @@
 //! Wide calls: valid calls with larger and smaller numbers, other words and longer lists than the examples have. They
-//! test answers, so that an answer loses if it is right only for the shown values.
+//! are used as tests, so that an answer fails if it is right only for values like those in the prompt.
 //!
-//! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
-//! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
+//! A *generator* is Python code that draws random calls. A model writes its function `generate` for the examples, and
+//! `generate_wide` for these calls. [`combined`] makes one generator of both, so whoever draws fresh inputs gets both
+//! kinds. [`marked`] and [`split`] tell them apart again.
 //!
 //! No prompt shows a wide call. A wide call is a fair test if it runs only code that the examples run too. That can be
-//! checked without mutants, so none are run on wide calls.
+//! checked without *mutants*, the slightly changed copies of the function, so no mutant is run on a wide call.
 
 mod named;
 mod names;
@@ -33,14 +34,15 @@ pub use self::{
 /// The name that the model's `generate` has in a combined generator.
 const EXAMPLE: &str = "generate_example";
 const WIDE: &str = "generate_wide";
-/// The numbers of entries that a generator with a `size` is asked for. Tiny calls show one rule alone. Long calls show how
-/// state in the function ends and begins again.
+/// The numbers of entries that a generator with a `size` is asked for. A tiny call shows one behaviour of the function
+/// in isolation. A long call shows how the function resets its state and builds it up again.
 const EXAMPLE_SIZES: &str = "1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20";
 const WIDE_SIZES: &str = "1, 2, 3, 4, 6, 8, 12, 16, 24, 32";
 /// A marked call has this keyword. No parameter can have such a name. Its value is `True`, or why the draw failed.
 const MARK: &str = "is wide";
 
-/// The number of parameters without a default that a function of the source has. `None` if there is no such function.
+/// Counts the parameters without a default value of the function `name` in `source`. `None` if there is no such
+/// function.
 fn parameter_count(source: &str, name: &str) -> Option<usize> {
     let count = with_module(source, |module| {
         let parameters = function(module, name)?.parameters.iter_non_variadic_params();
@@ -124,7 +126,7 @@ fn take_mark(call: &mut Call) -> Option<Literal> {
     Literal::parse(&value)
 }
 
-/// The generator's sentence `INPUTS`, which says which inputs count.
+/// Returns the generator's string constant `INPUTS`, a sentence that describes the valid inputs.
 pub fn inputs_sentence(generator: &str) -> Option<String> {
     let Literal::Str(text) = value_in(generator, "INPUTS")? else { return None };
     Some(text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|sentence| !sentence.is_empty())

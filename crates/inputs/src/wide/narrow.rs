@@ -1,5 +1,8 @@
 //! Finds the *narrow* places of a generator's calls: arguments, or parts of them, that take too few different values to
-//! tell a rule from a list of cases.
+//! distinguish a general solution from one that only lists the cases.
+//!
+//! A *generator* is Python code that draws random calls of a function. It comes with a *sentence* that describes the
+//! valid inputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +15,7 @@ use super::{
     usage::{names_with_fixed_entries, read_names},
 };
 
-/// A generator is worth a repair if all its calls together have at most so many numbers or words at some place.
+/// A generator should be repaired if some place has at most this many different numbers or words across all its calls.
 pub const FEW_VALUES: usize = 4;
 /// A list is narrow if it has at most so many different lengths.
 const FEW_LENGTHS: usize = 4;
@@ -22,8 +25,8 @@ const NUMBER_WORDS: [&str; 11] =
 
 /// The parameters of which some part has at most `few` values in all these calls, each with a phrase that says so.
 ///
-/// Parts that the program never reads do not count. Neither do those for which the generator's sentence `inputs`
-/// allows no further values.
+/// Parts that the program never reads do not count. A part is also skipped if the generator's sentence, which is passed
+/// as `inputs`, allows no further values for that part.
 pub fn narrow_parameters<'a>(
     calls: impl IntoIterator<Item = &'a Call>,
     program: &str,
@@ -66,7 +69,8 @@ struct NarrowPlaceFinder {
 impl NarrowPlaceFinder {
     /// Describes the first narrow place in these values. `place` is the Python expression for them.
     fn describe_first(&self, place: &str, values: &[&Literal]) -> Option<String> {
-        // Few lengths count only for a whole argument, because lists inside one are often short in real data too.
+        // Having few different lengths makes only a whole argument narrow, because lists nested inside an argument are
+        // often short in real data too.
         let is_whole_argument = !place.contains(['[', '.']);
         let do_lengths_matter = is_whole_argument && !self.names_with_fixed_entries.contains(place);
         if let Some(few_values) = self.describe_values(values, do_lengths_matter) {
@@ -122,8 +126,8 @@ impl NarrowPlaceFinder {
         matches!(key, Literal::Str(key) if self.read_names.contains(key))
     }
 
-    /// Whether the keys of these dicts are the names of fields, and no data. They are if the program reads one of them,
-    /// or if the values of one dict have different types.
+    /// Whether the keys of these dicts are the names of fields rather than data. That is the case if the program reads
+    /// one of the keys, or if the values of one dict have different types.
     fn are_records(&self, values: &[&Literal]) -> bool {
         values.iter().any(|value| {
             let Literal::Dict(pairs) = value else { return false };

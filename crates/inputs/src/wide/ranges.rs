@@ -1,4 +1,8 @@
-//! Measures how far the values of some calls reach, at each place in their arguments.
+//! Measures the range of the values in some calls, separately for each *place*. A place is an argument or a position
+//! inside one, such as the elements of a list.
+//!
+//! *Ordinary* calls are those from which the examples come. *Wide* calls have more extreme numbers, other words or
+//! longer lists, and are used only to test answers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +13,7 @@ use records::Call;
 /// A prompt shows only some of the ordinary calls, so these wide calls may still go beyond the shown ones.
 const MIN_CALLS_BEYOND: usize = 3;
 
-/// A parameter, and the way from it to a value, such as `[*][0]` for the first field of each entry.
+/// A parameter, and the path from it to a nested value, such as `[*][0]` for the first field of each entry.
 type ArgumentPlace = (String, String);
 
 /// The values at one place.
@@ -118,8 +122,8 @@ const DIRECTIONS: [fn(&PlaceValues, &PlaceValues) -> Option<f64>; 4] = [
     |wide, ordinary| Some(wide.words.difference(&ordinary.words).count() as f64).filter(|count| *count > 0.0),
 ];
 
-/// The indices of the `wide` calls that go beyond the `ordinary` ones. Each place and each direction take turns, so any
-/// start of the list covers them evenly.
+/// The indices of the `wide` calls that go beyond the `ordinary` ones. The calls are chosen round-robin over all pairs
+/// of a place and a direction, so any prefix of the list covers these pairs evenly.
 pub fn most_telling<'a>(ordinary: impl IntoIterator<Item = &'a Call>, wide: &[&Call]) -> Vec<usize> {
     let ordinary_ranges = Ranges::of(ordinary);
     let wide_ranges: Vec<Ranges> = wide.iter().map(|call| Ranges::of([*call])).collect();
@@ -157,7 +161,7 @@ struct Excess {
 
 /// Returns the indices of the calls that are worth taking for one place and direction, the best first.
 fn calls_to_take(mut excesses: Vec<Excess>) -> Vec<usize> {
-    // No call tells anything if all values are the same, as the lengths of dates are.
+    // If no call differs from the ordinary limit, none is worth taking. For example, all dates have the same length.
     if excesses.iter().all(|excess| excess.amount == 0.0) {
         return Vec::new();
     }
@@ -166,7 +170,8 @@ fn calls_to_take(mut excesses: Vec<Excess>) -> Vec<usize> {
     let calls_beyond = excesses.iter().filter(|excess| excess.amount > 0.0).count();
     excesses.truncate(calls_beyond.max(MIN_CALLS_BEYOND));
 
-    // The farthest call comes first. The others stay as they were drawn, because a small excess may matter too.
+    // The farthest call comes first. The other calls beyond the ordinary range keep their original order, because a
+    // small excess may matter too.
     if let Some(others) = excesses.get_mut(1..calls_beyond) {
         others.sort_by_key(|excess| excess.call);
     }

@@ -22,7 +22,8 @@ const MAX_PAUSE: Duration = Duration::from_secs(60);
 /// Timeout for an upload or a download.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
 
-/// A provider may need this time until it lists a batch whose creation was interrupted.
+/// How long to wait before searching the provider's list for a batch whose creation was interrupted. A new batch may
+/// not appear in the list at once.
 const LISTING_DELAY: Duration = Duration::from_secs(2);
 
 /// The code with which a provider says that too many tokens are waiting.
@@ -111,7 +112,8 @@ fn fail_unless_temporary(error: BatchApiError, batch: &Batch, throttle: &LogThro
     }
 }
 
-/// Does the steps that are left. Returns `None` while the provider is at work. It can be repeated after any failure.
+/// Creates the batch if necessary, checks its status, and downloads its results once it has ended. Returns `None` while
+/// the provider is still working. This function can safely be called again after any failure.
 async fn advance(
     batch: &mut Batch,
     provider: &Endpoint,
@@ -253,7 +255,7 @@ async fn page_of_batches(after_id: Option<&str>, provider: &Endpoint) -> Result<
     provider.read_json(client.execute(request).await?).await
 }
 
-/// Returns false if one of the two has no time of creation.
+/// Whether the batch was created before the file. Returns false if one of the two has no time of creation.
 fn is_older(batch: &Value, file: &Value) -> bool {
     let times = batch["created_at"].as_u64().zip(file["created_at"].as_u64());
     times.is_some_and(|(batch_time, file_time)| batch_time < file_time)

@@ -1,5 +1,6 @@
-//! Keeps the requests for the next batches, and divides them into batches. They wait in a temporary file, because they
-//! may be millions.
+//! Keeps the requests for the next batches, and divides them into batches. These *deferred* requests wait in a
+//! temporary file, because there may be millions of them. A request's *step* names the part of the pipeline that sends
+//! it.
 
 use std::{
     collections::HashSet,
@@ -149,8 +150,8 @@ pub(super) fn split_into_batches(lines: Vec<RequestLine>, max_count: usize, max_
     batches
 }
 
-/// Writes requests with their ids into files, for another program to send. `path_of` names the file of each batch,
-/// counted from 0. Returns the number of requests in each file.
+/// Writes requests with their ids into files, for another program to send. `path_of` gets the number of a batch,
+/// counted from 0, and returns the path of its file. Returns the number of requests in each file.
 ///
 /// # Errors
 /// One of the `requests` is an error, or a file cannot be written.

@@ -21,7 +21,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Returns the files of other runs in the same `--batch-dir` that answer some requests of a batch. This works because
 /// the id of a result is the hash of its whole request.
 ///
-/// Returns nothing once the batch has been handed over, because its own results may then be under way.
+/// Returns nothing once the batch has been *handed over*, that is, once its requests have been written to that folder,
+/// because its own results may then be under way.
 pub(super) fn results_of_other_runs(batch: &Batch) -> Vec<ResultFile> {
     let Some(folder) = &batch.exchange_folder else { return Vec::new() };
     let is_handed_over = request_file(batch, folder).exists() || batch.result_file(folder).bytes() > 0;
@@ -48,8 +49,9 @@ pub(super) fn results_of_other_runs(batch: &Batch) -> Vec<ResultFile> {
 
 /// Puts the requests into the folder, and returns the file with their results when it is there.
 ///
-/// The `unfinished_files` of earlier batches may get their missing results after all. Then this batch is withdrawn, and
-/// the function returns `None`. If `waits` is false, it fails with [`Failure::Waiting`] instead of waiting.
+/// `unfinished_files` are result files of earlier batches that were incomplete when they were read. If one of them
+/// becomes complete and answers a request of this batch, this batch is withdrawn, and the function returns `None`. If
+/// `waits` is false, it fails with [`Failure::Waiting`] instead of waiting.
 pub(super) async fn wait_for_results(
     batch: &Batch,
     folder: &Path,
@@ -102,6 +104,7 @@ impl ResultWatch {
         let has_changed = bytes != self.own_bytes;
         self.own_bytes = bytes;
 
+        // A file is *quiet* if it has not changed for `QUIET_TIME`.
         if results.is_quiet() {
             return true;
         }

@@ -1,8 +1,9 @@
-//! Has requests answered in batches: by a provider's API, or through files for `vllm run-batch`.
+//! Gets the answers to requests in batches, either from a provider's API or through files for `vllm run-batch`.
 //!
-//! A request without an answer is *deferred*. When no function can go on, a *round* writes all deferred requests into
-//! batches, waits for their results, and stores the answers. The functions then ask again. Each step of a batch is
-//! saved before the next one begins, so a killed run finds its batches again.
+//! A request without an answer is *deferred*. When the work on every Python function is waiting for such a request, a
+//! *round* writes all deferred requests into batches, waits for their results, and stores the answers. The work on each
+//! function then repeats its request, and finds the stored answer. Each step of a batch is saved before the next one
+//! begins, so a killed run finds its batches again.
 //!
 //! - `deferred` keeps the requests for the next round.
 //! - `round` writes the batches of a round, and waits for them.
@@ -44,13 +45,15 @@ use crate::{
     settings::LlmSettings,
 };
 
-/// In a run's state, each model has a folder for its batches. Its name is this prefix and the model's role.
+/// In a run's state, each model has a folder for its batches. The folder's name is this prefix followed by the model's
+/// *role*, which is what the run uses the model for, such as reviewing.
 pub(crate) const FOLDER_PREFIX: &str = "batches-";
 
-/// The step of requests that test a model.
+/// A request's *step* names the part of the pipeline that sends it. Requests that test a model have this step.
 pub const TEST_STEP: &str = "exam";
 
-/// A request is given up after it was refused in this many batches. Only batches in which others were answered count.
+/// A request is given up after it was refused in this many batches. A batch counts only if some other request in it was
+/// answered.
 const MAX_REFUSALS: u32 = 2;
 /// The same for a request whose last error is no refusal, such as an error of the server.
 const MAX_FAILURES: u32 = 3;
@@ -91,7 +94,8 @@ struct BatchLedger {
 
     /// How many rounds in a row have brought no progress.
     empty_rounds: u32,
-    /// Set after the provider's queue was too short for a round. It doubles after each round that fits.
+    /// Set after the provider's queue had no room for all requests of a round. The limit doubles after each round that
+    /// fits.
     max_requests_in_round: Option<usize>,
 }
 

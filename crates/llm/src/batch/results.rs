@@ -1,6 +1,9 @@
 //! Turns the results of a batch into stored answers and a [`BatchOutcome`].
 //!
 //! A *result* is one line of JSON. Its `custom_id` is the hash of a request, and it has a `response` or an `error`.
+//!
+//! A request is *open* until an answer to it has been stored. Its *step* names the part of the pipeline that sends it.
+//! The *exchange folder* is the `--batch-dir`, in which the user puts the files of results.
 
 use std::{
     fs::{self, File},
@@ -29,8 +32,8 @@ struct TakenResults {
 }
 
 impl Batch {
-    /// Whether a file of results answers a request of this batch. A request without a step only tests the provider, and
-    /// does not count.
+    /// Whether a result file contains an answer to a request of this batch. A request without a step only tests the
+    /// provider, and does not count.
     pub(super) fn has_answer_in(&self, file: &Path) -> bool {
         let is_for_real_request = |result: &Value| {
             let request = result["custom_id"].as_str().and_then(|hash| self.requests.get(hash));
@@ -39,8 +42,8 @@ impl Batch {
         readable_results_in(file).any(|result| is_for_real_request(&result) && reply_in(&result).is_some())
     }
 
-    /// Stores the answers in the files, and then saves the batch with its outcome. `other_files` belong to other
-    /// batches, so only their answers count, and their errors do not.
+    /// Reads the answers from the result files and stores them, and then saves the batch with its outcome.
+    /// `other_files` belong to other batches, so only their answers count, and their errors do not.
     pub(super) fn take_results(
         &mut self,
         own_files: &[PathBuf],
@@ -150,7 +153,7 @@ fn record_error(hash: &str, result: &Value, outcome: &mut BatchOutcome) {
     outcome.problem = message.chars().filter(|letter| !letter.is_control()).take(MAX_PROBLEM_CHARS).collect();
 
     let stated_status = response["status_code"].as_u64().and_then(|status| u16::try_from(status).ok());
-    // A result without an answer whose status is missing or is no error counts as a failure of the server.
+    // This result has no answer. If it states no error status, it counts as a failure of the server, with status 500.
     let status = stated_status.filter(|status| *status >= 400).unwrap_or(500);
     let error = RequestError::of_response(status, &message, None);
 

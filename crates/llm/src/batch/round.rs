@@ -1,5 +1,8 @@
 //! One *round*: writes the deferred requests into batches, waits for their results, and decides whether another round
 //! is worthwhile.
+//!
+//! A request is *deferred* if it has no answer yet and waits to be sent in a batch. A round is *empty* if it brings no
+//! progress.
 
 use std::path::PathBuf;
 
@@ -31,7 +34,7 @@ const CANARY_BYTES: u64 = 64 << 10;
 struct ArrivedResults {
     ending: BatchEnding,
     own_files: Vec<PathBuf>,
-    /// The files of other batches, which may have had the same requests.
+    /// The result files of other batches. Those batches may have contained some of the same requests.
     other_files: Vec<ResultFile>,
 }
 
@@ -167,7 +170,8 @@ impl Batches {
 }
 
 impl BatchLedger {
-    /// Sets the size of the next round. Fails if too many rounds in a row have brought no progress.
+    /// Sets the maximum number of requests in the next round. `requests` is the number in the round that has just
+    /// ended. Fails if too many rounds in a row have brought no progress.
     fn conclude_round(&mut self, requests: usize, finished: &[FinishedBatch]) -> Result<(), Failure> {
         let was_queue_full = finished.iter().any(|batch| batch.ending == BatchEnding::QueueFull);
         if was_queue_full && requests > 1 {

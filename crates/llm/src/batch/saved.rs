@@ -1,4 +1,5 @@
-//! What a run saves of a batch, so that a later process can take it up.
+//! The files in which a run saves a batch, so that a later process can resume it. A batch gets its *outcome* once its
+//! results have been read. A request's *step* names the part of the pipeline that sends it.
 //!
 //! | file | content |
 //! | --- | --- |
@@ -31,7 +32,7 @@ pub(crate) struct Batch {
     #[serde(skip)]
     pub(super) folder: PathBuf,
     pub name: String,
-    /// The route that all its requests name, such as `/v1/chat/completions`.
+    /// The API path to which all requests of the batch go, such as `/v1/chat/completions`.
     pub url: String,
     /// The value of `--batch-dir`. `None` if the batch goes to a provider.
     pub exchange_folder: Option<PathBuf>,
@@ -73,7 +74,8 @@ pub(super) struct BatchOutcome {
     pub usage: Usage,
     /// Number of requests without an answer.
     pub unanswered: usize,
-    /// The HTTP status of each unanswered request that is at fault itself, by its hash.
+    /// Maps the hash of a request to its HTTP status, for the requests that failed through their own fault and not the
+    /// provider's.
     pub failed: BTreeMap<String, u16>,
     /// The hashes of the failed requests that do not fit into the model's context.
     #[serde(default)]

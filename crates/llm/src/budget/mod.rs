@@ -16,7 +16,7 @@ use crate::{
     price::{Price, Prices, Tokens},
 };
 
-/// What the limits leave for requests that are not sent yet.
+/// The tokens and the cost that further requests may still use before a limit is reached.
 #[derive(Clone, Copy, Debug)]
 pub struct Allowance {
     tokens: u64,
@@ -49,7 +49,8 @@ pub struct Budget {
     exhausted: CancellationToken,
     /// The reason that was given to [`Self::halt`].
     halt_reason: Arc<OnceLock<String>>,
-    /// On a fleet, the run's owner permits spending for a limited time. A request waits while it has no permission.
+    /// When a run is spread over a *fleet* of worker processes, the process that owns the run permits each worker to
+    /// spend tokens for a limited time. A request waits while it has no permission.
     permit: Permit,
     requests_under_way: Arc<AtomicUsize>,
 }
@@ -109,7 +110,7 @@ impl Budget {
         self.permit.allows(self.usage.lock().tokens())
     }
 
-    /// Counts a request as under way, until the result is dropped.
+    /// Counts a request as under way until the returned guard is dropped.
     pub(crate) fn begin_request(&self) -> CountGuard<'_> {
         CountGuard::new(&self.requests_under_way)
     }
@@ -133,7 +134,7 @@ impl Budget {
         token_share.into_iter().chain(cost_share).reduce(f64::max)
     }
 
-    /// Stops the run as a limit does, because further requests would be useless.
+    /// Stops the run in the same way as when a limit is reached. Call it when further requests would be useless.
     pub fn halt(&self, reason: &str) {
         self.halt_reason.get_or_init(|| reason.to_owned());
         self.exhausted.cancel();
@@ -221,7 +222,7 @@ impl Budget {
         token
     }
 
-    /// Ends early if something else cancels the token first.
+    /// Cancels `token` once the budget is exhausted. Returns early if something else cancels `token` first.
     async fn cancel_when_exhausted(self, token: CancellationToken) {
         let is_exhausted = token.run_until_cancelled(self.exhausted.cancelled()).await.is_some();
         if is_exhausted {

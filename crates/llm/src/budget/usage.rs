@@ -1,4 +1,7 @@
 //! The counts of what a run has used, and their cost.
+//!
+//! A *step* is a part of the pipeline that sends requests. A *role* is what a run uses a model for, such as reviewing.
+//! An *account* holds tokens that have a price of their own.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -38,7 +41,7 @@ pub struct Usage {
     /// The parts of the tokens that have their own price: one for each role with its own model, and one for each batch.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub accounts: BTreeMap<String, Account>,
-    /// The names of the models that have answered the requests of steps.
+    /// The names of the models that have answered. Requests that only test a server are not included.
     #[serde(skip_serializing_if = "AnsweringModels::is_empty")]
     pub answered_by: AnsweringModels,
 }

@@ -1,4 +1,7 @@
 //! The first step of a request: reuses a reply from the cache or from memory, or else gets a new reply and stores it.
+//!
+//! *Thoughts* are the reasoning that a model writes before its answer. If they use up the token limit, the reply has no
+//! answer. A client may be set up to raise the limit in that case.
 
 use std::time::Instant;
 
@@ -68,8 +71,8 @@ impl Client {
     ) -> Result<Option<Reply>, CallError> {
         let mut entry = cache.get(request).await;
 
-        // Earlier releases mistook thoughts without an opening tag for an answer, and stored them. Once they are
-        // tagged, the filter below drops such an entry, so that it counts as a miss.
+        // Earlier releases mistook thoughts without an opening tag for an answer, and stored them. So the missing tags
+        // are added here. The filter below then drops an entry that has only thoughts, and the lookup counts as a miss.
         if let Some(reply) = &mut entry
             && self.may_raise_limit()
         {
@@ -90,8 +93,8 @@ impl Client {
         }
     }
 
-    /// Whether a reply has nothing but thoughts, although the limit may rise. Such a reply is never stored. Under a
-    /// fixed limit, it counts as an ordinary answer that is cut off.
+    /// Whether a reply has nothing but thoughts, although this client is allowed to raise the token limit. Such a reply
+    /// is never stored. Under a fixed limit, it counts as an ordinary answer that is cut off.
     fn lacks_answer(&self, reply: &Reply) -> bool {
         self.may_raise_limit() && reply.has_only_thoughts()
     }

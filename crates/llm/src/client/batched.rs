@@ -1,7 +1,8 @@
 //! The client's part in a run with batches.
 //!
-//! In such a run, a request without an answer is not sent but *deferred*: it is kept for the next batch. The caller has
-//! the batches written and answered, and then asks again.
+//! In such a run, a request without an answer is not sent but *deferred*: it is kept for the next batch. The caller
+//! then calls `write_batches` and `wait_for_batches`, and repeats the request. A request's *step* names the part of the
+//! pipeline that sends it.
 
 use std::sync::atomic::Ordering;
 
@@ -15,7 +16,8 @@ use crate::{
     http::Endpoint,
 };
 
-/// How many functions look for their answers at once. They wait only for the disk.
+/// How many Python functions are worked on at once in a run with batches. Their answers are looked up on disk, so the
+/// work waits only for the disk.
 pub(super) const CONCURRENCY: usize = 32;
 
 /// How often a failing provider is asked again which fields it accepts.
@@ -60,8 +62,8 @@ impl Client {
     /// Writes batches with as many deferred requests as the allowance pays for, and returns the number of requests in
     /// all unfinished batches. The other deferred requests are forgotten.
     ///
-    /// `first_steps` are the steps with which a function begins. Their requests are chosen last, so that begun
-    /// functions are finished first.
+    /// `first_steps` are the steps with which the work on a Python function begins. Their requests are chosen last, so
+    /// that work which is already under way is finished first.
     ///
     /// # Errors
     /// The files cannot be written.

@@ -1,7 +1,8 @@
 //! Finds out who is to blame for a failed request. [`decide_blame`] decides, and the rest of this module gathers its
 //! evidence.
 //!
-//! Two harmless requests give the evidence. The *canary* has the run's settings, and the *ping* has none of them.
+//! Two harmless requests give the evidence. The *canary* is a very short prompt with the same settings as the run's
+//! real requests. The *ping* is sent without these settings.
 //!
 //! | the canary | the ping | to blame | what follows |
 //! | --- | --- | --- | --- |
@@ -20,14 +21,16 @@ use tokio::time::{sleep, timeout};
 use super::{CANARY_TIMEOUT, CallError, Client, MAX_PAUSE, Request, unavailable};
 use crate::{error::RequestError, http::Endpoint, pool::PooledServer, traffic::StreakFinding};
 
-/// A request is given up on a server that works after it has failed there this many times.
+/// After a request has failed this many times on a server that answers other requests, it is no longer sent to that
+/// server.
 pub(super) const MAX_FAILURES: u32 = 6;
 
 /// A request is given up after only this many refusals if the caller has a *fallback*: a simpler request without the
 /// schema, or with a lower token limit.
 const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
 
-/// A try that fails after at least this time is not repeated if the next one would end after the deadline.
+/// A try counts as slow if it takes at least this long to fail. A slow try is not repeated if an equally slow one would
+/// end after the deadline.
 const SLOW_FAILURE: Duration = Duration::from_secs(60);
 
 /// One try of a request that has got no answer.
@@ -94,7 +97,8 @@ impl Client {
         let error = failed.error;
         let blame = decide_blame(error, evidence);
 
-        // A record never quotes the server, whose words may change. So only this warning shows them to the user.
+        // The stored records never include the server's error message, because its wording may change. So this warning
+        // is the only place where the user sees the message.
         let leads_to_fallback = evidence.has_fallback && error.is_about_body();
         let is_expected = error.is_too_long || leads_to_fallback;
         if blame == Blame::RequestOnThisServer && !is_expected && self.refusal_warnings.allows("request") {
@@ -231,8 +235,8 @@ impl Client {
     }
 }
 
-/// Waits for [`CANARY_TIMEOUT`], and then for as long as the server reports its queue. Such a server is alive, and may
-/// only be busy.
+/// Waits for [`CANARY_TIMEOUT`]. After that, keeps waiting until the deadline as long as the server still answers
+/// queries for the length of its queue. Such a server is alive, and may only be busy.
 async fn wait_until_canary_is_overdue(endpoint: &Endpoint, deadline: Instant) {
     sleep(CANARY_TIMEOUT).await;
 

@@ -1,4 +1,7 @@
 //! Makes a [`Client`]: finds the model, and tests the servers with a short request.
+//!
+//! The *canary* is a request with the run's settings and a harmless prompt. A *role* is what a run uses a model for,
+//! such as reviewing.
 
 use std::{sync::Arc, time::Duration};
 
@@ -81,8 +84,8 @@ impl Client {
 
         wait_while_loading(&endpoints, settings, || servers.doubt(settings)).await;
         let model = choose_model(&servers, &endpoints, settings).await?;
-        // Some servers answer under any name, so a test request would prove nothing. A model that only the run's plan
-        // names must therefore be in the server's list.
+        // Some servers answer under any name, so a test request would prove nothing. So if the model's name comes only
+        // from the run's plan, the name must appear in the server's list of models.
         if let Some(role) = settings.planned_for
             && !model.listed_instead.is_empty()
         {
@@ -312,7 +315,8 @@ fn initialize_metrics(
 }
 
 fn with_all_optional_fields(canary: &Request, settings: &LlmSettings) -> Request {
-    // The canary's prompt is "Say yes.". With a fixed start, it gets a cache breakpoint as real prompts do.
+    // The canary's prompt is "Say yes.". Its first word is declared as the prefix that never changes, so that the
+    // request gets a breakpoint for the server's prompt cache, as real requests do.
     let mut request = Request { fixed_bytes: Some("Say".len()), ..canary.clone() };
     // The canary has the seed 0, which some servers treat like no seed.
     request.body.insert("seed".into(), Value::from(1 << 30));

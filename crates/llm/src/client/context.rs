@@ -1,6 +1,8 @@
 //! Finds out that a request does not fit into the model's context.
 //!
 //! Most servers refuse such a request. Ollama answers it, but the model has then seen only a part of the prompt.
+//!
+//! The *canary* is a test request with a very short prompt and the run's usual settings.
 
 use std::{
     hash::{BuildHasher as _, RandomState},
@@ -31,7 +33,8 @@ pub(super) struct ContextObservations {
 struct PromptTokenCounts {
     lowest: Option<u64>,
     highest: u64,
-    /// Whether a prompt that was not cut has had a count far below our estimate. Some servers leave out cached tokens.
+    /// Whether a server has reported a count far below our estimate even though the prompt was not cut. Some servers do
+    /// not count cached tokens, so a low count is then no sign of a cut.
     are_low_anyway: bool,
 }
 
@@ -97,8 +100,8 @@ impl Client {
         is_suspect && self.ignores_start_of_prompt(endpoint, request, reply).await
     }
 
-    /// Sends the request again with more words at its start. If the server counts as many tokens as before, it cuts the
-    /// prompt.
+    /// Sends the request again with more words at its start. If the server reports the same number of tokens as before,
+    /// that shows that it truncates the prompt.
     async fn ignores_start_of_prompt(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> bool {
         // The words begin with a random number, because some servers do not count a start that they have cached.
         let number = RandomState::new().hash_one(0) >> 32;
@@ -129,6 +132,8 @@ impl Client {
             return Ok(true);
         }
 
+        // `canary_too_long` caches the result of the test: the error if the server has refused the canary, or else
+        // `None`.
         let canary_refusal = server.canary_too_long.get_or_init(|| self.refusal_of_canary_as_too_long(server)).await;
         if let Some(problem) = canary_refusal {
             self.exclude_server(server, problem)?;

@@ -74,7 +74,8 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
     }
 
     let server_refuses_connections = error.is_port_closed && !has_proxy;
-    // A worker of a fleet does not wait, but ends and is started again. Until then, `status` shows why it cannot work.
+    // A worker of a *fleet*, the group of processes that share a run, does not wait. It exits and is restarted. Until
+    // then, the command `status` shows why the worker cannot work.
     if !server_refuses_connections || settings.is_in_fleet {
         return None;
     }
@@ -107,7 +108,8 @@ fn command_lines() -> impl Iterator<Item = String> {
     processes.filter_map(|process| fs::read_to_string(process.path().join("cmdline")).ok())
 }
 
-/// Whether a command is told to listen on this port, or starts a known server on a usual port.
+/// Whether a command line probably starts a server on `port`. If it has the flag `--port`, the flag's value decides.
+/// Otherwise the program must be a known server, and `port` must be one of the usual ports.
 fn is_starting_server(command_line: &str, port: u16) -> bool {
     let words: Vec<&str> = command_line.split(['\0', '=']).collect();
     if let Some(flag_index) = words.iter().position(|word| *word == "--port") {

@@ -1,5 +1,6 @@
-//! The [`Client`], which asks one model on one or more servers. This file has its fields, and what callers can learn
-//! about its state.
+//! The [`Client`], which asks one model on one or more servers. This file defines its fields and the methods that
+//! report its state. A *fleet* is a group of worker processes that share one run. A *function* in these comments is the
+//! Python function that some requests are about.
 //!
 //! `connect` makes a client, after `loading` has waited for servers that are still starting.
 //!
@@ -96,7 +97,8 @@ pub struct Client {
     has_other_workers: AtomicBool,
 
     cache: Option<Cache>,
-    /// Identifies the run. Runs that share their [`crate::Servers`] use it to keep their replies in memory apart.
+    /// Identifies the run. Runs that share their [`crate::Servers`] also share the replies in memory. This id is part
+    /// of the key, so that one run never gets another run's reply.
     account: Option<String>,
     /// Set if the run sends batches, or has sent some.
     batches: Option<Batches>,
@@ -153,8 +155,9 @@ impl Client {
         changes
     }
 
-    /// How many functions the caller should work on at once. This is one and a half times as many as the servers take
-    /// now, so that the next request is always ready and the servers' limits can grow.
+    /// How many functions the caller should work on at once. This is one and a half times the number of concurrent
+    /// requests that the servers currently accept, so that the next request is always ready and the servers' limits can
+    /// grow.
     pub fn capacity(&self) -> usize {
         let limit = if self.sends_batches() { batched::CONCURRENCY } else { self.pool.limit() };
         limit + limit / 2
@@ -178,7 +181,8 @@ impl Client {
         self.pool.has_working_server()
     }
 
-    /// Whether the servers have lately timed out or failed on all requests of this step.
+    /// Whether the servers have lately timed out or failed on all requests of this *step*, the part of the pipeline
+    /// that sends them.
     pub fn is_too_slow_for(&self, step: &str) -> bool {
         self.pool.is_too_slow_for(step)
     }

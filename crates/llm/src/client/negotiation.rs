@@ -1,5 +1,7 @@
 //! Finds out by trial which optional fields a server accepts. The result is the server's [`RequestDialect`], and takes
 //! about ten short requests.
+//!
+//! Each *trial* sends the *canary*, a test request with a very short prompt, in one dialect.
 
 use std::time::{Duration, Instant};
 
@@ -69,8 +71,8 @@ impl Client {
 
     /// Leaves out all optional fields, and then adds them again one at a time.
     ///
-    /// A field stays out only if the server refuses it after it has accepted a request without it. So a short outage,
-    /// in which the server refuses everything, removes no field.
+    /// A field remains omitted only if the server has first accepted a request without the field, and then refuses a
+    /// request with the field. So a short outage, in which the server refuses everything, removes no field.
     async fn find_dialect(&self, endpoint: &Endpoint) -> Result<RequestDialect, RequestError> {
         if self.accepts(endpoint, &endpoint.dialect()).await? {
             return Ok(endpoint.dialect());
@@ -101,7 +103,8 @@ impl Client {
         fields
     }
 
-    /// Returns an accepted dialect that omits all `fields`. It has the name for the token limit that the server takes.
+    /// Returns an accepted dialect that omits all `fields`. Servers know the token limit under one of two field names,
+    /// and the dialect uses the name that this server accepts.
     async fn find_dialect_without(
         &self,
         fields: &[&'static str],
@@ -164,7 +167,8 @@ impl Client {
     }
 }
 
-/// Prefers the pause that the server asks for to the usual one. `usual_pause` is `None` when no retry is left.
+/// Returns the pause that the server has asked for, or else the usual pause. `usual_pause` is `None` when no retry is
+/// left.
 fn pause_after_rate_limit(error: &RequestError, usual_pause: Option<Duration>) -> Option<Duration> {
     let pause = error.retry_after.unwrap_or(usual_pause?);
     Some(pause.min(MAX_RETRY_AFTER))

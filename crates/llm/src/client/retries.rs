@@ -1,6 +1,10 @@
 //! Sends a request until it is answered, or until every server has failed on it.
 //!
 //! Each *try* waits for its turn on a server, sends the request, and examines the reply or the error.
+//!
+//! A *run* is one execution of the pipeline, and a *fleet* is a group of worker processes that share a run. The *step*
+//! of a request names the part of the pipeline that sends it. A *dialect* says which optional fields of a request a
+//! server accepts. A *probe* is a short request that only tests a server.
 
 use std::time::{Duration, Instant};
 
@@ -61,7 +65,8 @@ enum EndOfWaiting {
 }
 
 impl Client {
-    /// Sends a request until it is answered, or until each server has failed on it while it answered others.
+    /// Sends a request until it is answered, or until every server has failed on this request while answering other
+    /// requests.
     pub(super) async fn ask_servers(
         &self,
         request: &Request,
@@ -75,7 +80,8 @@ impl Client {
         let check = if self.sends_batches() { None } else { check };
         let is_running = || self.budget.why().is_none() && !self.budget.permit().is_revoked();
         if check.is_some() && is_running() {
-            // An unusable answer can be blamed on its server only if the model is known to solve the easy task.
+            // An unusable answer can be blamed on its server only if the model is known to solve the *easy task*, with
+            // which servers are tested. So that is established first.
             let _ = timeout_at(deadline.into(), self.solves_easy_task()).await;
         }
 
@@ -88,7 +94,8 @@ impl Client {
         let mut waiting_since = Instant::now();
 
         loop {
-            // If no turn comes, the caller starts its function again later, and reuses the answers that it has so far.
+            // If the wait fails, the caller later restarts its work on the Python function that the request is about,
+            // and reuses the answers that it has received so far.
             let turn = self.wait_for_turn(&mut pending).await?;
             self.record_usage(&turn.lease.server.endpoint, &Usage::waited(waiting_since.elapsed()));
             note_waiting(waiting_since.elapsed());
@@ -164,7 +171,8 @@ impl Client {
 
     /// Halts the run if no server works and waiting for one is useless.
     ///
-    /// A worker of a fleet never halts, because its servers may get a new key or model, and others may serve the run.
+    /// A worker of a fleet never halts, because its servers may get a new key or model, and other workers may continue
+    /// the run.
     fn halt_run_after_lasting_outage(&self) {
         if let Some(outage) = self.pool.lasting_outage()
             && !self.is_in_fleet
@@ -177,6 +185,7 @@ impl Client {
         if self.budget.permit().is_revoked() {
             return Some(self.budget.why().unwrap_or_else(|| "the run is stopped".into()));
         }
+        // `why` returns the reason for which no more tokens may be spent, if there is one.
         if let Some(reason) = self.budget.why() {
             return Some(reason);
         }
@@ -279,7 +288,7 @@ impl Client {
         AfterTry::RetryAtOnce
     }
 
-    /// After a server has refused the body of a request, finds out which fields the server takes. The client may not
+    /// After a server has refused the body of a request, finds out which fields the server accepts. The client may not
     /// know that yet, because the test request at the start was left out or came before the server was ready.
     ///
     /// Returns true if the next try will differ: it has other fields, or this server gets no more requests because it
@@ -319,7 +328,7 @@ impl Client {
     ) -> Result<AfterTry, CallError> {
         let PendingRequest { request, deadline, .. } = *pending;
         pending.last_error = Some(error.to_string());
-        let earlier_failures = pending.failures_on(server);
+        let earlier_failures = pending.count_failures_on(server);
 
         match self.find_blame(FailedTry { server, request, error, sent_at, earlier_failures, deadline }).await? {
             Blame::ServerOrRun => {}
@@ -363,7 +372,7 @@ impl<'a> PendingRequest<'a> {
         !self.given_up.iter().any(|given_up| std::ptr::eq(*given_up, server))
     }
 
-    fn failures_on(&self, server: &PooledServer) -> u32 {
+    fn count_failures_on(&self, server: &PooledServer) -> u32 {
         self.failures.iter().filter(|failed| std::ptr::eq(**failed, server)).count() as u32
     }
 

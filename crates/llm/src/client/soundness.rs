@@ -5,6 +5,9 @@
 //!
 //! This works only for a *proven* model, which has solved the easy task at least once. The first attempt to prove a
 //! model is called its *baseline*.
+//!
+//! An answer is *unusable* if it fails the check that the caller has passed with the request. Each server has a circuit
+//! *breaker*, which tracks the server's health and decides when to test it.
 
 use std::time::{Duration, Instant};
 
@@ -41,8 +44,8 @@ impl Client {
         self.pool.model().is_some_and(ServedModel::is_proven)
     }
 
-    /// Like [`Self::is_model_proven`], but the first call gives the easy task to all servers if the model is not
-    /// proven.
+    /// Like [`Self::is_model_proven`], but if the model is not proven yet, the first call sends the easy task to all
+    /// servers and waits for the result.
     pub async fn solves_easy_task(&self) -> bool {
         let Some(model) = self.pool.model() else { return false };
 
@@ -84,7 +87,8 @@ impl Client {
         server.circuit.prober.charge_to(&self.meter);
         server.circuit.with_breaker(|breaker| breaker.record_unusable(received_at));
 
-        // A slow answer may come after the deadline. It is paid for, so its test gets some time anyway.
+        // A slow answer may come after the deadline. The answer is paid for already, so the test of its server still
+        // gets some time to finish.
         let test_deadline = deadline.max(received_at + CANARY_TIMEOUT);
         let is_cleared = server.circuit.wait_for(|breaker| breaker.is_cleared(sent_at, received_at));
         timeout_at(test_deadline.into(), is_cleared).await.unwrap_or(false)

@@ -1,6 +1,10 @@
 //! Raises the token limit for models that use it up for thinking.
 //!
 //! A *factor* in this module is a multiple of `--max-tokens`.
+//!
+//! *Thoughts* are the reasoning that a model writes before its answer. The *easy request* is a prompt that every usable
+//! model can answer. The *canary* is a short test request with the run's usual settings, so its token limit is
+//! `--max-tokens`.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -26,12 +30,13 @@ pub(super) struct ThinkingObservations {
     answers_easy_request: OnceCell<bool>,
     /// Whether the chat template opens `<think>`, so that thoughts begin without a tag.
     pub template_opens_thoughts: OnceCell<bool>,
-    /// The number of answers that thinking has not cut off.
+    /// The number of answers that were not cut off because the thoughts used up the token limit.
     uncut_answers: AtomicU64,
     /// The tokens that the model has used for thinking before those answers.
     thinking_tokens: AtomicU64,
-    /// The replies for which a limit was too low. A function that passes its deadline starts again, and need not pay
-    /// for them again. They are never saved to disk, because the server may think less in a later process.
+    /// The replies for which a limit was too low. If the work on a Python function misses its deadline and is
+    /// restarted, these replies are reused instead of being paid for twice. They are never saved to disk, because the
+    /// server may think less in a later process.
     cut_replies: RecentReplies,
 }
 
@@ -172,7 +177,8 @@ impl Client {
         }
     }
 
-    /// Tags and counts the thoughts in a reply. Returns whether they have cut off the answer.
+    /// Marks the thoughts in a reply with tags, and counts their tokens. Returns true if the thoughts took so many
+    /// tokens that the answer is cut off.
     async fn examine_thoughts(
         &self,
         request: &Request,
@@ -216,8 +222,8 @@ impl Client {
         request.limit() > self.canary.limit()
     }
 
-    /// Multiplies a timeout by the factor of a raised limit, but not beyond the time that a worker may keep its
-    /// function.
+    /// Multiplies a timeout by the factor of a raised limit, but not beyond the time that a worker may spend on one
+    /// Python function.
     pub(super) fn with_time_to_think(&self, request: &Request, timeout: Duration) -> Duration {
         let Some(limit) = request.limit() else { return timeout };
         let Some(usual_limit) = self.canary.limit() else { return timeout };

@@ -1,4 +1,4 @@
-//! Recognises thoughts that lack their opening tag.
+//! Recognises *thoughts*, the reasoning that a model writes before its answer, when their opening tag is missing.
 //!
 //! Some chat templates end the prompt with `<think>`. A server without a reasoning parser then returns the thoughts
 //! with no tag until `</think>`. If they are cut off before that, they look like an answer. Only a complete reply of
@@ -85,7 +85,8 @@ fn has_only_closing_tag(text: &str) -> bool {
         return false;
     }
 
-    // A tag within a string of some code ends no thoughts. `Parts` leaves such a tag in the answer.
+    // A closing tag inside a string literal in the answer's code does not mark the end of thoughts. `Parts` leaves such
+    // a tag in the answer.
     let answer = Parts::of(text).text;
     !answer.contains(CLOSING_TAG)
 }
