@@ -93,10 +93,13 @@ class Handler(BaseHTTPRequestHandler):
         if self.server.fault == "error":
             self.send_error(500)
             return
-        text, tokens = self.server.answer(request["messages"][-1]["content"])
+        prompt = request["messages"][-1]["content"]
+        text, tokens = self.server.answer(prompt)
         with self.server.counting:
             self.server.tokens += tokens
-        usage = {"prompt_tokens": tokens * 4 // 5, "completion_tokens": tokens - tokens * 4 // 5}
+        # If a longer prompt had the same count, the client would conclude that the server cuts prompts.
+        prompt_tokens = tokens * (750 + len(prompt) % 101) // 1000
+        usage = {"prompt_tokens": prompt_tokens, "completion_tokens": tokens - prompt_tokens}
         reply = {"choices": [{"message": {"content": text}, "finish_reason": "stop"}], "usage": usage}
         with suppress(ConnectionError):
             self.send_response(200)
