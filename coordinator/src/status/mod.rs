@@ -88,10 +88,16 @@ impl StatusArgs {
         Ok(())
     }
 
-    /// Returns the output folder of the run given by `--run`, if that run is finished and its queues are gone. With
-    /// Docker Compose, the output folder is in the working directory and has the same name as the run.
+    /// Returns the output folder of the run that `CASE2CODE_RUN` names, if that run is finished and its queues are gone.
+    /// Docker Compose sets that variable, and the output is then the folder of that name in the working directory.
+    /// With the flag `--run`, a run without queues stays an error, because scripts may wait for that.
     async fn folder_of_finished_run(&self) -> Result<Option<PathBuf>, Failure> {
-        let Some(folder) = self.broker.run.as_ref().map(PathBuf::from) else { return Ok(None) };
+        let Ok(name) = std::env::var("CASE2CODE_RUN") else { return Ok(None) };
+        if self.broker.run.as_ref() != Some(&name) {
+            return Ok(None);
+        }
+
+        let folder = PathBuf::from(name);
         if !folder.join("run.json").is_file() {
             return Ok(None);
         }

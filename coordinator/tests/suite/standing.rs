@@ -95,6 +95,9 @@ fn two_runs_at_once_have_the_bytes_of_one_process() {
         assert!(!fleet.scene.run(&alone, flags).is_empty());
         assert!(parts(&folder.join(name)) == parts(&folder.join(alone)), "{name}");
         assert!(fleet.expect_exit(3, &format!("status --run {name}")).contains("there is no run"));
+        let as_in_compose =
+            command(folder, &fleet.line("status")).env("CASE2CODE_RUN", name).output().expect("it starts");
+        assert!(as_in_compose.stdout.ends_with(b"the dataset is complete\n"));
     }
 }
 
