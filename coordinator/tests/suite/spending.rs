@@ -123,8 +123,9 @@ fn a_run_stopped_by_a_limit_can_be_resumed_with_a_higher_one() {
         let stopped = case2code(&flags(&input, &limited, &url, &["--price", price, "--max-tokens-total", "2000"]));
         String::from_utf8_lossy(&stopped.stderr).lines().find(|line| line.contains("new price")).map(str::to_owned)
     };
-    assert_eq!([warning_at("3,4,1"), warning_at("3.0,4,1")], [None, None]);
-    assert!(warning_at("1,2").is_some_and(|warning| warning.contains("--price was 3,4,1 and is now 1,2.")));
+    assert_eq!(warning_at("1.0,2"), None);
+    assert!(warning_at("3,4,1").is_some_and(|warning| warning.contains("--price was 1,2 and is now 3,4,1.")));
+    assert_eq!(warning_at("3,4,1"), None);
     succeed(&flags(&input, &limited, &url, &["--price", "1,2", "--max-cost", "100"]));
     assert!(parts(&unlimited) == parts(&limited), "the bytes differ");
     let (one, both) = (usage(&unlimited), usage(&limited));
