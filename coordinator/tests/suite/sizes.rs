@@ -166,15 +166,15 @@ fn with_a_slow_function() -> (Scene, String, Arc<OnceLock<()>>) {
     (scene, url, may_answer)
 }
 
-/// Waits until the first shard of 5 items is in the output, and the backup has all other functions but one, and their usage.
-fn wait_for_backup(out: &Path) {
+/// Waits until the output has two shards, the backup has all other functions but one, and `usage_file` counts all eleven.
+fn wait_for_backup(out: &Path, usage_file: &str) {
     wait_until("the backup", DEADLINE, || {
         let files = files_below(&out.join("parts/0.backup"));
         let pieces = files.iter().filter(|path| path.extension().is_some_and(|extension| extension == "zst"));
         let lines = |piece| zstd::decode_all(&fs::read(piece).unwrap_or_default()[..]).unwrap_or_default();
         let of_second_shard = pieces.filter(|path| path.to_string_lossy().contains("journal-00001"));
         let outcomes = of_second_shard.flat_map(lines).filter(|byte| *byte == b'\n').count();
-        let usage = fs::read_to_string(out.join("parts/0.backup/usage.json")).unwrap_or_default();
+        let usage = fs::read_to_string(out.join(usage_file)).unwrap_or_default();
         outcomes == 4 && stamps(out).len() == 6 && usage.contains(r#""completion_tokens":9900"#)
     });
 }
@@ -186,7 +186,7 @@ fn a_lost_work_folder_costs_only_the_function_in_progress() {
     let run = format!("run corpus {ONE_REQUEST_EACH} --shard-size 5 --model any --llm-url {url}");
     let line = format!("{run} --out file://{} --work-dir work", out.display());
     let killed = Running(command(folder, &line).spawn().expect("it starts"));
-    wait_for_backup(&out);
+    wait_for_backup(&out, "parts/0.backup/usage.json");
     drop(killed);
     fs::remove_dir_all(folder.join("work")).expect("the work folder");
     assert!(expect_exit(0, folder, "select out --out early").contains("11 samples = 11 kept"));
@@ -223,7 +223,7 @@ fn a_coordinator_without_its_work_folder_keeps_the_queued_work() {
     let line =
         format!("run corpus --fleet {ONE_REQUEST_EACH} --shard-size 5 --out file://{} --work-dir work", out.display());
     let killed = fleet.start(&line);
-    wait_for_backup(&out);
+    wait_for_backup(&out, "parts/0.usage.json");
     drop(killed);
     fs::remove_dir_all(fleet.scene.path().join("work")).expect("the work folder");
 
@@ -232,6 +232,7 @@ fn a_coordinator_without_its_work_folder_keeps_the_queued_work() {
     fleet.expect_exit(0, &line);
     assert_unchanged(&out, &before);
     assert_eq!((fleet.scene.asked("inputs").len(), &counts(&out)["accepted"]), (12, &12.into()));
+    assert_eq!(batches::usage(&out)["completion_tokens"], 12 * 900);
 }
 
 #[test]
