@@ -5,10 +5,8 @@
 //! which the model may call the hidden function with tools before it answers.
 
 use std::{
-    convert::Infallible,
     ops::RangeInclusive,
     path::{Path, PathBuf},
-    time::Duration,
 };
 
 use clap::{Args, value_parser};
@@ -319,7 +317,7 @@ impl SolveArgs {
         };
         let counts = tokio::select! {
             counts = unless_stopped(&context.stop, work) => counts,
-            never = keep_saving_usage(out, &budget) => match never {},
+            never = usage::keep_saving(out, &budget) => match never {},
         };
         runner.shutdown().await;
         usage::save(out, &budget);
@@ -365,15 +363,6 @@ fn begin(folder: &OutputFolder, identity: &mut Identity, runner: &ProgramRunner)
     // The limits change verdicts, so they are saved in the state. A process that continues the work must have the same.
     let limits = json!({ "timeout_s": timeout_s, "memory_limit_mib": memory_limit_mib });
     folder.begin(&identity.with(limits)?)
-}
-
-/// Saves the usage every second. The limits for tokens and cost apply to all processes that work on the output together,
-/// so a process that is killed must leave its usage to the next one.
-async fn keep_saving_usage(out: &Path, budget: &Budget) -> Infallible {
-    loop {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        usage::save(out, budget);
-    }
 }
 
 /// If the budget has ended the work, returns a new error that states the final usage. The answers that were on their

@@ -38,7 +38,7 @@ fn warn_of_unknown_placeholders(key: &str, text: &str) {
     }
 }
 
-/// Returns `None` for a file that is not valid, because the assembler reports that later.
+/// Parses a wording file. Returns `None` if that fails; the assembler reads the file later and reports the error.
 fn read(file: &Path) -> Option<Value> {
     // A pipe can be read only once, so it is left to the assembler.
     if !file.is_file() {

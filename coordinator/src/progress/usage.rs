@@ -96,6 +96,7 @@ pub fn save(out: &Path, budget: &Budget) {
     }
 }
 
+/// Saves the usage at short intervals, so that a process that is killed leaves it to the next one.
 pub async fn keep_saving(out: &Path, budget: &Budget) -> Infallible {
     loop {
         tokio::time::sleep(SAVE_INTERVAL).await;

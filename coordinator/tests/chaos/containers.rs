@@ -143,7 +143,7 @@ impl Cluster {
         self.nodes.push_mut(node)
     }
 
-    /// Destroys the first node with its data, and makes the cluster forget it. Returns its port.
+    /// Destroys the first node with its data, and makes the cluster forget it. Returns the port that the node had.
     pub fn remove_node(&mut self) -> u16 {
         let (lost, port) = (self.nodes[0].node(), self.nodes[0].port);
         self.nodes.remove(0);

@@ -232,7 +232,7 @@ fn find_undefined_names(executed: &ExecutedFunction, imports: &str, examples: &[
     undefined
 }
 
-/// Tells for each call, such as `a=1, b=date(2020, 1, 1)`, whether the program defines all names in it.
+/// Returns for each call whether the program defines every name that it uses, such as `date` in `day=date(2020, 1, 1)`.
 ///
 /// Each call is appended to the program as the body of a function, so the parser can say which names that function
 /// lacks.

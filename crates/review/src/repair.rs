@@ -70,7 +70,7 @@ pub fn request_for_missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> 
 }
 
 /// Says what is wrong with the inputs: all have failed, too few are useful, or too many mutants survive them. Returns
-/// `None` if they are good enough, or if other inputs would not change anything.
+/// `None` if the inputs are good enough, or if asking for new inputs cannot help.
 fn problem_of(executed: &ExecutedFunction, review_follows: bool) -> Option<String> {
     let calls = &executed.executions;
     let outputs: Vec<&str> = calls.iter().filter_map(returned_value).collect();

@@ -119,7 +119,7 @@ impl<'a> Conversation<'a> {
         Ok(current)
     }
 
-    /// Asks for a decision that `read` understands, and returns it with the text of the first answer.
+    /// Sends `prompt`, and parses the answer with `read`. Returns the parsed value and the text of the first answer.
     ///
     /// If `read` finds the first answer unclear, the model is asked once more, for only the values of `keys` as JSON.
     /// Returns `None` if that is unclear too, or if an answer is cut off.

@@ -4,7 +4,7 @@
 //! There are two probes:
 //!
 //! - A *ping* asks for a few tokens, and shows whether the server answers.
-//! - A *test* asks for the solution of an easy task, and shows whether the answers make sense.
+//! - A *test* asks the model to solve an easy task. It finds a server that answers, but with nonsense.
 //!
 //! A server that fails a probe is *ejected*: its circuit is open, and it gets only probes.
 //!

@@ -1,4 +1,4 @@
-//! Keeps track of whether one server works for one client.
+//! Decides whether a client, such as the one of a run, may send its requests to an LLM server.
 //!
 //! A server gets no requests of the client in three cases:
 //!
@@ -9,7 +9,7 @@
 //!
 //! A server is *resting* while one of these cases keeps requests away from it. It is *paused* while the client waits
 //! because the server itself has asked for that. A *slot* is room for one concurrent request. All clients share the
-//! server's slots, and a client's *claim* records how many it holds and whether it can use another.
+//! server's slots. A client's *claim* says how many slots that client holds, and whether it could use one more.
 
 use std::{
     collections::HashMap,

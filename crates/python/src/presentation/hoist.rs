@@ -33,7 +33,7 @@ pub fn hoisted(program: &str, given: &str) -> String {
 struct GivenTable {
     name: String,
     value: Literal,
-    /// The source of the whole assignment.
+    /// The Python statement that defines the table, such as `RATES = {"a": 1}`.
     definition: String,
 }
 
