@@ -210,7 +210,8 @@ fn a_budget_holds_when_functions_become_dear() {
     let said =
         fleet.expect_exit(5, &format!("run corpus --fleet --out out {ONE_REQUEST_EACH} --max-tokens-total 200000"));
     let spent = tokens.load(Ordering::SeqCst) as u64;
-    assert!((220_000..=220_000 + 4 * DEAR).contains(&spent), "{spent}");
+    // The run may end before 110% of its limit, if all functions under way are finished by then.
+    assert!((200_000..=220_000 + 4 * DEAR).contains(&spent), "{spent}");
     assert!(said.contains(&format!("used {spent} tokens")), "{spent}: {said}");
     assert_eq!(fleet.listed()[0]["state"], "out_of_budget");
 }
