@@ -35,6 +35,9 @@ struct Arguments {
     /// Number of functions that get an answer at once. Requests for others wait until the file --rest exists
     #[arg(long, requires = "rest")]
     first: Option<usize>,
+    /// Functions that count among --first, even if others are asked about before them
+    #[arg(long, value_delimiter = ',', requires = "first")]
+    first_names: Vec<String>,
     /// File that ends the waiting of --first
     #[arg(long)]
     rest: Option<PathBuf>,
@@ -54,10 +57,11 @@ type FirstFunctions = Arc<Mutex<HashSet<String>>>;
 async fn main() -> std::io::Result<()> {
     let arguments = Arguments::parse();
     let models = || async { json!({ "data": [{ "id": "builtin" }] }).to_string() };
+    let first: FirstFunctions = Arc::new(Mutex::new(arguments.first_names.iter().cloned().collect()));
     let app = Router::new()
         .route("/v1/models", get(models))
         .route("/v1/chat/completions", post(answer))
-        .with_state((arguments.clone(), FirstFunctions::default()));
+        .with_state((arguments.clone(), first));
     let listener = tokio::net::TcpListener::bind(arguments.listen).await?;
     println!("ready http://{}/v1", listener.local_addr()?);
     axum::serve(listener, app).await

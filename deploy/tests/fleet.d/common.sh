@@ -77,11 +77,16 @@ PY
 # start_model [SECONDS]: many checks need a run that goes on. So until `hurry` is called, the model takes so long for all
 # but the first functions.
 start_model() {
-  local bridge
+  local bridge first=(--first 30)
   bridge=$(docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}')
   if [ -n "$server" ]; then kill "$server"; wait "$server" || true; fi
   rm -f "$work/hurry"
-  ../builtin-llm --listen "${bridge:-0.0.0.0}:18191" --latency 0.05 --first 30 --max-wait "${1:-8}" --rest "$work/hurry" >"$work/llm.log" &
+
+  # Requests arrive in any order, so the functions of the first shard of `write_corpus` are named.
+  if [ -e ../input/functions.jsonl ]; then
+    first+=(--first-names "$(grep -oP '(?<=\\n|")def \K\w+' ../input/functions.jsonl | sed -n 1,10p | paste -sd,)")
+  fi
+  ../builtin-llm --listen "${bridge:-0.0.0.0}:18191" --latency 0.05 "${first[@]}" --max-wait "${1:-8}" --rest "$work/hurry" >"$work/llm.log" &
   server=$!
 }
 hurry() { touch "$work/hurry"; }
