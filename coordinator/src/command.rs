@@ -28,8 +28,8 @@ pub struct InputArgs {
 /// Whether a process ends when its work is done.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct StayArgs {
-    /// When everything is done, wait for a signal instead of ending. This is for systems that restart every process that
-    /// ends, such as Kubernetes
+    /// When everything is done, wait for a signal instead of exiting. This is for systems that restart every process
+    /// that exits, such as Kubernetes
     #[arg(long, env = "CASE2CODE_STAY")]
     stay: bool,
 }

@@ -36,12 +36,13 @@ fn folder_of_sandbox_command() -> Option<PathBuf> {
 }
 
 /// Returns the command with the flags that only this worker has.
-fn command() -> Command {
-    let command = Command::new("worker-exec").about("Fleet worker: runs functions in sandboxes");
-    let command = ProfileArg::augment_args(command);
+pub fn command() -> Command {
+    let command = ProfileArg::augment_args(Command::new("worker-exec"));
     let command = ImportsArg::augment_args(command);
     let command = ExecSettings::augment_args(command);
-    CheckArgs::augment_args(command)
+
+    // The description comes last, because each group of settings replaces it with its own doc comment.
+    CheckArgs::augment_args(command).about("Fleet worker: runs functions in sandboxes")
 }
 
 async fn work(process: WorkerProcess) -> Result<(), Failure> {

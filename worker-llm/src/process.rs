@@ -28,14 +28,19 @@ struct OnlyRole {
 /// The `main` function of the program `worker-llm`.
 #[tokio::main]
 pub async fn main() -> ExitCode {
-    let command = Command::new("worker-llm").about("Fleet worker: writes example inputs and reviews with an LLM");
-    let command = WriterSettings::augment_args(ProfileArg::augment_args(command));
-    let command = OnlyRole::augment_args(RoleArgs::augment_args(command)).mut_args(|option| {
+    WorkerProcess::run(command(), work).await
+}
+
+/// Returns the command with the flags that only this worker has.
+pub fn command() -> Command {
+    let command = WriterSettings::augment_args(ProfileArg::augment_args(Command::new("worker-llm")));
+    let command = OnlyRole::augment_args(RoleArgs::augment_args(command));
+
+    // The description comes last, because each group of settings replaces it with its own doc comment.
+    command.about("Fleet worker: writes example inputs and reviews with an LLM").mut_args(|option| {
         let is_common = COMMON_OPTIONS.contains(&option.get_id().as_str());
         option.hide_short_help(!is_common)
-    });
-
-    WorkerProcess::run(command.next_help_heading("General"), work).await
+    })
 }
 
 /// Serves every run that announces itself. With `--run`, serves only that run of the old fleet.

@@ -23,13 +23,15 @@ use crate::settings::{ReviewMode, WriterKind, WriterSettings};
 
 /// The flags that give a role its own model.
 #[derive(Clone, Default, Args)]
-#[command(next_help_heading = "Writing inputs")]
+#[command(next_help_heading = "Roles")]
 pub struct RoleArgs {
-    /// The flags of another model for reviews, as one text, e.g. '--model NAME --price 2,8'. Other flags are those of
-    /// the main model, or their defaults if the text has --llm-url. The key is in CASE2CODE_REVIEWER_API_KEY
+    /// The flags of another model for reviews, as one quoted string, e.g. '--model NAME --price 2,8'. Other flags are
+    /// those of
+    /// the main model, or their defaults if the string has --llm-url. The key is in CASE2CODE_REVIEWER_API_KEY
     #[arg(long, value_name = "FLAGS", allow_hyphen_values = true)]
     reviewer: Option<String>,
-    /// The same for the blind reader, with the key in CASE2CODE_READER_API_KEY [default: the reviewer]
+    /// The flags of another model as the blind reader, like --reviewer. The key is in CASE2CODE_READER_API_KEY
+    /// [default: the reviewer]
     #[arg(long, value_name = "FLAGS", allow_hyphen_values = true)]
     reader: Option<String>,
 }

@@ -30,7 +30,7 @@ const BUILTIN_CONCURRENCY: usize = 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum WriterKind {
-    /// Rules where the domain is evident, and a model for the other functions and where rules turn out too weak.
+    /// Rules for obvious inputs. A model for the other functions, and where the rules turn out too weak.
     Auto,
     /// A model behind an OpenAI-compatible server.
     Openai,
@@ -42,7 +42,7 @@ pub enum WriterKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum ReviewMode {
-    /// If it passes a test with a few functions whose faults are known.
+    /// If the model passes the review test, which has a few functions with known faults.
     Auto,
     /// Always.
     On,
@@ -64,7 +64,7 @@ pub enum Structured {
 
 /// Settings of the writer.
 #[derive(Clone, Debug, Args)]
-#[command(next_help_heading = "Writing inputs")]
+#[command(next_help_heading = "Inputs and reviews")]
 pub struct WriterSettings {
     /// What changes the results, besides the models.
     #[command(flatten)]
@@ -84,8 +84,9 @@ pub struct WriterSettings {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Args)]
 #[serde(default = "defaults")]
 pub struct WriterOutput {
-    /// Who writes example inputs: builtin rules, a model behind an OpenAI-compatible server, or (`auto`) rules where
-    /// the domain is evident and the model elsewhere. In `write-inputs`, `auto` always asks the model
+    /// Who writes example inputs: builtin rules, a model behind an OpenAI-compatible server, or (`auto`) the rules for
+    /// obvious inputs such as plain numbers, and the model for the rest. In `write-inputs`, `auto` always asks the
+    /// model
     #[arg(long, value_enum, default_value_t = WriterKind::Auto)]
     pub writer: WriterKind,
     /// With `--writer auto`, try rules first for every function. This needs fewer tokens, but inputs are less natural
@@ -123,7 +124,8 @@ pub struct WriterOutput {
     /// schemas, the model is asked for Python code
     #[arg(long, value_enum, default_value_t = Structured::Auto)]
     pub structured: Structured,
-    /// Number of questions about each function. Each further question shows the inputs so far and asks for new ones
+    /// Number of requests for the inputs of each function. Each further request shows the inputs so far and asks for
+    /// new ones
     #[arg(long, value_name = "R", default_value_t = 1)]
     pub rounds: u32,
     /// Maximum number of repairs for each function. A repair shows the model what went wrong, after its answers

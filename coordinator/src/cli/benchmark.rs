@@ -42,7 +42,7 @@ use crate::command::Context;
 #[derive(Debug, Args)]
 #[command(after_help = "Without --llm-url, only the baselines are scored.")]
 pub(crate) struct BenchmarkArgs {
-    /// Output folder. To continue after a stop, run the same command again
+    /// Output folder. To resume after a stop, run the same command again
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// Play episodes in place of answering prompts. The server must support tools
@@ -51,7 +51,7 @@ pub(crate) struct BenchmarkArgs {
     /// The size of the tasks. Each size is a benchmark of its own
     #[arg(long, value_enum, default_value_t = Size::Normal)]
     size: Size,
-    /// Take only the tasks with so many rules on: a number, or a range such as 2-4. Small tasks have at most 3
+    /// Use only the tasks with this many rules on: a number, or a range such as 2-4. Small tasks have at most 3
     #[arg(long, value_name = "N|A-B", default_value = "1-5", value_parser = rule_range)]
     rules: RangeInclusive<u32>,
     /// Number of answers to each task

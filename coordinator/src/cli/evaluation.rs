@@ -43,7 +43,7 @@ pub(crate) struct EvalArgs {
     /// rows of `make-episodes`
     #[arg(long, value_name = "TEST")]
     data: PathBuf,
-    /// Output folder for verdicts.jsonl, summary.json and report.html. To continue a stopped evaluation, run the same
+    /// Output folder for verdicts.jsonl, summary.json and report.html. To resume a stopped evaluation, run the same
     /// command again
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -74,7 +74,7 @@ pub(crate) struct EvalArgs {
 #[derive(Debug, Args, Serialize, Deserialize)]
 struct ScoreSettings {
     /// Largest difference at which two floats count as equal in clean verdicts. It is relative to the larger number.
-    /// A tolerance above 1e-9 is absolute if both are below 1 [default: 1e-9, or that of the evaluation to continue]
+    /// A tolerance above 1e-9 is absolute if both are below 1 [default: 1e-9, or that of the evaluation to resume]
     #[arg(long, value_name = "T", value_parser = finite)]
     float_tolerance: Option<f64>,
     /// Number of answers that a model gives to each item

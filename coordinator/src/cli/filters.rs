@@ -174,7 +174,7 @@ impl ExecuteArgs {
 pub(crate) struct AssembleArgs {
     #[command(flatten)]
     files: FilterFiles,
-    /// Output folder, if FILE is the output folder of a run. The samples are then made anew from the saved records of
+    /// Output folder, if FILE is the output folder of a run. The samples are then made again from the saved records of
     /// that run, without a model or a sandbox
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,

@@ -24,7 +24,7 @@ struct HelpSection {
 const SECTIONS: [HelpSection; 5] = [
     HelpSection { heading: "Making samples", commands: MAKING_SAMPLES },
     HelpSection { heading: "Training and scoring", commands: TRAINING_AND_SCORING },
-    HelpSection { heading: "Looking after a run", commands: LOOKING_AFTER_A_RUN },
+    HelpSection { heading: "Inspecting and managing runs", commands: MANAGING_RUNS },
     HelpSection { heading: "Single stages", commands: SINGLE_STAGES },
     HelpSection { heading: "The old fleet (new runs use `run --fleet`)", commands: OLD_FLEET },
 ];
@@ -115,10 +115,10 @@ const TRAINING_AND_SCORING: &[CommandHelp] = &[
     },
 ];
 
-const LOOKING_AFTER_A_RUN: &[CommandHelp] = &[
+const MANAGING_RUNS: &[CommandHelp] = &[
     CommandHelp { name: "show", example: "OUT my_function", common: &[] },
     CommandHelp { name: "report", example: "OUT", common: &["json"] },
-    CommandHelp { name: "status", example: "--run demo", common: &["run", "parts", "watch", "json", "amqp-url"] },
+    CommandHelp { name: "status", example: "--watch", common: &["run", "parts", "watch", "json", "amqp-url"] },
     CommandHelp { name: "dead", example: "--run demo", common: &["run", "amqp-url", "limit", "json"] },
     CommandHelp {
         name: "purge",
@@ -178,10 +178,17 @@ fn all_command_help() -> impl Iterator<Item = &'static CommandHelp> {
     SECTIONS.iter().flat_map(|section| section.commands)
 }
 
-/// The commands in the order of the help.
-#[cfg(test)]
-pub(super) fn commands(program: &Command) -> impl Iterator<Item = &Command> {
-    all_command_help().filter_map(|help| program.find_subcommand(help.name))
+/// The headings of the help, each with its commands.
+pub(super) fn sections(program: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)> {
+    SECTIONS.into_iter().map(|HelpSection { heading, commands }| {
+        (heading, commands.iter().filter_map(|help| program.find_subcommand(help.name)).collect())
+    })
+}
+
+/// The command line that the help of a command shows as its example.
+pub(super) fn example_of(command: &Command) -> Option<String> {
+    let help = all_command_help().find(|help| help.name == command.get_name())?;
+    Some(format!("case2code {} {}", help.name, help.example))
 }
 
 /// Gives the program its help texts. Also adapts the flags that commands share to each command.
@@ -229,9 +236,9 @@ fn with_room_for_answers(max_tokens: Arg) -> Arg {
 /// The text that lists the commands under their headings.
 fn list_of_commands(program: &Command) -> String {
     let mut text = String::new();
-    for HelpSection { heading, commands } in SECTIONS {
+    for (heading, commands) in sections(program) {
         text += &format!("\n{heading}:\n");
-        for command in commands.iter().filter_map(|help| program.find_subcommand(help.name)) {
+        for command in commands {
             text += &format!("  {:<15}{}\n", command.get_name(), command.get_about().cloned().unwrap_or_default());
         }
     }
@@ -243,7 +250,7 @@ fn arrange_command(command: Command) -> Command {
     let Some(help) = all_command_help().find(|help| help.name == command.get_name()) else { return command };
 
     let note = command.get_after_help().map(|note| format!("{note}\n\n")).unwrap_or_default();
-    let example = format!("{note}Example:\n  case2code {} {}\n\n", help.name, help.example);
+    let example = format!("{note}Example:\n  {}\n\n", example_of(&command).unwrap_or_default());
     command
         .after_help(format!("{example}`--help` lists all options."))
         .after_long_help(example + "docs/customising.md explains environment variables and settings files.")
@@ -251,12 +258,7 @@ fn arrange_command(command: Command) -> Command {
 }
 
 /// Puts an option under its heading, and decides whether `-h` shows it.
-fn arrange_option(mut option: Arg, command: &CommandHelp) -> Arg {
-    // The flags of a model come with the heading for `run`, which does not suit the commands that score answers.
-    let scores_answers = matches!(command.name, "benchmark" | "eval" | "solve");
-    if scores_answers && option.get_help_heading() == Some("Writing inputs") {
-        option = option.help_heading("Asking a model");
-    }
+fn arrange_option(option: Arg, command: &CommandHelp) -> Arg {
     let option = with_heading(option);
 
     let is_common = option.get_long().is_some_and(|name| command.common.contains(&name));

@@ -78,13 +78,13 @@ enum Command {
     Submit(legacy::submit::SubmitArgs),
     /// Receive the results of the old fleet and write samples (docs/legacy.md)
     Sink(legacy::sink::SinkArgs),
-    /// Show the progress of the runs on a fleet, or of a run in parts
+    /// Show the progress and the bottleneck of the runs on a fleet, or the progress of a run in parts
     Status(status::StatusArgs),
-    /// List messages that belong to no item of a run, with the reason
+    /// List the dead letters of a run: messages that no process could use, with the reason
     Dead(status::queues::DeadArgs),
     /// Delete the queues of a run and all messages in them
     Purge(status::queues::PurgeArgs),
-    /// Score a model on the held-out functions of the starter set
+    /// Score a model on the built-in benchmark
     Benchmark(Box<benchmark::BenchmarkArgs>),
     /// Score a model on a test set, on samples or on episodes
     Eval(Box<evaluation::EvalArgs>),
@@ -100,7 +100,7 @@ enum Command {
     Export(export::ExportArgs),
     /// Write report.html of a run, finished or not
     Report(report::ReportArgs),
-    /// Print what became of one function or one file, by default the first sample
+    /// Print the sample or the rejection of one function or file, by default the first sample
     Show(show::ShowArgs),
     /// Check the sandboxes of this machine, an LLM server and the broker
     Doctor(doctor::DoctorArgs),

@@ -25,7 +25,7 @@ pub(crate) struct ServeArgs {
     /// only this machine can reach the address. Set it with CASE2CODE_TOKEN, because others can read command lines
     #[arg(long, value_name = "TOKEN")]
     token: Option<String>,
-    /// Number of requests that may wait or be worked on. Clients have to send further ones again later
+    /// Maximum number of requests that are queued or in progress. Further ones are refused, and clients must retry them
     #[arg(long, value_name = "N", default_value_t = 4096)]
     queue: usize,
     /// Largest difference at which two floats count as equal. It is relative to the larger number. A tolerance above
@@ -35,14 +35,15 @@ pub(crate) struct ServeArgs {
     /// Append a line of JSON for each finished episode to this file. `view` shows it, and `select --pass-rates` reads it
     #[arg(long, value_name = "FILE")]
     episode_log: Option<PathBuf>,
-    /// Give new tasks whose difficulty follows the trainee. This file keeps the difficulty of each function
+    /// Serve new tasks whose difficulty adapts to the model in training. This file stores the difficulty of each
+    /// function
     #[arg(long, value_name = "FILE")]
     curriculum: Option<PathBuf>,
     /// Take the functions for these tasks from a Python file, a folder of such files, or the output of `run --derive
     /// --variants` [default: the starter set]
     #[arg(long, value_name = "DATASET", requires = "curriculum")]
     curriculum_from: Option<PathBuf>,
-    /// End when stdin is closed, which also happens when the process that started the server ends
+    /// Exit when stdin is closed, which also happens when the process that started the server exits
     #[arg(long)]
     until_eof: bool,
     #[command(flatten)]

@@ -59,14 +59,14 @@ pub(crate) struct SolveArgs {
     /// The samples: an output folder, one of its splits, or a table. Rows of `make-episodes` are played with tools
     #[arg(value_name = "DATASET")]
     dataset: PathBuf,
-    /// Output folder. To continue after a stop, run the same command again
+    /// Output folder. To resume after a stop, run the same command again
     #[arg(long, value_name = "DIR", required_unless_present = "requests")]
     out: Option<PathBuf>,
     /// Answers to score: a table with the columns id and completion, the output of a batch or of another tool, or a folder
     /// of such files. Without this flag a model is asked for them
     #[arg(long, value_name = "FILE")]
     completions: Option<PathBuf>,
-    /// Only write the requests to this file, in OpenAI's batch format. Give the batch's output to --completions
+    /// Only write the requests to this file, in OpenAI's batch format. Pass the batch's output to --completions
     #[arg(long, value_name = "FILE")]
     requests: Option<PathBuf>,
     /// Number of answers to each prompt [default: 8; with --completions, all]

@@ -62,7 +62,7 @@ pub(crate) struct VaryArgs {
     /// Number of variants in all. The functions share it evenly
     #[arg(id = "variant_count", long = "n", value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     count: u64,
-    /// Begin with the variant that has this index, from 0. With the number of earlier ones, it gives only new variants
+    /// Start at the variant with this index, from 0. Pass the number of earlier variants to get only new ones
     #[arg(long, value_name = "K", default_value_t = 0)]
     start: u64,
     /// How many rules are on in each variant: a number, or a range such as 2-4. More make it harder

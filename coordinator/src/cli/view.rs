@@ -22,7 +22,7 @@ pub(crate) struct ViewArgs {
     /// An output folder, one of its splits, or a table of samples
     #[arg(value_name = "DATASET")]
     dataset: PathBuf,
-    /// Print the address of the samples that meet this condition, as in `select`
+    /// Print the URL of the samples that meet this condition, as in `select`
     #[arg(id = "where", long = "where", value_name = "CONDITION")]
     conditions: Vec<String>,
     /// Port on 127.0.0.1 [default: 8642, or any free one if that is taken]

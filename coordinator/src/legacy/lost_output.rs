@@ -75,7 +75,7 @@ pub async fn decide(broker: &BrokerSettings, run_id: &RunId) -> Result<SubmitDec
 ///
 /// A new process is needed, because this one has already taken settings from the cursor.
 pub fn start_anew(cursor: &Path) -> Failure {
-    print_note!("the sink's output has nothing of the earlier run, so the submission starts anew");
+    print_note!("the sink's output has nothing of the earlier run, so the submission starts from scratch");
     if let Err(error) = fs::remove_file(cursor) {
         return error.into();
     }

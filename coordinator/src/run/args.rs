@@ -46,8 +46,8 @@ pub(crate) struct RunArgs {
     pub(super) roles: RoleArgs,
     #[command(flatten)]
     pub(super) batch: BatchArgs,
-    /// Do not wait for the results of a batch, but exit with 4. The same command goes on when they are there
-    #[arg(long, help_heading = "Writing inputs")]
+    /// Do not wait for the results of a batch, but exit with 4. The same command resumes the run when they have arrived
+    #[arg(long)]
     pub(super) no_wait: bool,
     #[command(flatten)]
     pub(super) exec: ExecSettings,

@@ -114,7 +114,7 @@ fn describe_review(executed: &ExecutedFunction) -> String {
     text += &format!("; blind attempt: {}\n", stored_name(review.attempt));
 
     text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
-    text.extend(review.refused_mending.iter().map(|problem| format!("the mended function was refused: {problem}\n")));
+    text.extend(review.refused_mending.iter().map(|problem| format!("the fixed function was refused: {problem}\n")));
     text.extend(review.refused_generator.iter().map(|problem| format!("a generator was refused: {problem}\n")));
     text.extend(review.generator.iter().map(|source| format!("\n--- generator\n{source}")));
     text
@@ -126,7 +126,7 @@ fn describe_original(executed: &ExecutedFunction) -> String {
 
     let faults = original.review.iter().flat_map(|review| &review.fault);
     let sentence: String = faults.map(|fault| &*fault.sentence).collect();
-    format!("\n--- before the review has mended it: {sentence}\n{}", original.function.program())
+    format!("\n--- before the reviewer fixed it: {sentence}\n{}", original.function.program())
 }
 
 /// The name under which a variant of an enum is stored.
@@ -178,7 +178,7 @@ fn describe_traits(sample: &Sample) -> String {
         text += &format!(", the variant with {}", names.join(", "));
     }
     if traits.mended {
-        text += ", mended by its review";
+        text += ", fixed by the reviewer";
     }
     if traits.masked {
         text += ", with a masked name";

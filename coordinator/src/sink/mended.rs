@@ -122,7 +122,7 @@ impl KnownPrograms {
 fn read_benchmarks(run: &Identity) -> Result<Comparer, String> {
     let comparer = Comparer::new(run).map_err(|failure| failure.to_string());
     if let Err(problem) = &comparer {
-        tracing::warn!("mended functions give no samples, because the sink lacks a benchmark: {problem}");
+        tracing::warn!("functions with a fixed bug give no samples, because the sink lacks a benchmark: {problem}");
     }
     comparer
 }

@@ -1,14 +1,12 @@
 //! The summary that a finished run prints. It fits on one screen, and the report has the rest.
 
-use std::{collections::BTreeMap, path::Path};
+use std::path::Path;
 
 use dataset::output::{
-    card::changed_models,
     counts::{RunCounts, RunManifest},
+    warnings,
 };
-use runtime::manifest::WorkerCount;
 use serde::Deserialize as _;
-use serde_json::Value;
 
 use crate::{command::shell_word, progress::usage::RunUsage};
 
@@ -25,10 +23,8 @@ pub fn lines(run: &RunManifest, seconds: f64, notes: impl Iterator<Item = String
 
     lines.extend(commonest_reasons(&run.counts));
     lines.extend(failures(&run.counts));
-    lines.extend(changed_models(&run.usage));
     lines.extend(notes);
-    lines.extend(mixed_workers(&run.workers));
-    lines.extend(missing_reviews(&run.counts));
+    lines.extend(warnings::about(run));
     lines.extend(next_steps(run, destination));
     lines
 }
@@ -83,43 +79,6 @@ fn failures(counts: &RunCounts) -> Option<String> {
     }
     let by_reason = counted_reasons.join(", ");
     Some(format!("  {:>8}  failed, and may be good functions: {by_reason}", counts.failed()))
-}
-
-/// Returns a line for each kind of worker that took part with more than one set of settings.
-fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
-    // Workers are of one kind if they have the same program and the same role. A *role* is a use of a model: writer,
-    // reviewer or reader.
-    let mut counts_by_kind: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for WorkerCount { worker, functions } in workers {
-        let program = worker.get("program").and_then(Value::as_str).unwrap_or_default();
-        let role = worker.get("settings").map(|settings| settings["role"].to_string());
-        counts_by_kind.entry((program, role)).or_default().push(functions.to_string());
-    }
-
-    let mut lines = Vec::new();
-    for ((program, _role), counts) in counts_by_kind {
-        if counts.len() > 1 {
-            lines.push(format!(
-                "{program} had different settings or versions, for {} functions; see `workers` in run.json",
-                counts.join(" and ")
-            ));
-        }
-    }
-    lines
-}
-
-/// Returns a line about the accepted functions that have no review, if there are any.
-fn missing_reviews(counts: &RunCounts) -> Option<String> {
-    let RunCounts { accepted, review, .. } = *counts;
-    // `review` is a set of counts, not an `Option`. If nothing was reviewed, its text says so.
-    if accepted > 0 && review.is_none() {
-        return Some(review.to_string());
-    }
-
-    match review.accepted_unreviewed {
-        0 => None,
-        count => Some(format!("{count} of the {accepted} accepted functions have no usable review.")),
-    }
 }
 
 /// Returns the last lines, which say where the results are, or why there are none.

@@ -78,7 +78,7 @@ fn only_the_reviewer_takes_the_test() {
     let (strong, weak) = (scene(), Scene::new("", |_, _| "?".into()));
     let mut run = command(strong.path(), &strong.line("out", ""));
     let output = run.arg(format!("--reviewer=--llm-url {} --model weak", weak.url)).output().expect("it starts");
-    assert!(String::from_utf8_lossy(&output.stderr).contains("has failed the test for reviews"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("has failed the review test"));
     assert!(!weak.asked("test").is_empty() && strong.asked("test").is_empty() && weak.asked("inputs").is_empty());
 }
 

@@ -47,7 +47,8 @@ fn the_demo_prints_the_sample_of_the_readme() {
     let output = make.current_dir(repository()).output().expect("make starts");
     let printed = String::from_utf8_lossy(&output.stdout);
     let readme = fs::read_to_string(repository().join("README.md")).expect("the README");
-    for block in readme.split("```").skip(1).step_by(2).take(2) {
+    let (_, from_sample_on) = readme.split_once("## A sample").expect("the section");
+    for block in from_sample_on.split("```").skip(1).step_by(2).take(2) {
         let (_language, text) = block.split_once('\n').expect("a block");
         assert!(printed.contains(text), "{output:?}");
     }

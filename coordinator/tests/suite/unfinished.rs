@@ -40,7 +40,7 @@ fn what_is_paid_for_can_be_read() {
         }
         expect_exit(0, folder, "report out");
         let report = || fs::read_to_string(folder.join("out/report.html")).expect("a report");
-        assert!(report().contains("5 samples from 5 of 5 items") && report().contains("unfinished run"));
+        assert!(report().contains("5 samples from 5 functions") && report().contains("unfinished run"));
 
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml"));
         assert_eq!(read_samples(&folder.join("out")).expect("samples")[..5], kept);

@@ -1,4 +1,4 @@
-//! `case2code view`, over HTTP. `tests/browser/viewer` uses it in a browser.
+//! `case2code view`, over HTTP. `tests/browser/viewer.py` uses it in a browser.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -54,7 +54,7 @@ fn rows_are_searched_filtered_and_paged_across_parts() {
     viewer.expect("/rejections?search=%22words+sorted%22", "Nothing found");
     viewer.expect("/rejections?search=sorted&where=id+is+endingwith+'2099'", "1–1 of 1");
     viewer.expect("/rejections?where=idd", "400 Bad Request");
-    viewer.expect("/report.html", "0 samples from 0 of 2100 items");
+    viewer.expect("/report.html", "2,100 of 2,100 items gave no sample");
     viewer.expect("/../run.json", "404 Not Found");
     assert!(viewer.get_as("other.example", "/rejections").contains("403 Forbidden"));
     viewer.0.terminate();

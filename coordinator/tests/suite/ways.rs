@@ -11,7 +11,7 @@ use std::{
 use dataset::output::{read_rejections, read_samples};
 use records::{Origin, reason::Reason, review::Attempt};
 use review::Phase;
-use serde_json::Value;
+use serde_json::{Value, json};
 use testing::script::{self, Course};
 
 use crate::{
@@ -20,6 +20,7 @@ use crate::{
     chat,
     process::{Running, command, counts, crash, expect_exit, parts},
     review::Scene,
+    standing::json,
 };
 
 /// What a run makes samples of.
@@ -95,6 +96,27 @@ fn every_phase_of_a_review_is_reached() {
     let reached: BTreeSet<String> =
         events.filter_map(|event| Some(event["fields"]["phase"].as_str()?.into())).collect();
     assert_eq!(reached, BTreeSet::from_iter(Phase::all_names()), "add a course to crates/testing/src/script/");
+}
+
+#[test]
+fn each_function_is_counted_with_its_tokens_at_the_step_that_ended_it() {
+    let run = json(&Functions::Collected.undisturbed().join("run.json"));
+    let steps = run["counts"]["by_step"].as_object().expect("steps");
+    let reasons = Value::from_iter(steps.iter().map(|(name, step)| (name, step["reasons"].clone())));
+    let expected = json!({
+        "writing": {"trivial": 1, "unparsable_completion": 1},
+        "review": {"buggy": 3},
+        "filters": {"duplicate": 1},
+        "failed": {"unreviewed": 1},
+        "accepted": null,
+    });
+    assert_eq!(reasons, expected);
+
+    // Only the tests of the model belong to no function.
+    let tokens = |step: &Value| ["prompt_tokens", "completion_tokens"].map(|kind| step[kind].as_u64().expect("tokens"));
+    let requests = run["usage"]["steps"].as_object().expect("steps").iter();
+    let used: u64 = requests.filter(|(name, _)| *name != "exam").flat_map(|(_, step)| tokens(step)).sum();
+    assert_eq!(steps.values().filter_map(|step| step["tokens"].as_u64()).sum::<u64>(), used, "{run:#}");
 }
 
 #[test]

@@ -221,7 +221,7 @@ pub struct AssembleSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub is_of_older_run: bool,
-    /// Switch off rules of the profile. A rule is named by its rejection reason (`identity`, `constant_output` …);
+    /// Switch off filters. A filter is named by its rejection reason (`identity`, `constant_output` …);
     /// separate several by commas
     #[arg(long, value_delimiter = ',', value_name = "REASON,…")]
     pub skip_filters: Vec<String>,

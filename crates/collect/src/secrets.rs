@@ -1,4 +1,4 @@
-//! Keeps passwords, keys and e-mail addresses out of functions and rejections. `docs/input.md` lists what is found.
+//! Keeps passwords, keys and e-mail addresses out of functions and rejections. `docs/collector.md` lists what is found.
 //!
 //! - `search` finds the secrets of a text, by their `shapes` or because they are `named` as secrets. It reads plain
 //!   text, so that it also covers comments and sources that do not parse.

@@ -18,14 +18,14 @@ pub enum CollectProfile {
     /// Functions that run on their own, or with copies of the functions, classes, constants and standard-library
     /// imports of their module
     Closure,
-    /// Like `closure`, but also takes methods that only read their object, and functions that use harmless parts of modules
+    /// Like `closure`, but also accepts methods that only read their object, and functions that use harmless parts of modules
     /// such as `os` and `sys`, or helpers from other files of their repository
     #[default]
     Broad,
     /// Only functions that use nothing but builtins
     SelfContained,
     /// The rules of the published dataset: a function has parameters, a `return`, no import and no nested `def`.
-    /// Undefined names are accepted, and no screen is active except `duplicate`
+    /// Undefined names are accepted, and no check is active except `duplicate`
     Reference,
 }
 
@@ -33,11 +33,11 @@ pub enum CollectProfile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Files {
-    /// Not virtual environments, hidden files, what `.gitignore` and `.ignore` name, or rows that are marked as vendored
+    /// Skips virtual environments, hidden files, what `.gitignore` and `.ignore` list, and rows that are marked as vendored
     Project,
-    /// Those as well
+    /// All of these too
     All,
-    /// As in version 0.1.0: all files with the extensions that it knew. Rows keep an id that an earlier row has
+    /// As in the first release: all files with the extensions that it knew, and repeated ids are not renamed
     Legacy,
 }
 
@@ -95,10 +95,11 @@ pub struct CollectSettings {
     /// Read only this fraction of the rows and Python files, from 0 to 1. The same ones are read when the input grows
     #[arg(long, value_name = "FRACTION", value_parser = runtime::usage::share)]
     pub sample: Option<f64>,
-    /// Output folders of earlier runs, or tables of their samples. Their functions are skipped, also if they have moved
+    /// Output folders of earlier runs, or tables of their samples. Their functions are skipped, even if they have
+    /// moved. Failed functions are retried
     #[arg(long, value_delimiter = ',', value_name = "OUT,…")]
     pub exclude: Vec<PathBuf>,
-    /// Checks to switch off, by the rejection reason that they give
+    /// Switch off checks of the collector. A check is named by its rejection reason
     #[arg(long, value_parser = SCREENS, value_delimiter = ',', value_name = "REASON,…")]
     pub without_screens: Vec<String>,
     /// Maximum length of a function in characters, including the context that it needs
@@ -115,7 +116,7 @@ pub struct CollectSettings {
     #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
     pub decontaminate: Vec<PathBuf>,
     /// Reject functions whose similarity to an earlier one is at least this, from 0 to 1. Start with 0.85. Keeps an
-    /// index on disk; docs/fleet.md has its size
+    /// index on disk; docs/scaling.md has its size
     #[arg(long, value_name = "SIMILARITY", value_parser = runtime::usage::share)]
     pub near_duplicates: Option<f64>,
     /// Put this share of the functions into a split of their own, `validation`. Similar functions are in the same split, and

@@ -15,7 +15,7 @@ pub enum BatchMode {
 
 /// The flags that choose a [`BatchMode`].
 #[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Writing inputs")]
+#[command(next_help_heading = "Batches")]
 pub struct BatchArgs {
     /// Send the requests through the provider's batch API, in OpenAI's form. They count at half the price, and each
     /// round may take a day

@@ -74,7 +74,15 @@ impl Args for AnswersPerRequest {
         let help = "Number of answers to ask for in one request. Their inputs become one list. A server that gives \
                     fewer is asked for the rest";
         let parser = clap::builder::TypedValueParser::map(value_parser!(u32), Self);
-        command.arg(Arg::new("n").long("n").value_name("N").default_value("1").value_parser(parser).help(help))
+        command.arg(
+            Arg::new("n")
+                .long("n")
+                .value_name("N")
+                .default_value("1")
+                .value_parser(parser)
+                .help(help)
+                .help_heading("Sampling"),
+        )
     }
 
     fn augment_args_for_update(command: Command) -> Command {
@@ -133,7 +141,7 @@ impl std::fmt::Debug for Header {
 /// The API key is not one of them. It comes only from the environment, so that it never appears in a process list or
 /// in run.json.
 #[derive(Clone, Debug, Serialize, Deserialize, Args)]
-#[command(next_help_heading = "Writing inputs")]
+#[command(next_help_heading = "The model")]
 pub struct LlmSettings {
     /// Name of the model [default: the server's model, if it has only one]
     #[arg(long, value_name = "NAME")]
@@ -163,7 +171,7 @@ pub struct LlmSettings {
     pub n: AnswersPerRequest,
     /// Price of a million prompt tokens and of a million completion tokens, e.g. 0.15,0.6. Two more prices may follow:
     /// for cached prompt tokens [default: IN], and for those that are written to the cache [default: 1.25 times IN]
-    #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true)]
+    #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true, help_heading = "Cost")]
     pub price: Option<String>,
     /// When the work stops.
     #[command(flatten)]
@@ -207,10 +215,12 @@ pub struct ServerSettings {
     /// handle
     #[arg(long, value_name = "N", default_value = "auto", allow_negative_numbers = true)]
     pub concurrency: String,
-    /// Most requests that this process sends in a minute, to all servers of --llm-url together [default: no limit]
+    /// Maximum number of requests that this process sends per minute, to all servers of --llm-url together [default: no
+    /// limit]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=MAX_PER_MINUTE))]
     pub requests_per_minute: Option<u64>,
-    /// The same for prompt and completion tokens, as the servers report them [default: no limit]
+    /// Maximum number of prompt and completion tokens that this process uses per minute, as the servers report them
+    /// [default: no limit]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=MAX_PER_MINUTE))]
     pub tokens_per_minute: Option<u64>,
     /// Timeout for connecting to a server, in seconds
@@ -221,7 +231,7 @@ pub struct ServerSettings {
     #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u64).range(1..))]
     pub llm_first_byte_timeout: Option<u64>,
     /// Timeout for a whole answer, in seconds, at most 540. The connection is then closed and the request is sent again.
-    /// It grows with the token limit of a model that thinks
+    /// It grows with the token limit of a reasoning model
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     pub llm_timeout: u64,
     /// Folder that keeps every answer, so that the same request is never paid for twice. Several processes can share it
@@ -235,22 +245,23 @@ pub struct ServerSettings {
 pub struct Sampling {
     /// Sampling temperature
     #[arg(long, value_name = "T", default_value_t = 0.2, value_parser = finite, allow_negative_numbers = true)]
+    #[arg(help_heading = "Sampling")]
     pub temperature: f64,
     /// Nucleus sampling: share of the probability mass to sample from
-    #[arg(long, value_name = "P", default_value_t = 0.95, value_parser = finite)]
+    #[arg(long, value_name = "P", default_value_t = 0.95, value_parser = finite, help_heading = "Sampling")]
     pub top_p: f64,
-    /// Maximum number of tokens in one answer. If thinking uses them up while inputs are written, the limit rises to
+    /// Maximum number of tokens in one answer. If reasoning uses them up while inputs are written, the limit rises to
     /// at most 16 times this
-    #[arg(long, value_name = "N", default_value_t = 1024)]
+    #[arg(long, value_name = "N", default_value_t = 1024, help_heading = "Sampling")]
     pub max_tokens: u32,
     /// API of the server: chat completions, or plain completions for models without a chat template
-    #[arg(long, value_enum, default_value_t = Api::Chat)]
+    #[arg(long, value_enum, default_value_t = Api::Chat, help_heading = "Sampling")]
     pub api: Api,
     /// Text at which the model stops its answer. Can be repeated
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help_heading = "Sampling")]
     pub stop: Vec<String>,
     /// Additional fields for the body of each request, as a JSON object, e.g. '{"top_k": 20}'. `null` removes a field
-    #[arg(long, value_name = "JSON")]
+    #[arg(long, value_name = "JSON", help_heading = "Sampling")]
     pub extra_body: Option<String>,
 }
 
@@ -258,12 +269,13 @@ pub struct Sampling {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, Args)]
 pub struct SpendingLimits {
     /// Stop after this number of prompt and completion tokens. Answers to requests that are already sent are still
-    /// used. `run` begins no function near the limit, and finishes the begun ones. It also counts the tokens of earlier
+    /// used. Near the limit, `run` starts no further function, and finishes those in progress. It also counts the
+    /// tokens of earlier
     /// processes with the same --out, and with --fleet those of all workers and parts
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help_heading = "Cost")]
     pub max_tokens_total: Option<u64>,
     /// Stop at this cost, which is computed with --price. Works like --max-tokens-total
-    #[arg(long, value_name = "COST", value_parser = finite, allow_negative_numbers = true)]
+    #[arg(long, value_name = "COST", value_parser = finite, allow_negative_numbers = true, help_heading = "Cost")]
     pub max_cost: Option<f64>,
 }
 

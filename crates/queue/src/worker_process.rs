@@ -18,7 +18,7 @@ use crate::{
     standing::{self, Resources},
 };
 
-/// Fleet worker: takes records from the queues of a run, and publishes the results.
+// The flags that every worker has. A doc comment would replace the description of the program in `--help`.
 #[derive(Args)]
 #[command(next_help_heading = "General")]
 pub(crate) struct WorkerArgs {
@@ -68,11 +68,16 @@ impl WorkerProcess {
         runtime::error::exit(ignore_interrupted(result))
     }
 
+    /// Adds the flags that every worker has to those of its stage.
+    pub fn with_flags(command: Command) -> Command {
+        let command = WorkerArgs::augment_args(command);
+        command.version(env!("CARGO_PKG_VERSION")).max_term_width(100)
+    }
+
     /// Reads the settings, begins to listen for signals, and serves the metrics.
     async fn prepare(command: Command) -> Result<Self, Failure> {
         let name = command.get_name().to_owned();
-        let command = WorkerArgs::augment_args(command).version(env!("CARGO_PKG_VERSION")).max_term_width(100);
-        let matches = settings::read(command)?;
+        let matches = settings::read(Self::with_flags(command))?;
         let args = parse::<WorkerArgs>(&matches)?;
         if args.broker.run.is_some() {
             // The name is not needed yet. The call fails early if `--run` or `--part` is invalid.

@@ -126,7 +126,8 @@ reasons! {
     Collect Boilerplate "boilerplate",
     /// The function or its context contains what looks like a password, a key, a token or a person's e-mail address.
     Collect Secret "secret",
-    /// The function computes with a mark such as `<KEY>`, which a filter has put in place of the true text.
+    /// The function computes with a placeholder such as `<KEY>`, which the makers of the corpus put in place of removed
+    /// text.
     Collect Redacted "redacted",
     /// The function has 13 consecutive words in common with a benchmark of `--decontaminate`, or is a renamed copy of a
     /// solution.
@@ -181,26 +182,29 @@ reasons! {
     Assemble OnlyNone "only_none",
     /// The function returns every input unchanged.
     Assemble Identity "identity",
-    /// There is nothing to work out: the function is a getter or a bare wrapper of another function, or the model's review
-    /// says so.
+    /// There is nothing to infer: the function only reads a field, wraps another function, or applies a regular
+    /// expression that
+    /// the prompt gives. The writer and the reviewer can also give this verdict.
     Assemble Trivial "trivial",
-    /// The function's real work is to print or to change its arguments, and no result shows that.
+    /// The function mainly prints or changes its arguments, which no example can show.
     Assemble SideEffects "side_effects",
-    /// The model's review has found that the function does not do what its name and its author mean.
+    /// A model has found a bug in the function, and the bug was not fixed.
     Assemble Buggy "buggy",
-    /// The model has found that callers pass objects that no example can show, such as images or rows of a database.
+    /// A model has found that callers pass objects that no example can show, such as images or rows of a database.
     Assemble NeedsObjects "needs_objects",
-    /// Rules could only guess the inputs, for example with stand-ins for objects. A model can write real ones.
+    /// The built-in rules could only guess the inputs, for example with stand-ins for objects. A model can write real
+    /// ones.
     Assemble GuessedInputs "guessed_inputs",
     /// The function's mutants could not be run, usually because it takes too many steps.
     Assemble Unmeasured "unmeasured",
-    /// No fair held-out tests are left that check each kind of result and fail an answer that only remembers the prompt.
+    /// Too few fair held-out tests are left. They must check each kind of result, and fail an answer that memorises the
+    /// prompt.
     Assemble WeakTests "weak_tests",
-    /// The shown examples leave open what the function does: too many mutants, which are copies with one small change, have
+    /// The shown examples do not determine the function: too many mutants, which are copies with one small change, have
     /// the same results (`--min-mutation-score`).
     Assemble Undetermined "undetermined",
     /// The answer does not follow from the prompt: it has statements that no shown example runs, constants that nothing
-    /// reveals, or more logic than a prompt can show. The model's review can say so too.
+    /// reveals, or more logic than a prompt can show. The reviewer can also give this verdict.
     Assemble NotInferable "not_inferable",
     /// The rendered prompt is longer than 32,768 characters.
     Assemble PromptTooLong "prompt_too_long",

@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
 
 use super::Record;
-use crate::reason::{Reason, StageName};
+use crate::{
+    Generation,
+    reason::{Reason, StageName},
+};
 
 /// An item that did not become a sample, and the reason.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -22,6 +25,14 @@ pub struct Rejection {
     pub detail: String,
     /// The rejected [`super::Function`], or the raw row if `collect` rejected it.
     pub record: Value,
+    /// The tokens that the function had cost, if it is rejected without a record that counts them. This is no column of
+    /// `rejected/`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub tokens: u64,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// A [`Rejection`] whose record stays unparsed JSON text, which is much quicker to copy.
@@ -37,7 +48,7 @@ pub struct RawRejection {
 
 impl RawRejection {
     /// The same rejection, with its record as text.
-    pub fn new(Rejection { id, stage, reason, detail, record }: Rejection) -> serde_json::Result<Self> {
+    pub fn new(Rejection { id, stage, reason, detail, record, .. }: Rejection) -> serde_json::Result<Self> {
         Ok(Self { id, stage, reason, detail, record: serde_json::value::to_raw_value(&record)? })
     }
 
@@ -50,6 +61,7 @@ impl RawRejection {
             reason: self.reason,
             detail: self.detail.clone(),
             record,
+            tokens: 0,
         })
     }
 
@@ -128,7 +140,12 @@ impl Rejection {
     pub fn new(id: impl Into<String>, reason: Reason, detail: impl Into<String>, record: &impl Serialize) -> Self {
         // Records are plain data with string keys, so converting them to a JSON value cannot fail.
         let record = serde_json::to_value(record).unwrap_or(Value::Null);
-        Self { id: id.into(), stage: reason.stage(), reason, detail: detail.into(), record }
+        Self { id: id.into(), stage: reason.stage(), reason, detail: detail.into(), record, tokens: 0 }
+    }
+
+    /// Notes what the requests for the function have cost.
+    pub fn with_tokens_of(self, generation: &Generation) -> Self {
+        Self { tokens: generation.tokens(), ..self }
     }
 }
 

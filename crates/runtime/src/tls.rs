@@ -9,8 +9,7 @@ use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 const BUNDLE_VARIABLES: [&str; 3] = ["REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "AWS_CA_BUNDLE"];
 
 /// What to do about a certificate that is not trusted.
-pub const CERTIFICATE_ADVICE: &str =
-    "to trust a private authority, put the path of its certificate into SSL_CERT_FILE or REQUESTS_CA_BUNDLE";
+pub const CERTIFICATE_ADVICE: &str = "to trust a private certificate authority, put the path of its certificate into SSL_CERT_FILE or REQUESTS_CA_BUNDLE";
 
 /// Chooses the library `ring`, which lapin uses as well. Must be called before an HTTP client is built; further calls do
 /// nothing.

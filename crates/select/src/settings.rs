@@ -30,7 +30,8 @@ pub struct SelectSettings {
     /// settings file is `select_sample`
     #[arg(id = "select_sample", long = "sample", value_name = "FRACTION", value_parser = runtime::usage::share)]
     pub sample: Option<f64>,
-    /// Leave out the samples of these test sets or datasets, their twins, their families of derived functions, and functions that have one as a helper
+    /// Leave out the samples of these test sets or datasets, their behavioural duplicates, their families of derived
+    /// functions, and functions that use one as a helper
     #[arg(long, value_delimiter = ',', value_name = "DATASET,…")]
     pub exclude: Vec<PathBuf>,
     /// For each unfinished run in `exclude`, a folder with its finished samples.

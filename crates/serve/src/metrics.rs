@@ -1,6 +1,6 @@
 //! The Prometheus metrics of the HTTP server.
 //!
-//! The *level* of a function is its step on a scale of difficulty; a help text below calls it a rung. A *group* is the
+//! The *level* of a function is its step on a scale of difficulty. A *group* is the
 //! rewards of all answers to one task. An *episode* is an attempt in which the model may use tools before it answers.
 
 use std::time::Duration;
@@ -57,8 +57,8 @@ impl ServeMetrics {
         );
         let levels = Opts::new(
             "case2code_curriculum_functions",
-            "With --curriculum: the functions on each rung. The small ones have the rungs -6 to -1, and the others 0 to 8. If all \
-             small ones are at -6, the trainee solves too little.",
+            "With --curriculum: the functions at each difficulty level. The small ones have the levels -6 to -1, and the others 0 to 8. If all \
+             small ones are at -6, the model solves too little.",
         );
         let groups = Opts::new(
             "case2code_curriculum_groups_total",

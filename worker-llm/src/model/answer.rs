@@ -125,6 +125,20 @@ impl UnusableAnswer {
     }
 }
 
+/// Adds the tokens of the `discarded` answers to the first of the `kept` ones.
+pub(super) fn with_tokens_of<'t>(
+    discarded: &[InputsAnswer<'_>],
+    mut kept: Vec<InputsAnswer<'t>>,
+) -> Vec<InputsAnswer<'t>> {
+    if let Some(first) = kept.first_mut() {
+        for answer in discarded {
+            first.reply.prompt_tokens += answer.reply.prompt_tokens;
+            first.reply.completion_tokens += answer.reply.completion_tokens;
+        }
+    }
+    kept
+}
+
 /// Adds all answers to `record`. Of those without inputs, returns the first that came closest to being usable.
 pub(super) fn add_answers(record: &mut GeneratedInputs, answers: Vec<InputsAnswer>) -> Option<UnusableAnswer> {
     let mut closest: Option<UnusableAnswer> = None;

@@ -11,7 +11,7 @@ use records::Function;
 
 use super::{
     ModelWriter, SEED_MASK, SEEDS_PER_ANSWER,
-    answer::{AnswerFormat, BLOCK_END, BLOCK_START, InputsAnswer, ReplyQuality},
+    answer::{AnswerFormat, BLOCK_END, BLOCK_START, InputsAnswer, ReplyQuality, with_tokens_of},
 };
 use crate::{
     compat,
@@ -53,7 +53,8 @@ impl ModelWriter {
         self.ask_until_complete(question, python).await
     }
 
-    /// Repeats a question until an answer is complete. If none is, returns the answers of the best attempt.
+    /// Repeats a question until an answer is complete. If none is, returns the answers of the best attempt. They also
+    /// carry the tokens of the other attempts.
     async fn ask_until_complete<'t>(
         &self,
         question: &InputsQuestion<'t, '_>,
@@ -66,16 +67,18 @@ impl ModelWriter {
             let may_decline = question.variables.may_decline;
             let has_declined = may_decline && answers.iter().any(|answer| answer.declined().is_some());
             if has_declined || answers.iter().any(InputsAnswer::has_complete_inputs) {
-                return Ok(answers);
+                return Ok(with_tokens_of(&best_answers, answers));
             }
 
             let quality = ReplyQuality::best_of(&answers);
             if attempt + 1 < question.max_attempts {
                 self.count_further_attempt(quality);
             }
-            if quality > ReplyQuality::best_of(&best_answers) {
-                best_answers = answers;
-            }
+            best_answers = if quality > ReplyQuality::best_of(&best_answers) {
+                with_tokens_of(&best_answers, answers)
+            } else {
+                with_tokens_of(&answers, best_answers)
+            };
         }
         Ok(best_answers)
     }

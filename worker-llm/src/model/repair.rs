@@ -46,6 +46,8 @@ impl ModelWriter {
         let failed = FailedInputs { text: &old.examples, problem: &problem, cause_label: "sandbox" };
         self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
 
+        old.generation.prompt_tokens = repaired.generation.prompt_tokens;
+        old.generation.completion_tokens = repaired.generation.completion_tokens;
         old.repairs_left = old.repairs_left.saturating_sub(1);
         repaired.repairs_left = old.repairs_left;
         Ok(StageDecision::Pass(if repaired.examples.is_empty() { old } else { repaired }))
@@ -60,7 +62,7 @@ impl ModelWriter {
         record
     }
 
-    /// Asks for one repair. If the answer has inputs, they are added to `record`.
+    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`.
     pub(super) async fn ask_for_repair(
         &self,
         record: &mut GeneratedInputs,
@@ -87,15 +89,16 @@ impl ModelWriter {
             deadline,
         };
 
-        let usable_answer = match self.ask(&question).await {
-            Ok(mut answers) => answers.pop().and_then(marked_as_repaired),
+        let answer = match self.ask(&question).await {
+            Ok(mut answers) => answers.pop().map(marked_as_repaired),
             Err(CallError::OnlyThoughts(_)) => None,
             Err(error) => return Err(error.into()),
         };
 
-        let outcome = if usable_answer.is_some() { "mended" } else { "useless" };
+        let has_inputs = answer.as_ref().is_some_and(|answer| answer.inputs.is_ok());
+        let outcome = if has_inputs { "mended" } else { "useless" };
         self.metrics.repairs.with_label_values(&[failed.cause_label, outcome]).inc();
-        if let Some(answer) = usable_answer {
+        if let Some(answer) = answer {
             add_answer(record, answer);
         }
         Ok(())
@@ -122,11 +125,12 @@ fn shortened(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Notes in an answer that its inputs come from a repair. Returns `None` if it has no inputs.
-fn marked_as_repaired(mut answer: InputsAnswer<'_>) -> Option<InputsAnswer<'_>> {
-    let inputs = answer.inputs.as_mut().ok()?;
-    inputs.method = WriteMethod::Repaired;
-    Some(answer)
+/// Notes in an answer that its inputs, if it has any, come from a repair.
+fn marked_as_repaired(mut answer: InputsAnswer<'_>) -> InputsAnswer<'_> {
+    if let Ok(inputs) = &mut answer.inputs {
+        inputs.method = WriteMethod::Repaired;
+    }
+    answer
 }
 
 /// Whether JSON can express all arguments in `examples`. Entries that cannot be parsed are ignored.

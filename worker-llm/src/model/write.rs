@@ -143,7 +143,8 @@ impl ModelWriter {
         while record.examples.is_empty() {
             let problem = unusable.problem();
             if record.repairs_left == 0 {
-                let rejection = Rejection::of(&record.function, unusable.reason, problem);
+                let rejection =
+                    Rejection::of(&record.function, unusable.reason, problem).with_tokens_of(&record.generation);
                 let is_cut_off = unusable.reply.finish_reason == "length";
                 return Ok(Err(NoInputs { rejection, is_cut_off, is_refused: false }));
             }

@@ -79,7 +79,7 @@ struct SubmitSettings {
     #[arg(long, default_value = "100000")]
     in_flight: NonZeroU32,
     /// Publish everything once more, after the broker lost its queues or the sink lost some of its journals. The sink
-    /// drops what it has already
+    /// drops the results that it already has
     #[arg(long)]
     again: bool,
 }

@@ -9,7 +9,7 @@ use crate::part::Part;
 #[derive(Debug, Args)]
 #[command(next_help_heading = "On a fleet")]
 pub struct FleetArgs {
-    /// Let the standing workers at --amqp-url do the work. They bring the LLM servers and the sandboxes
+    /// Send the work to the workers at --amqp-url. They have the LLM servers and the sandboxes
     #[arg(long)]
     pub fleet: bool,
     /// URL of the broker with user, password and virtual host: amqp://user:password@host:5672/%2f, or amqps:// for TLS.

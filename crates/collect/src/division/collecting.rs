@@ -54,7 +54,7 @@ impl Division {
             Some(published) if published == progress.sent => Ok(()),
             Some(_) => Err(Failure::Usage(format!(
                 "part {} finds other functions than it has stored in {}; use the version of case2code that stored them \
-                 with a new --state or --work-dir, or begin the run anew with another --shared-index",
+                 with a new --state or --work-dir, or start the run from scratch with another --shared-index",
                 self.part,
                 self.shared_folder.url()
             ))),

@@ -108,7 +108,7 @@ impl Mail<'_> {
 
     /// Reads a letter, and checks and removes the checksum at its end.
     fn read_letter(&self, name: &str) -> Result<Vec<u8>, Failure> {
-        let advice = "put it back, or begin the run anew with another --shared-index";
+        let advice = "put it back, or start the run from scratch with another --shared-index";
         let Some(mut letter) = self.read(name)? else {
             return Err(self.failure(name, format!("it is gone; {advice}")));
         };

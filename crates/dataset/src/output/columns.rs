@@ -145,7 +145,7 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "behaviour",
             ColumnType::Text,
-            "equal for twins: functions that have the same results on a fixed set of inputs; empty if not \
+            "equal for behavioural duplicates: functions that have the same results on a fixed set of inputs; empty if not \
              measured",
         )
         .since(4),
@@ -209,13 +209,13 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "mended",
             ColumnType::Flag,
-            "whether the reviewer has mended a bug in the function; `code` is then the mended one",
+            "whether the reviewer has fixed a bug in the function; `code` is then the fixed one",
         )
         .since(9),
         column(
             "original_code",
             ColumnType::OptionalText,
-            "for a collected function that was mended, the program with the bug; else null",
+            "for a collected function whose bug was fixed, the program with the bug; else null",
         )
         .since(9),
         column(

@@ -9,7 +9,7 @@ use records::{
 use runtime::manifest::Manifest;
 use serde::{Deserialize, Serialize};
 
-use super::review_counts::ReviewCounts;
+use super::{funnel::Funnel, review_counts::ReviewCounts};
 
 /// The `run.json` of a dataset.
 pub type RunManifest = Manifest<RunCounts>;
@@ -35,6 +35,8 @@ pub struct RunCounts {
     pub rejected_by_reason: BTreeMap<Reason, u64>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub rejected_by_benchmark: BTreeMap<String, u64>,
+    #[serde(skip_serializing_if = "Funnel::is_empty")]
+    pub by_step: Funnel,
     pub without_model: u64,
     pub prompt_tokens: u64,
     pub completion_tokens: u64,
@@ -57,6 +59,7 @@ impl RunCounts {
         self.prompt_tokens += other.prompt_tokens;
         self.completion_tokens += other.completion_tokens;
 
+        self.by_step.add(&other.by_step);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_reason, &other.rejected_by_reason);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);

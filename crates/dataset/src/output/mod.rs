@@ -7,7 +7,8 @@
 //! - `atomic_file`: lets a file appear only when it is complete
 //! - [`read`]: reads parts
 //! - [`upgrade_parts`]: gives the parts of an older release the current columns
-//! - [`counts`]: the counts in `run.json`
+//! - [`counts`]: the counts in `run.json`, with the [`funnel`] of the steps at which items were rejected
+//! - [`warnings`]: what the summary and the report of a run warn of
 //! - [`card`]: the dataset card, `README.md`, with its [`credits`], [`benchmarks`], [`features`] and [`recipes`]
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
 //! - [`pages`]: what all HTML pages share
@@ -25,6 +26,7 @@ pub mod credits;
 pub mod distributions;
 pub mod episodes;
 pub mod features;
+pub mod funnel;
 pub(crate) mod layout;
 pub mod pages;
 pub mod parts;
@@ -36,6 +38,7 @@ pub mod rows;
 pub mod table_files;
 pub mod trainers;
 mod variety;
+pub mod warnings;
 
 pub use assemble::Format;
 pub use layout::Layout;

@@ -2,29 +2,27 @@
 //! opened without a network.
 //!
 //! An *item* is a piece of input that ends either as samples or as a *rejection*, which records why it was left out.
-//! The *funnel* is the part of the page that shows how many items were left after each stage.
+//! The *funnel* is the part of the page that shows at which step the items were rejected, and what they have cost.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
-use records::{
-    FlagCounts, Rejection, Sample,
-    reason::{Reason, StageName},
-};
+use records::{FlagCounts, Rejection, Sample, reason::Reason};
 use runtime::random::Random;
 use serde_json::{Value, json};
 
 use super::{
     counts::{RunCounts, RunManifest, is_snapshot},
     distributions::{Bin, Distributions},
-    pages,
+    funnel, pages,
     rows::Row,
     table_files::{self, TableFile, TableFiles},
+    warnings,
 };
 
 /// The page shows at most this many samples and this many rejections.
 const MAX_ROWS: usize = 50;
 
-/// Each stage of the funnel names at most this many reasons for its rejections.
+/// Each step of the funnel names at most this many reasons for its rejections.
 const NAMED_REASONS: usize = 3;
 
 /// Returns the numbers in the report: the content of `run.json` with `per_accepted` and `distributions`.
@@ -44,24 +42,33 @@ pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> 
     let mut rejection_stats = RejectionStats::default();
     let rejections = random_rows(&tables.rejections, |rejection: &Rejection| rejection_stats.add(rejection))?;
 
+    // Answers from a cache count for their functions, but were not used by this run. So either sum can be the larger one.
     let counts = &run.counts;
+    let tokens_used = tokens_used(run);
+    let all_tokens = tokens_used.max(counts.by_step.tokens());
+    let other_tokens = all_tokens - counts.by_step.tokens();
+
     let values = json!({
         "is_snapshot": is_snapshot(&run.identity),
+        "is_derived": run.identity.derive > 0,
         "counts": counts,
         "model": run.identity.model,
         "version": run.version,
         "identity": serde_json::to_string_pretty(&run.identity)?,
-        "funnel": funnel(run),
         "items": counts.items,
+        "functions": counts.functions(),
         "rejected": counts.rejected,
         "failed": counts.failed(),
+        "warnings": warnings::about(run),
+        "funnel": funnel_rows(counts, all_tokens),
+        "functions_without_step": counts.functions().saturating_sub(counts.by_step.functions()),
+        "all_tokens": all_tokens,
+        "other_tokens": {"count": other_tokens, "percent": percent(other_tokens, all_tokens)},
+        "tokens_used": tokens_used,
         "reasons": reason_rows(counts, &rejection_stats.first_by_reason),
         "flags": rejection_stats.flags.largest(),
         "counted_rejections": rejection_stats.count,
         "usage": run.usage,
-        "prompt_tokens": counts.prompt_tokens,
-        "completion_tokens": counts.completion_tokens,
-        "per_accepted": per_accepted(run),
         "seconds": run.last_process.map(|last| last.seconds),
         "resumed": run.last_process.map_or(0, |last| last.outcomes_resumed),
         "review": counts.review,
@@ -158,38 +165,33 @@ fn random_rows<R: Row>(tables: &[TableFile], mut visit: impl FnMut(&R)) -> anyho
     Ok(chosen)
 }
 
-/// Returns the steps of the *funnel*, which shows how many items were left after each stage, and why the others were
-/// rejected.
-fn funnel(run: &RunManifest) -> Vec<Value> {
-    let counts = &run.counts;
-    let [after_collect, after_write_inputs] = match run.identity.derive {
-        0 => ["functions that can run", "functions with inputs"],
-        _ => ["parents", "derived functions"],
-    };
-    let names_after_stage = [after_collect, after_write_inputs, "functions that ran", "functions accepted"];
+/// Returns the rows of the funnel. The percentages of the items leave out the collector's rejections, which cost nothing
+/// and are usually most items.
+fn funnel_rows(counts: &RunCounts, all_tokens: u64) -> Vec<Value> {
+    let mut rows = Vec::new();
+    for (step, ended) in funnel::all_steps(counts) {
+        let mut reasons = Vec::from_iter(&ended.reasons);
+        reasons.sort_by_key(|(_, count)| Reverse(**count));
 
-    let mut items_left = counts.items;
-    let mut steps = vec![json!({"name": "items", "count": items_left})];
-    for (stage, name) in StageName::ALL.into_iter().zip(names_after_stage) {
-        let rejected = counts.rejected_by_stage.get(&stage).copied().unwrap_or(0);
-        items_left = items_left.saturating_sub(rejected);
-        steps.push(json!({"name": name, "count": items_left, "why": frequent_reasons(counts, stage)}));
+        rows.push(json!({
+            "step": step,
+            "count": ended.items,
+            "percent": percent(ended.items, counts.functions()),
+            "tokens": ended.tokens,
+            "token_percent": percent(ended.tokens, all_tokens),
+            "reasons": &reasons[..reasons.len().min(NAMED_REASONS)],
+            "has_more_reasons": reasons.len() > NAMED_REASONS,
+        }));
     }
-
-    steps.push(json!({"name": "samples", "count": counts.samples}));
-    steps
+    rows
 }
 
-/// Lists the most frequent reasons for the rejections of a stage, with their counts.
-fn frequent_reasons(counts: &RunCounts, stage: StageName) -> String {
-    let reasons = counts.reasons().into_iter().filter(|(reason, _)| reason.stage() == stage);
-    let mut phrases: Vec<_> = reasons.map(|(reason, count)| format!("{count} {reason}")).collect();
-
-    if phrases.len() > NAMED_REASONS {
-        phrases.truncate(NAMED_REASONS);
-        phrases.push("…".to_owned());
+/// Returns the tokens that the run has sent and received. The sink of the old fleet knows only those of its functions.
+fn tokens_used(run: &RunManifest) -> u64 {
+    if run.usage.is_null() {
+        return run.counts.by_step.tokens().max(run.counts.prompt_tokens + run.counts.completion_tokens);
     }
-    phrases.join(", ")
+    ["prompt_tokens", "completion_tokens"].iter().filter_map(|kind| run.usage[kind].as_u64()).sum()
 }
 
 /// Returns one row for each reason for rejections. Its `percent` is relative to the most frequent reason.
@@ -197,7 +199,6 @@ fn reason_rows(counts: &RunCounts, examples: &BTreeMap<Reason, Value>) -> Vec<Va
     let max = counts.rejected_by_reason.values().copied().max().unwrap_or(0);
     let row = |(reason, count): (Reason, u64)| {
         json!({
-            "stage": reason.stage().as_str(),
             "reason": reason.as_str(),
             "describe": reason.describe(),
             "is_failure": reason.is_failure(),

@@ -120,7 +120,7 @@ impl fmt::Display for ReviewCounts {
 
         let tried_mendings = self.mended + self.refused_mendings;
         if tried_mendings > 0 {
-            write!(f, " Bugs that it has mended: {} of {tried_mendings} tried.", self.mended)?;
+            write!(f, " Bugs that it has fixed: {} of {tried_mendings} tried.", self.mended)?;
         }
         if *accepted_unreviewed > 0 {
             write!(f, " Accepted without a usable review: {accepted_unreviewed}.")?;

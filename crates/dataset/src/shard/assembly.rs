@@ -13,7 +13,10 @@ use records::{
 use runtime::failpoint;
 
 use super::{Screen, Screened, summary::ShardSummary};
-use crate::output::review_counts::ReviewCounts;
+use crate::output::{
+    funnel::{Funnel, FunnelStep, ModelObjection},
+    review_counts::ReviewCounts,
+};
 
 /// An item with the rows that it gets in the dataset.
 pub(super) struct AssembledItem {
@@ -33,15 +36,21 @@ impl AssembledItem {
         let executed = match ItemOutcome::read(&record)? {
             ItemOutcome::Executed(executed) => executed,
             ItemOutcome::Rejected(rejection) => {
-                return Ok(Self { record, function: None, counts: ShardSummary::default(), rows: Err(rejection) });
+                let by_step = funnel_of_rejected(&rejection, None, rejection.tokens);
+                let counts = ShardSummary { by_step, ..ShardSummary::default() };
+                return Ok(Self { record, function: None, counts, rows: Err(rejection) });
             }
         };
 
         let function = executed.function.clone();
         let mut counts = counts_of_execution(&executed);
+        let objection = ModelObjection::to(&executed);
+        let tokens = executed.generation.tokens();
+
         let rows = assemble_or_reject(*executed, assembler);
-        if let Ok(samples) = &rows {
-            count_as_accepted(&mut counts, samples);
+        match &rows {
+            Ok(samples) => count_as_accepted(&mut counts, samples, tokens),
+            Err(rejection) => counts.by_step = funnel_of_rejected(rejection, objection, tokens),
         }
 
         Ok(Self { record, function: Some(function), counts, rows })
@@ -93,7 +102,9 @@ fn record_after_objection(executed: ExecutedFunction, reason: Reason, detail: St
     if executed.original.is_some() {
         return serde_json::to_string(&executed.unmended(format!("{reason}: {detail}")));
     }
-    serde_json::to_string(&Rejection { stage: StageName::Assemble, ..Rejection::of(&executed, reason, detail) })
+
+    let rejection = Rejection::of(&executed, reason, detail).with_tokens_of(&executed.generation);
+    serde_json::to_string(&Rejection { stage: StageName::Assemble, ..rejection })
 }
 
 /// Returns the counts that an executed function has whether or not it becomes a sample.
@@ -116,7 +127,13 @@ fn counts_of_execution(executed: &ExecutedFunction) -> ShardSummary {
     counts
 }
 
-fn count_as_accepted(counts: &mut ShardSummary, samples: &[Sample]) {
+fn funnel_of_rejected(rejection: &Rejection, objection: Option<ModelObjection>, tokens: u64) -> Funnel {
+    let step = FunnelStep::of_rejected_function(rejection.stage, rejection.reason, objection);
+    Funnel::of_rejected(step, rejection.reason, tokens)
+}
+
+fn count_as_accepted(counts: &mut ShardSummary, samples: &[Sample], tokens: u64) {
+    counts.by_step = Funnel::of_accepted(tokens);
     counts.items = 1;
     counts.accepted = 1;
     counts.samples = samples.len() as u64;

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::output::{
     counts::{RunCounts, add_counts, failures_among},
+    funnel::Funnel,
     review_counts::ReviewCounts,
 };
 
@@ -35,6 +36,9 @@ pub struct ShardSummary {
     /// Contaminated functions by the name of their benchmark.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub rejected_by_benchmark: BTreeMap<String, u64>,
+    /// The functions that the collector has kept, by the step at which they were rejected or accepted.
+    #[serde(default, skip_serializing_if = "Funnel::is_empty")]
+    pub by_step: Funnel,
     /// Executed functions whose inputs come from the built-in writer alone. Those that a model has rejected do not count.
     #[serde(default)]
     pub without_model: u64,
@@ -83,6 +87,7 @@ impl ShardSummary {
             rejected_by_stage: self.rejected_by_stage.clone(),
             rejected_by_reason: self.rejected.clone(),
             rejected_by_benchmark: self.rejected_by_benchmark.clone(),
+            by_step: self.by_step.clone(),
             without_model: self.without_model,
             prompt_tokens: self.prompt_tokens,
             completion_tokens: self.completion_tokens,
@@ -122,6 +127,7 @@ impl ShardSummary {
         self.prompt_tokens += other.prompt_tokens;
         self.completion_tokens += other.completion_tokens;
 
+        self.by_step.add(&other.by_step);
         add_counts(&mut self.rejected, &other.rejected);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);

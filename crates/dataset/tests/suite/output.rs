@@ -273,11 +273,39 @@ fn the_report_shows_counts_reasons_and_rows_and_escapes_them() {
     for reason in [Reason::Unreadable, Reason::UndefinedGlobal, Reason::OnlyNone] {
         assert!(html.contains(reason.as_str()), "{reason}");
     }
-    assert!(html.contains(">43<") && html.contains(">40<"), "the funnel");
+    assert!(html.contains("40 samples from 41 functions") && html.contains("At least 4,600 tokens"), "{html}");
     for text in ["<script", "{<b>", "http://", "https://", "src=", "url("] {
         assert!(!html.contains(text), "{text} in the page");
     }
     assert_eq!(html, report::render(&run(), &TableFiles::in_folder(out.path()).expect("tables")).expect("a page"));
+}
+
+#[test]
+fn the_report_says_what_is_wrong_and_has_readable_numbers() {
+    let out = tempfile::tempdir().expect("a folder");
+    write(Format::Jsonl, out.path(), 0, &[sample(1)], &[]).expect("parts");
+    let page_with = |reason: Reason, count: u64| {
+        let mut run = run();
+        run.usage = json!({"calls": 9, "prompt_tokens": 7_000_000_000_u64, "completion_tokens": 5, "cost": 12_345.678});
+        run.counts.items = 2_000_000;
+        run.counts.review.reviewed = 40;
+        run.counts.rejected_by_reason = [(reason, count)].into();
+        report::render(&run, &TableFiles::in_folder(out.path()).expect("tables")).expect("a page")
+    };
+
+    let fine = page_with(Reason::ExamplesFailed, 3);
+    for text in ["from 1,999,998 functions", "12,345.68", "7,000,000,005 tokens", "No function failed"] {
+        assert!(fine.contains(text), "{text}: {fine}");
+    }
+    for (reason, text) in [
+        (Reason::ExamplesFailed, "inputs for 500,000 functions were unusable"),
+        (Reason::RequestFailed, "500,000 functions failed"),
+        (Reason::Unreadable, "of the input could not be read"),
+        (Reason::AnswerMismatch, "failed its own examples"),
+    ] {
+        let page = page_with(reason, 500_000);
+        assert!(page.contains(text) && !page.contains("No function failed"), "{reason}");
+    }
 }
 
 #[test]
@@ -293,7 +321,8 @@ fn the_report_opens_with_the_result_orders_reasons_and_omits_zero_costs() {
     run.counts = RunCounts { rejected_by_reason, ..RunCounts::default() };
     let html = report::render(&run, &TableFiles::in_folder(out.path()).expect("tables")).expect("a page");
     let order = [
-        "From raw code",
+        "What did I get?",
+        "Where did the other functions go?",
         "What to do next",
         "Held-out tests",
         "# test",
@@ -302,7 +331,7 @@ fn the_report_opens_with_the_result_orders_reasons_and_omits_zero_costs() {
         "<code>unreadable",
     ];
     assert!(order.map(|text| html.find(text).expect(text)).is_sorted(), "{html}");
-    assert!(!html.contains("tokens"), "{html}");
+    assert!(html.contains("No tokens") && !html.contains("Tokens"), "{html}");
 }
 
 #[test]

@@ -11,7 +11,8 @@ pub struct BrokerSettings {
     /// Separate the nodes of a cluster by commas
     #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
     pub amqp_url: String,
-    /// Name of the run. Its queues are called {run}.functions, {run}.inputs, … A worker without it serves every `run --fleet`
+    /// Name of the run. A worker without it serves every `run --fleet`. A worker with it serves only that run of the
+    /// old fleet
     #[arg(long, value_name = "NAME")]
     pub run: Option<String>,
     /// Number of parts of the run. Each has its own coordinator and queues, and together they write one dataset

@@ -67,7 +67,8 @@ fn derive_again_or_reject(derivation: Derivation, reason: Reason, problem: Strin
 
     let was_second_try = seed.failed.is_some();
     if was_second_try {
-        let mut rejection = Rejection::of(&seed.function, reason, format!("the model's answer: {problem}"));
+        let detail = format!("the model's answer: {problem}");
+        let mut rejection = Rejection::of(&seed.function, reason, detail).with_tokens_of(&generation);
         rejection.stage = StageName::WriteInputs;
         return Step::Done(ItemOutcome::Rejected(Box::new(rejection)));
     }

@@ -72,7 +72,7 @@ impl OutputFolder {
 
         let lock = lock_folder(&path.join(STATE), as_flag(path))?;
         if is_deleted(path) {
-            crate::print_note!("the output in {} was deleted, so the work starts anew", path.display());
+            crate::print_note!("the output in {} was deleted, so the work starts from scratch", path.display());
             clear_state(path)?;
         }
 

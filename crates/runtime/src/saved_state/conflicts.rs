@@ -31,9 +31,11 @@ pub fn advice_to_start_anew(place: &Path) -> String {
 
     match shlex::try_quote(place) {
         Ok(word) if is_folder => {
-            format!("To lose its results and start anew, run `rm -r {word}` and repeat the command")
+            format!("To discard its results and start from scratch, run `rm -r {word}` and repeat the command")
         }
-        _ => format!("To lose its results and start anew, delete all files in {place} and repeat the command"),
+        _ => {
+            format!("To discard its results and start from scratch, delete all files in {place} and repeat the command")
+        }
     }
 }
 

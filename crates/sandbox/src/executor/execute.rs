@@ -44,7 +44,7 @@ impl Executor {
         let program = input.function.program();
         if program.len() + input.examples.len() > MAX_PROGRAM_BYTES {
             let detail = format!("the program and its examples are longer than {MAX_PROGRAM_BYTES} bytes");
-            return Ok(Rejection::of(input, Reason::DefinitionFailed, detail).into());
+            return Ok(Rejection::of(input, Reason::DefinitionFailed, detail).with_tokens_of(&input.generation).into());
         }
 
         let meter = CpuMeter::default();
@@ -195,10 +195,10 @@ impl Executor {
             let detail = format!(
                 "the sandbox's Python is too old; choose a newer one with --python or --sandbox-image. {syntax}"
             );
-            return Rejection::of(input, reason, detail);
+            return Rejection::of(input, reason, detail).with_tokens_of(&input.generation);
         }
 
-        Rejection::of(input, reason, detail)
+        Rejection::of(input, reason, detail).with_tokens_of(&input.generation)
     }
 }
 

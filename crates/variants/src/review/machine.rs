@@ -299,7 +299,9 @@ impl SwitchReview<'_> {
     }
 
     fn reject(&self, detail: &str) -> SwitchStep {
-        let rejection = Rejection::of(&self.reply.request.function, Reason::BadSwitches, detail);
+        let request = &self.reply.request;
+        let rejection =
+            Rejection::of(&request.function, Reason::BadSwitches, detail).with_tokens_of(&request.generation);
         let rejection = Rejection { stage: StageName::WriteInputs, ..rejection };
         SwitchStep::Leave(Next::Done(ItemOutcome::Rejected(Box::new(rejection))))
     }

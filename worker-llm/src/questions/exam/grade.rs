@@ -35,7 +35,7 @@ impl Grade {
         } else {
             let advice = self.advice();
             tracing::warn!(
-                "the model has failed the test for reviews, so this goes on as with --review off: {explanation}. {advice}"
+                "the model has failed the review test, so the run continues as with --review off: {explanation}. {advice}"
             );
         }
     }
@@ -70,7 +70,7 @@ impl Grade {
         match self.cause {
             Some(MistakeCause::CutOff) => "Start a new run with a higher --max-tokens",
             Some(MistakeCause::Judgement) => "Take a stronger model, or insist with --review on",
-            Some(MistakeCause::Refused) | None => "Mend that, and start a new run",
+            Some(MistakeCause::Refused) | None => "Fix that, and start a new run",
         }
     }
 }

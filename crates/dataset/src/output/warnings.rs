@@ -1,0 +1,56 @@
+//! The warnings about a finished run that both its summary and its report give.
+
+use std::collections::BTreeMap;
+
+use runtime::manifest::WorkerCount;
+use serde_json::Value;
+
+use super::{
+    card::changed_models,
+    counts::{RunCounts, RunManifest},
+};
+
+/// Returns one line for each thing that makes the samples less uniform or less checked than the user expects.
+pub fn about(run: &RunManifest) -> Vec<String> {
+    let mut lines = Vec::from_iter(changed_models(&run.usage));
+    lines.extend(mixed_workers(&run.workers));
+    lines.extend(missing_reviews(&run.counts));
+    lines
+}
+
+/// Returns a line for each kind of worker that took part with more than one set of settings.
+fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
+    // Workers are of one kind if they have the same program and the same role. A *role* is a use of a model: writer,
+    // reviewer or reader.
+    let mut counts_by_kind: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for WorkerCount { worker, functions } in workers {
+        let program = worker.get("program").and_then(Value::as_str).unwrap_or_default();
+        let role = worker.get("settings").map(|settings| settings["role"].to_string());
+        counts_by_kind.entry((program, role)).or_default().push(functions.to_string());
+    }
+
+    let mut lines = Vec::new();
+    for ((program, _role), counts) in counts_by_kind {
+        if counts.len() > 1 {
+            lines.push(format!(
+                "{program} had different settings or versions, for {} functions; see `workers` in run.json",
+                counts.join(" and ")
+            ));
+        }
+    }
+    lines
+}
+
+/// Returns a line about the accepted functions that have no review, if there are any.
+fn missing_reviews(counts: &RunCounts) -> Option<String> {
+    let RunCounts { accepted, review, .. } = *counts;
+    // `review` is a set of counts, not an `Option`. If nothing was reviewed, its text says so.
+    if accepted > 0 && review.is_none() {
+        return Some(review.to_string());
+    }
+
+    match review.accepted_unreviewed {
+        0 => None,
+        count => Some(format!("{count} of the {accepted} accepted functions have no usable review.")),
+    }
+}
