@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build wheel demo fleet fleet-stop demo-variants test test-slow test-all lint clean
+.PHONY: help build wheel book demo fleet fleet-stop demo-variants test test-slow test-all lint clean
 
 # Windows has no `uname`. On macOS, the fleet runs in Docker's Linux.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
@@ -19,6 +19,8 @@ DEMO_FUNCTION = digit_sum
 RUN_TESTS = python3 -Bu .ci/run_tests.py $(if $(COMPLETE),--complete) $(ONLY)
 MACHETE_VERSION = 0.9.1
 MACHETE = target/machete-$(MACHETE_VERSION)/bin/cargo-machete
+MDBOOK_VERSION = 0.5.2
+MDBOOK = target/mdbook-$(MDBOOK_VERSION)/bin/mdbook
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -30,6 +32,15 @@ wheel: cargo ## the Python package, in dist/
 	python3 -m venv target/maturin
 	target/maturin/bin/pip install --quiet 'maturin>=1.8,<2'
 	target/maturin/bin/maturin build --release --locked --out dist
+
+book: python $(MDBOOK) ## the manual as a book in target/book, with a check of all links
+	$(MDBOOK) build docs
+	python3 .ci/book/links.py target/book
+
+# conda-forge's build saves some minutes of compiling.
+$(MDBOOK):
+	{ command -v micromamba && micromamba create -q -y -p '$(CURDIR)/target/mdbook-$(MDBOOK_VERSION)' -c conda-forge mdbook=$(MDBOOK_VERSION); } \
+		|| cargo install --locked --debug --root target/mdbook-$(MDBOOK_VERSION) mdbook@$(MDBOOK_VERSION)
 
 demo: OUT ?= demo-out$(if $(LLM_URL),-model)
 demo: program ## samples from the code in examples/; LLM_URL=… uses a model
@@ -61,7 +72,7 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollam
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
 	./deploy/tests/files
 	./tests/package/python
-	./tests/browser/viewer
+	./tests/browser/run
 	./tests/services/hub
 	./tests/services/s3
 	./tests/services/ollama
@@ -75,7 +86,7 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollam
 	./deploy/tests/stock-host
 
 # cargo-machete would update a stale Cargo.lock, so it comes after a command with --locked.
-lint: cargo target/lint/installed $(MACHETE) ## formatting, clippy, ruff, mypy, unused dependencies and the documentation's links
+lint: cargo book target/lint/installed $(MACHETE) ## formatting, clippy, ruff, mypy, unused dependencies, and the links of the manual and of rustdoc
 	target/lint/bin/python .ci/lint.py
 	cargo fmt --check
 	cargo clippy --locked --workspace --all-targets -- -D warnings

@@ -1,4 +1,5 @@
-# Publishes a release: the wheels to PyPI and to the release's page, and the images to the repository's container registry.
+# Publishes a release: the wheels to PyPI and to the release's page, the images to the repository's container registry,
+# and the manual to GitHub Pages. The source of Pages must be GitHub Actions, and the environment `github-pages` must allow tags `v*`.
 # PyPI must name this workflow and the environment `pypi` as a trusted publisher. The variable REGISTRY names the registry's
 # host, which must accept the workflow's token.
 name: release
@@ -51,6 +52,25 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
       - uses: pypa/gh-action-pypi-publish@release/v1
+
+  publish-manual:
+    needs: tests
+    runs-on: ubuntu-24.04
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    steps:
+      - uses: actions/checkout@v4
+      - run: FILES_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME" make book
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: target/book
+      - uses: actions/deploy-pages@v4
+        id: deploy
 
   images:
     needs: [tests, wheel]

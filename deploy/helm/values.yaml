@@ -65,7 +65,7 @@ workerLlm:
   maxReplicas: 3 # with KEDA; more workers add no GPU
   settings: {} # flags of worker-llm, such as concurrency
   env: {}
-  volumes: [] # such as a claim for `cache`, or the certificate of a private authority
+  volumes: [] # such as a claim for `cache`, or the certificate of a private certificate authority
   volumeMounts: []
   podAnnotations: {}
   resources:

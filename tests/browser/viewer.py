@@ -1,19 +1,13 @@
-"""Makes datasets in the current folder, and uses their pages as a reader would.
-
-usage: viewer.py FOLDER_FOR_PICTURES
-"""
+"""Makes datasets in the current folder, and uses their pages as a reader would."""
 
 import contextlib
 import json
-import shutil
 import subprocess
-import sys
 from pathlib import Path
 
-from selenium import webdriver
+import chromium
+from chromium import click
 from selenium.webdriver.common.by import By
-from selenium.webdriver.support import expected_conditions
-from selenium.webdriver.support.wait import WebDriverWait
 
 MARKUP = "</pre><img src=x onerror=document.title=1><script>document.title=1</script>"
 
@@ -44,12 +38,6 @@ def viewing(browser, dataset):
             server.terminate()
 
 
-def click(browser, by, name):
-    page = browser.find_element(By.TAG_NAME, "html")
-    browser.find_element(by, name).click()
-    WebDriverWait(browser, 60).until(expected_conditions.staleness_of(page))
-
-
 def find(browser, search="", where=""):
     for name, text in {"search": search, "where": where}.items():
         browser.find_element(By.NAME, name).clear()
@@ -61,9 +49,9 @@ def expect(browser, text, picture=None):
     shown = browser.find_element(By.TAG_NAME, "body").text
     assert text in shown, (text, shown[:2000])
     assert not browser.find_elements(By.CSS_SELECTOR, "img, script") and browser.title != "1"
-    assert browser.execute_script("return document.documentElement.scrollWidth <= innerWidth"), "it is too wide"
+    assert not chromium.is_too_wide(browser)
     if picture:
-        browser.save_screenshot(f"{sys.argv[1]}/{picture}.png")
+        chromium.save_picture(browser, picture)
 
 
 def use(browser):
@@ -80,8 +68,7 @@ def use(browser):
         find(browser, "onerror")
         expect(browser, MARKUP, "rejections")
         click(browser, By.LINK_TEXT, "report")
-        expect(browser, "samples from", "report")
-        assert browser.find_element(By.XPATH, "//h2[.='What to do next']").location["y"] < 700
+        expect(browser, "samples from", "report-without-model")
     with viewing(browser, "SOLVED"):
         click(browser, By.LINK_TEXT, "answers")
         expect(browser, MARKUP, "answers")
@@ -99,10 +86,7 @@ def use(browser):
 
 def main():
     make_datasets()
-    options = webdriver.ChromeOptions()
-    for flag in ("--headless", "--no-sandbox", "--window-size=1200,900", "--disable-background-networking"):
-        options.add_argument(flag)
-    with webdriver.Chrome(options, webdriver.ChromeService(shutil.which("chromedriver"))) as browser:
+    with chromium.start() as browser:
         use(browser)
     print("the viewer works")
 

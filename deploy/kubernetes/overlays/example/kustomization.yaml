@@ -30,7 +30,7 @@ configMapGenerator:
   # - {name: store, namespace: case2code, literals: [AWS_ACCESS_KEY_ID=…, AWS_SECRET_ACCESS_KEY=…]}
   # - {name: hub, namespace: case2code, literals: [HF_TOKEN=…]}
 patches:
-  - target: {kind: StatefulSet, name: submit} # its index of functions; docs/fleet.md has the size. It cannot change later
+  - target: {kind: StatefulSet, name: submit} # its index of functions; docs/scaling.md has the size. It cannot change later
     patch: |
       - {op: replace, path: /spec/volumeClaimTemplates/0/spec/resources/requests/storage, value: 20Gi}
   # - target: {kind: ServiceAccount, name: storage} # a role for your object storage, instead of keys
