@@ -13,9 +13,14 @@ const MAX_FAILURES: u32 = 3;
 /// What a model has written for a function.
 pub(crate) type WriteResult = Result<GeneratedInputs, NoInputs>;
 
+/// An error quotes this many characters of an unusable answer.
+const QUOTED_CHARS: usize = 100;
+
 /// A function for which a model has written no inputs.
 pub(crate) struct NoInputs {
     pub rejection: Rejection,
+    /// The text of the model's answer, without reasoning. It is empty if there is none.
+    pub answer: String,
     /// Whether the model's answer has reached the token limit.
     pub is_cut_off: bool,
     /// Whether the servers have refused the request, so that the model was never asked.
@@ -70,5 +75,7 @@ fn describe_useless_model(no_inputs: &NoInputs) -> String {
         "Try it with `case2code doctor`, and start a new run with another model or other settings"
     };
     let detail = no_inputs.rejection.detail.trim_end_matches('.');
-    format!("the model gives no usable inputs, not even for a very simple function: {detail}. {advice}")
+    let start: String = no_inputs.answer.chars().take(QUOTED_CHARS).collect();
+    let quote = if start.is_empty() { String::new() } else { format!(" Its answer starts with {start:?}.") };
+    format!("the model gives no usable inputs, not even for a very simple function: {detail}.{quote} {advice}")
 }

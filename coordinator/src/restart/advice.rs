@@ -169,7 +169,9 @@ pub fn for_failed(failed: u64, parts: u64, out: &Path, excluded: &[PathBuf]) -> 
     let when = if has_parts { " once all parts are finished" } else { "" };
 
     let commands = run_and_merge_commands(out, excluded, max_functions);
-    Some(format!("To try the failed functions again{when}, and to merge the samples:\n{commands}"))
+    Some(format!(
+        "Fix the cause, which `case2code show` prints. To retry the failed functions{when}, and to merge the samples:\n{commands}"
+    ))
 }
 
 /// Returns two command lines. The first repeats this process's command with a new output, and excludes what `out` has. The

@@ -181,7 +181,9 @@ async fn write_outcomes<T: Record>(
             }
             Ok(LineOutcome::Rejected(rejection)) => {
                 if let Some(rejected) = &mut rejected {
-                    rejected.write_all(&records::line(&rejection)?)?;
+                    // The file has the same fields as `rejected/`.
+                    let row = Rejection { tokens: [0, 0], ..*rejection };
+                    rejected.write_all(&records::line(&row)?)?;
                 }
                 counts.rejected += 1;
             }

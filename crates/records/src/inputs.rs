@@ -83,13 +83,6 @@ pub struct Generation {
     pub reader: Option<String>,
 }
 
-impl Generation {
-    /// The prompt and completion tokens of all requests for the function so far.
-    pub fn tokens(&self) -> u64 {
-        self.prompt_tokens.saturating_add(self.completion_tokens)
-    }
-}
-
 /// How example inputs were taken from a completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -25,14 +25,14 @@ pub struct Rejection {
     pub detail: String,
     /// The rejected [`super::Function`], or the raw row if `collect` rejected it.
     pub record: Value,
-    /// The tokens that the function had cost, if it is rejected without a record that counts them. This is no column of
-    /// `rejected/`.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub tokens: u64,
+    /// The prompt and the completion tokens that the function had cost, if it is rejected without a record that counts
+    /// them. Only messages and `stages/` have this field, and `rejected/` does not.
+    #[serde(default, skip_serializing_if = "are_zero")]
+    pub tokens: [u64; 2],
 }
 
-fn is_zero(count: &u64) -> bool {
-    *count == 0
+fn are_zero(tokens: &[u64; 2]) -> bool {
+    *tokens == [0, 0]
 }
 
 /// A [`Rejection`] whose record stays unparsed JSON text, which is much quicker to copy.
@@ -61,7 +61,7 @@ impl RawRejection {
             reason: self.reason,
             detail: self.detail.clone(),
             record,
-            tokens: 0,
+            tokens: [0, 0],
         })
     }
 
@@ -140,12 +140,12 @@ impl Rejection {
     pub fn new(id: impl Into<String>, reason: Reason, detail: impl Into<String>, record: &impl Serialize) -> Self {
         // Records are plain data with string keys, so converting them to a JSON value cannot fail.
         let record = serde_json::to_value(record).unwrap_or(Value::Null);
-        Self { id: id.into(), stage: reason.stage(), reason, detail: detail.into(), record, tokens: 0 }
+        Self { id: id.into(), stage: reason.stage(), reason, detail: detail.into(), record, tokens: [0, 0] }
     }
 
     /// Notes what the requests for the function have cost.
     pub fn with_tokens_of(self, generation: &Generation) -> Self {
-        Self { tokens: generation.tokens(), ..self }
+        Self { tokens: [generation.prompt_tokens, generation.completion_tokens], ..self }
     }
 }
 

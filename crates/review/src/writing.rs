@@ -106,7 +106,12 @@ pub fn take_answer(
 ) -> StageDecision<GeneratedInputs> {
     match answer {
         StageDecision::Pass(inputs) if inputs.declined.is_some() => inputs_for_declined_function(inputs, seed),
-        StageDecision::Reject(_) if let Some(fallback) = fallback => StageDecision::Pass(*fallback),
+        StageDecision::Reject(rejection) if let Some(mut fallback) = fallback => {
+            let [prompt_tokens, completion_tokens] = rejection.tokens;
+            fallback.generation.prompt_tokens += prompt_tokens;
+            fallback.generation.completion_tokens += completion_tokens;
+            StageDecision::Pass(*fallback)
+        }
         answer => answer,
     }
 }
@@ -116,9 +121,12 @@ pub fn take_answer(
 fn inputs_for_declined_function(answer: GeneratedInputs, seed: u64) -> StageDecision<GeneratedInputs> {
     let Generation { prompt_tokens, completion_tokens, .. } = answer.generation;
 
-    builtin::write(&answer.function, seed).map(|inputs| GeneratedInputs {
-        generation: Generation { prompt_tokens, completion_tokens, ..inputs.generation },
-        declined: answer.declined,
-        ..inputs
-    })
+    match builtin::write(&answer.function, seed) {
+        StageDecision::Pass(inputs) => StageDecision::Pass(GeneratedInputs {
+            generation: Generation { prompt_tokens, completion_tokens, ..inputs.generation },
+            declined: answer.declined,
+            ..inputs
+        }),
+        StageDecision::Reject(rejection) => rejection.with_tokens_of(&answer.generation).into(),
+    }
 }

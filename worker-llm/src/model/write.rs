@@ -146,7 +146,8 @@ impl ModelWriter {
                 let rejection =
                     Rejection::of(&record.function, unusable.reason, problem).with_tokens_of(&record.generation);
                 let is_cut_off = unusable.reply.finish_reason == "length";
-                return Ok(Err(NoInputs { rejection, is_cut_off, is_refused: false }));
+                let answer = without_reasoning(&unusable.reply.text).to_string();
+                return Ok(Err(NoInputs { rejection, answer, is_cut_off, is_refused: false }));
             }
 
             let seed = rounds.seed + ANSWER_REPAIR_SEED_OFFSET + u64::from(record.repairs_left);
@@ -166,7 +167,7 @@ fn no_inputs_after(error: CallError, function: &Function) -> Result<NoInputs, St
     match error {
         CallError::Refused(detail) | CallError::OnlyThoughts(detail) => {
             let rejection = Rejection::of(function, Reason::RequestRefused, detail);
-            Ok(NoInputs { rejection, is_cut_off: false, is_refused })
+            Ok(NoInputs { rejection, answer: String::new(), is_cut_off: false, is_refused })
         }
         error => Err(error.into()),
     }

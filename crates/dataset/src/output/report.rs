@@ -70,7 +70,6 @@ pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> 
         "counted_rejections": rejection_stats.count,
         "usage": run.usage,
         "seconds": run.last_process.map(|last| last.seconds),
-        "resumed": run.last_process.map_or(0, |last| last.outcomes_resumed),
         "review": counts.review,
         "rejections": rejections.iter().map(rejection_view).collect::<Vec<_>>(),
     });

@@ -36,7 +36,7 @@ impl AssembledItem {
         let executed = match ItemOutcome::read(&record)? {
             ItemOutcome::Executed(executed) => executed,
             ItemOutcome::Rejected(rejection) => {
-                let by_step = funnel_of_rejected(&rejection, None, rejection.tokens);
+                let by_step = funnel_of_rejected(&rejection, None, rejection.tokens.iter().sum());
                 let counts = ShardSummary { by_step, ..ShardSummary::default() };
                 return Ok(Self { record, function: None, counts, rows: Err(rejection) });
             }
@@ -45,7 +45,7 @@ impl AssembledItem {
         let function = executed.function.clone();
         let mut counts = counts_of_execution(&executed);
         let objection = ModelObjection::to(&executed);
-        let tokens = executed.generation.tokens();
+        let tokens = counts.prompt_tokens + counts.completion_tokens;
 
         let rows = assemble_or_reject(*executed, assembler);
         match &rows {

@@ -273,7 +273,8 @@ fn the_report_shows_counts_reasons_and_rows_and_escapes_them() {
     for reason in [Reason::Unreadable, Reason::UndefinedGlobal, Reason::OnlyNone] {
         assert!(html.contains(reason.as_str()), "{reason}");
     }
-    assert!(html.contains("40 samples from 41 functions") && html.contains("At least 4,600 tokens"), "{html}");
+    assert!(html.contains("40 samples from 41 functions") && html.contains("4,600 tokens"), "{html}");
+    assert!(html.contains("An older release finished 41 functions") && !html.contains("Their tokens"), "{html}");
     for text in ["<script", "{<b>", "http://", "https://", "src=", "url("] {
         assert!(!html.contains(text), "{text} in the page");
     }
