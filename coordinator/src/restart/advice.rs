@@ -170,7 +170,7 @@ pub fn for_failed(failed: u64, parts: u64, out: &Path, excluded: &[PathBuf]) -> 
 
     let commands = run_and_merge_commands(out, excluded, max_functions);
     Some(format!(
-        "Fix the cause, which `case2code show` prints. To retry the failed functions{when}, and to merge the samples:\n{commands}"
+        "Fix the cause first; the report shows it. To retry the failed functions{when}, and to merge the samples:\n{commands}"
     ))
 }
 

@@ -49,7 +49,7 @@ fn the_printed_commands_try_failed_functions_again() {
         let said = expect_exit(0, scene.path(), &line);
         assert!(said.contains("2  failed, and may be good functions: 2 request_refused"), "{said}");
         let report = fs::read_to_string(scene.path().join("out/report.html")).expect("a report");
-        assert!(report.contains("2 functions failed (<a href=\"#request_refused\">") && report.contains("step-failed"));
+        assert!(report.contains("2 functions failed.") && report.contains("step-failed"));
 
         if !has_marks {
             let manifest = scene.path().join("out/stages/manifests/part-00000.bin");

@@ -253,7 +253,7 @@ impl Roster {
             WorkerState::Refuses(reason) | WorkerState::Halted(reason) => {
                 Some(format!("one says: {}", printable(reason)))
             }
-            WorkerState::Starting => Some("one is still starting".into()),
+            WorkerState::Starting => Some("one is still starting, or checking its servers".into()),
             _ => None,
         }));
         format!("no {wanted} serves this run ({})", reason.as_deref().unwrap_or(advice))
