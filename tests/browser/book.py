@@ -22,6 +22,10 @@ SEARCHES = {
 }
 
 
+def urls_of(browser, selector):
+    return browser.execute_script("return [...document.querySelectorAll(arguments[0])].map(it => it.href)", selector)
+
+
 def check_searches(browser):
     for words, page in SEARCHES.items():
         browser.get(f"{BOOK}/index.html")
@@ -32,7 +36,7 @@ def check_searches(browser):
         header = browser.find_element(By.ID, "mdbook-searchresults-header")
         chromium.wait(browser, lambda _, words=words, header=header: f"'{words}'" in header.text)
 
-        found = [link.get_attribute("href") for link in browser.find_elements(By.CSS_SELECTOR, "#mdbook-searchresults a")]
+        found = urls_of(browser, "#mdbook-searchresults a")
         assert any(page in url for url in found[:5]), (words, found)
     chromium.save_picture(browser, "book-search")
 
@@ -50,8 +54,7 @@ def check_links(browser):
         assert browser.execute_script("return [...document.images].every(image => image.naturalWidth)"), page
         anchors[page] = browser.execute_script("return [...document.querySelectorAll('[id]')].map(it => it.id)")
 
-        urls = browser.execute_script("return [...document.querySelectorAll('main a, .chapter a[href]')].map(it => it.href)")
-        links.update(url for url in urls if url.startswith("file:"))
+        links.update(url for url in urls_of(browser, "main a, .chapter a[href]") if url.startswith("file:"))
         unread = {url.partition("#")[0] for url in links} - set(anchors)
 
     for link in links:
@@ -66,7 +69,8 @@ def check_phone(browser, pages):
     for page in pages:
         browser.get(page)
         assert not chromium.is_too_wide(browser), page
-        assert browser.execute_script("const main = document.querySelector('main'); return main.scrollWidth <= main.clientWidth"), page
+        text = browser.find_element(By.TAG_NAME, "main")
+        assert text.get_property("scrollWidth") <= text.get_property("clientWidth"), page
         if Path(page).stem in ("troubleshooting", "retrying", "flags"):
             chromium.save_picture(browser, f"book-phone-{Path(page).stem}")
 

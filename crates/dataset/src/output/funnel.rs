@@ -11,8 +11,6 @@ use records::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::counts::{RunCounts, add_counts};
-
 /// Where an item has left the pipeline, in the order of the pipeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -52,9 +50,9 @@ impl FunnelStep {
         }
     }
 
-    /// The step of a function that the collector has kept. `verdict` is set if a model has objected to the function.
-    pub(crate) fn of_rejected_function(stage: StageName, reason: Reason, verdict: Option<ModelObjection>) -> Self {
-        if let Some(objection) = verdict.filter(|objection| objection.reason == reason) {
+    /// The step of a function that the collector has kept. `objection` is set if a model has objected to the function.
+    pub(crate) fn of_rejected_function(stage: StageName, reason: Reason, objection: Option<ModelObjection>) -> Self {
+        if let Some(objection) = objection.filter(|objection| objection.reason == reason) {
             return objection.step;
         }
 
@@ -139,34 +137,36 @@ impl Funnel {
             let total = self.0.entry(*step).or_default();
             total.items += counts.items;
             total.tokens += counts.tokens;
-            add_counts(&mut total.reasons, &counts.reasons);
+            for (reason, count) in &counts.reasons {
+                *total.reasons.entry(*reason).or_default() += count;
+            }
         }
+    }
+
+    /// Returns every step, with all items of a run that has these totals. Items without a recorded step are placed by
+    /// their reason, and add no tokens.
+    pub fn all_steps(&self, accepted: u64, rejected: &BTreeMap<Reason, u64>) -> BTreeMap<FunnelStep, StepCounts> {
+        let mut steps = self.0.clone();
+        for step in FunnelStep::ALL {
+            steps.entry(step).or_default();
+        }
+
+        for (&reason, count) in rejected {
+            let unplaced = count.saturating_sub(self.rejected_as(reason));
+            if unplaced > 0 {
+                let step = steps.entry(FunnelStep::of_reason(reason)).or_default();
+                step.items += unplaced;
+                *step.reasons.entry(reason).or_default() += unplaced;
+            }
+        }
+
+        steps.entry(FunnelStep::Accepted).or_default().items = accepted;
+        steps
     }
 
     fn rejected_as(&self, reason: Reason) -> u64 {
         self.0.values().filter_map(|step| step.reasons.get(&reason)).sum()
     }
-}
-
-/// Returns every step with all items of the run. Those without a recorded step are placed by their reason, and add no
-/// tokens.
-pub fn all_steps(run: &RunCounts) -> BTreeMap<FunnelStep, StepCounts> {
-    let mut steps = run.by_step.0.clone();
-    for step in FunnelStep::ALL {
-        steps.entry(step).or_default();
-    }
-
-    for (reason, count) in run.reasons() {
-        let unplaced = count.saturating_sub(run.by_step.rejected_as(reason));
-        if unplaced > 0 {
-            let step = steps.entry(FunnelStep::of_reason(reason)).or_default();
-            step.items += unplaced;
-            *step.reasons.entry(reason).or_default() += unplaced;
-        }
-    }
-
-    steps.entry(FunnelStep::Accepted).or_default().items = run.accepted;
-    steps
 }
 
 #[cfg(test)]
@@ -178,9 +178,9 @@ mod tests {
         let mut by_step = Funnel::of_accepted(900);
         by_step.add(&Funnel::of_rejected(FunnelStep::Writing, Reason::Trivial, 70));
         let reasons = [(Reason::Trivial, 3), (Reason::NoReturn, 5), (Reason::Buggy, 4), (Reason::Poison, 1)];
-        let run = RunCounts { accepted: 2, rejected_by_reason: reasons.into(), by_step, ..RunCounts::default() };
 
-        let steps = Vec::from_iter(all_steps(&run).into_values().map(|step| (step.items, step.tokens)));
+        let steps =
+            Vec::from_iter(by_step.all_steps(2, &reasons.into()).into_values().map(|step| (step.items, step.tokens)));
         assert_eq!(steps, [(5, 0), (1, 70), (0, 0), (4, 0), (2, 0), (1, 0), (2, 900)]);
     }
 }

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::{
     counts::{RunCounts, RunManifest, is_snapshot},
     distributions::{Bin, Distributions},
-    funnel, pages,
+    pages,
     rows::Row,
     table_files::{self, TableFile, TableFiles},
     warnings,
@@ -168,7 +168,7 @@ fn random_rows<R: Row>(tables: &[TableFile], mut visit: impl FnMut(&R)) -> anyho
 /// and are usually most items.
 fn funnel_rows(counts: &RunCounts, all_tokens: u64) -> Vec<Value> {
     let mut rows = Vec::new();
-    for (step, ended) in funnel::all_steps(counts) {
+    for (step, ended) in counts.by_step.all_steps(counts.accepted, &counts.rejected_by_reason) {
         let mut reasons = Vec::from_iter(&ended.reasons);
         reasons.sort_by_key(|(_, count)| Reverse(**count));
 
