@@ -213,7 +213,14 @@ fn a_budget_holds_when_functions_become_dear() {
     // The run may end before 110% of its limit, if all functions under way are finished by then.
     assert!((200_000..=220_000 + 4 * DEAR).contains(&spent), "{spent}");
     assert!(said.contains(&format!("used {spent} tokens")), "{spent}: {said}");
-    assert_eq!(fleet.listed()[0]["state"], "out_of_budget");
+
+    // A run keeps its queues, and is listed, only if it has unfinished functions.
+    let states = Vec::from_iter(fleet.listed().into_iter().map(|run| run["state"].clone()));
+    if said.contains("functions stay on the broker") {
+        assert_eq!(states, ["out_of_budget"]);
+    } else {
+        assert!(states.is_empty(), "{states:?}");
+    }
 }
 
 #[test]
