@@ -91,6 +91,12 @@ fn a_seed_is_paid_once_and_gives_clean_variants() {
     assert_eq!(parts(&scene.path().join("again")), parts(&scene.path().join("out")));
     expect_exit(0, scene.path(), "select out --max-per-function 5 --out capped");
     assert_eq!(samples(&scene, "capped").len(), 5);
+    // A finished selection is not taken for one with another limit, or with none.
+    expect_exit(0, scene.path(), "select out --out whole");
+    expect_exit(0, scene.path(), "select out --max-per-function 5 --out capped");
+    for flags in ["--out capped", "--max-per-function 4 --out capped", "--max-per-function 5 --out whole"] {
+        assert!(expect_exit(2, scene.path(), &format!("select out {flags}")).contains("with other settings"));
+    }
     // All variants are one seed of the next level.
     expect_exit(0, scene.path(), &scene.line("next", "--derive --variants 2 --review off").replace("code.py", "out"));
     assert_eq!(scene.asked("switches").len(), 2);

@@ -28,7 +28,7 @@ pub use counts::{Removal, SelectionCounts};
 use dataset::input::Dataset;
 use runtime::{
     error::Failure,
-    manifest::Manifest,
+    manifest::{Identity, Manifest},
     output_folder::{Command, OutputFolder},
 };
 pub use settings::SelectSettings;
@@ -51,9 +51,12 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
     let identity = if is_older { identity } else { sources::publishable(&identity, inputs)? };
     let layout = layout.for_run(&identity);
 
-    // An older selection has no setting `sample`, and a missing setting is not compared. So this is checked apart.
+    // A missing setting is not compared, so two are checked apart. An older selection has no `sample`, and
+    // `max_per_function` is stored only if it is set.
     let adds_sampling = is_older && settings.sample.is_some();
-    if adds_sampling || folder.ensure_continues(&identity).is_err() {
+    let has_cap = |identity: &Identity| identity.settings().contains_key("max_per_function");
+    let adds_or_removes_cap = folder.saved_identity().is_some_and(|saved| has_cap(saved) != has_cap(&identity));
+    if adds_sampling || adds_or_removes_cap || folder.ensure_continues(&identity).is_err() {
         return Err(Failure::Usage(format!(
             "--out {}: it holds a selection from other inputs or with other settings; delete it, or choose another folder",
             out.display()
