@@ -210,6 +210,8 @@ mod tests {
             "drop: all except 2",
             "drop: all calls are fine",
             "drop: none but 2",
+            "drop: none 2",
+            "drop: nothing, 2",
             "drop: none\n- 2 is odd",
             "drop:\n- 1: absurd\n- the last one",
             "drop:\n- 1: absurd, like call 3",

@@ -117,7 +117,10 @@ fn read_line(line: &str, call_count: usize, is_bullet: bool) -> Option<BTreeSet<
         [Number(_), ..] => read_numbers(list, line, call_count, is_bullet),
         // A dash alone stands for an empty list.
         [Dash] => Some(BTreeSet::new()),
-        [first, rest @ ..] if first.is_any_of(&WORDS_FOR_NONE) => read_numbers(rest, line, call_count, is_bullet),
+        // Only a remark may follow such a word, because `none 2` contradicts itself.
+        [first, rest @ ..] if first.is_any_of(&WORDS_FOR_NONE) => {
+            read_numbers(rest, line, call_count, is_bullet).filter(BTreeSet::is_empty)
+        }
         // `all calls are fine` means the opposite, so only a separator may follow `all`.
         [Word(word), remark @ ..] if word == "all" && matches!(remark, [] | [Dash | Colon | Comma, ..]) => {
             let has_exception = remark.iter().any(|token| matches!(token, Number(_)));
