@@ -130,3 +130,49 @@ fn inputs_for_declined_function(answer: GeneratedInputs, seed: u64) -> StageDeci
         StageDecision::Reject(rejection) => rejection.with_tokens_of(&answer.generation).into(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use records::{Rejection, reason::Reason, review::Fault};
+
+    use super::*;
+
+    /// Inputs for `f(x)` that have cost 700 prompt tokens and 30 completion tokens.
+    fn paid_inputs() -> GeneratedInputs {
+        let code = "def f(x):\n    return x * 3\n".to_owned();
+        let function = Function { name: "f".into(), parameters: vec!["x".into()], code, ..Function::default() };
+        let StageDecision::Pass(mut inputs) = builtin::write(&function, 0) else { panic!("`f` has a parameter") };
+        inputs.generation.prompt_tokens = 700;
+        inputs.generation.completion_tokens = 30;
+        inputs
+    }
+
+    fn tokens_of(decision: StageDecision<GeneratedInputs>) -> [u64; 2] {
+        match decision {
+            StageDecision::Pass(inputs) => [inputs.generation.prompt_tokens, inputs.generation.completion_tokens],
+            StageDecision::Reject(rejection) => rejection.tokens,
+        }
+    }
+
+    #[test]
+    fn fallback_inputs_get_the_tokens_of_an_unusable_answer() {
+        let fallback = paid_inputs();
+        let unusable = Rejection::of(&fallback.function, Reason::UnparsableCompletion, "");
+        let answer = Rejection { tokens: [100, 5], ..unusable }.into();
+
+        assert_eq!(tokens_of(take_answer(answer, Some(Box::new(fallback)), 0)), [800, 35]);
+    }
+
+    #[test]
+    fn a_declined_function_keeps_its_tokens() {
+        let fault = Fault { reason: Reason::Trivial, sentence: "It only multiplies.".into() };
+        let mut declined = GeneratedInputs { declined: Some(fault), ..paid_inputs() };
+        assert_eq!(tokens_of(take_answer(StageDecision::Pass(declined.clone()), None, 0)), [700, 30]);
+
+        // The rules cannot write inputs for a function without parameters.
+        declined.function.code = "def f():\n    return 3\n".into();
+        let rejected = take_answer(StageDecision::Pass(declined), None, 0);
+        assert!(matches!(rejected, StageDecision::Reject(_)));
+        assert_eq!(tokens_of(rejected), [700, 30]);
+    }
+}
