@@ -110,6 +110,8 @@ pub struct Delivery {
     pub message: Message,
     /// How many times it was delivered before without being acknowledged.
     pub delivery_count: u64,
+    /// How many of these deliveries may have ended with a crash, because no outage of the broker explains them.
+    pub crashes: u64,
     /// When it was published, by the clock of its publisher. `None` if that is not known.
     pub published: Option<SystemTime>,
     /// Tells the queue what became of the message.

@@ -79,7 +79,7 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
     /// message came from the isolated queue, because it may crash workers.
     pub async fn handle(&self, delivery: Delivery, is_suspect: bool) {
         let crash_history = CrashHistory::of(&delivery, is_suspect);
-        let Delivery { message, delivery_count, published, receipt } = delivery;
+        let Delivery { message, delivery_count, published, receipt, .. } = delivery;
         let _in_flight = self.metrics.count_received(S::NAME, published);
 
         let message_hash = self.hasher.hash_one(&message);

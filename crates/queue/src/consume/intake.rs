@@ -125,6 +125,12 @@ impl<Q: Queue> Intake<Q> {
         self.takes_ordinary_records = false;
     }
 
+    /// Waits for a suspect. Returns `None` if the loop takes no suspects now, or if their queue is closed and empty.
+    pub async fn next_suspect(&mut self) -> Option<ReceivedMessage> {
+        let delivery = self.suspect_consumer.as_mut()?.next().await?;
+        Some(ReceivedMessage { delivery, is_suspect: true })
+    }
+
     /// Waits for a message. If several are ready, a suspect comes first, and then the message of the most urgent queue.
     /// Returns `None` if a queue is closed and empty.
     pub async fn next(&mut self) -> Option<ReceivedMessage> {

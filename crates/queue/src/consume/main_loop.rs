@@ -122,9 +122,15 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         self.share.limit(worker_capacity) as u16
     }
 
+    /// Waits a moment for a free slot. A suspect that comes meanwhile does not wait for one. Otherwise a worker could
+    /// hold a suspect that it has not been running long enough for, and its crash would count against that suspect.
     async fn wait_for_free_slot(&mut self) {
-        let waiting = timeout(POLL_INTERVAL, self.share.wait_for_finished_record());
-        self.ending.finish.run_until_cancelled(waiting).await;
+        tokio::select! {
+            () = self.share.wait_for_finished_record() => {}
+            () = sleep(POLL_INTERVAL) => {}
+            () = self.ending.finish.cancelled() => {}
+            Some(suspect) = self.intake.next_suspect() => self.start_record(suspect).await,
+        }
     }
 
     /// Waits a moment for a message, and starts its record. Returns `Break` if the loop must end.

@@ -56,7 +56,7 @@ pub(super) struct CrashHistory {
 
 impl CrashHistory {
     pub fn of(delivery: &Delivery, is_suspect: bool) -> Self {
-        let crashes = if is_suspect { crashes_of(delivery).into() } else { delivery.delivery_count };
+        let crashes = if is_suspect { crashes_of(delivery).into() } else { delivery.crashes };
         Self { is_suspect, crashes }
     }
 }
@@ -106,7 +106,11 @@ impl<S: Stage> RecordProcessor<S> {
         // Too many workers have died with this record. For an ordinary record, another record in the same workers might
         // have caused the crashes, so it is only isolated. A suspect was isolated already, so it is rejected.
         if crashes >= u64::from(MAX_ATTEMPTS) {
-            return if is_suspect { self.reject_as_poison(message) } else { self.isolate(message) };
+            if !is_suspect {
+                return self.isolate(message);
+            }
+            tracing::warn!(stage = S::NAME.as_str(), index = message.address.index, "a record keeps crashing workers");
+            return self.reject_as_poison(message);
         }
 
         let input = match S::Input::read(message) {

@@ -1,6 +1,6 @@
 //! The rules for *suspects*, which are records that may crash the worker that processes them.
 //!
-//! 1. If a worker dies, the broker delivers all its messages again. A record that was delivered three times before
+//! 1. If a worker dies, the broker delivers all its messages again. A record with which three workers have died
 //!    becomes a suspect, and moves to the *isolated* queue of its stage.
 //! 2. A loop takes one suspect at a time from that queue, and processes it beside other records.
 //! 3. If the worker dies with the suspect, the next worker processes the suspect alone.
@@ -26,7 +26,7 @@ pub(super) const SHORTEST_MIN_UPTIME: Duration = MIN_UPTIMES[0];
 /// Returns how many workers have died with this suspect since it was isolated.
 pub(super) fn crashes_of(suspect: &Delivery) -> u32 {
     // The broker's count begins again whenever the message is published. The history has the crashes before that.
-    let crashes_since_published = u32::try_from(suspect.delivery_count).unwrap_or(u32::MAX);
+    let crashes_since_published = u32::try_from(suspect.crashes).unwrap_or(u32::MAX);
     suspect.message.history.crashes.saturating_add(crashes_since_published)
 }
 

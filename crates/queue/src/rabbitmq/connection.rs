@@ -1,12 +1,13 @@
 //! A connection to the broker that is opened when it is first needed and opened again after it breaks.
 
 use std::{
+    collections::VecDeque,
     io,
     sync::{
         Arc, LazyLock,
         atomic::{AtomicUsize, Ordering},
     },
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use lapin::{Connection, ConnectionProperties, options::QueueDeclareOptions, types::FieldTable, uri::AMQPUri};
@@ -35,6 +36,9 @@ const REACH_TIMEOUT: Duration = Duration::from_secs(5);
 /// at least once.
 const TRIES_BEHIND_BALANCER: usize = 8;
 
+/// A connection remembers this many of its latest reconnections. Each can hide one crash, so the number is small.
+const REMEMBERED_RECONNECTIONS: usize = 6;
+
 /// The index of the node that this process has last reached. A new connection tries that node first, so a lost node
 /// costs no further timeouts.
 static LAST_REACHED_NODE: AtomicUsize = AtomicUsize::new(0);
@@ -53,6 +57,8 @@ pub struct BrokerConnection {
     lock: Option<String>,
     /// The connection that was opened last, which may have broken since. `None` at first, and after [`Self::close`].
     current: Mutex<Option<Arc<Connection>>>,
+    /// When a broken connection was replaced, the earliest time first.
+    reconnected_at: parking_lot::Mutex<VecDeque<SystemTime>>,
 }
 
 impl BrokerConnection {
@@ -60,7 +66,15 @@ impl BrokerConnection {
     pub fn new(urls: &str, name: String, topology: Option<Topology>, lock: Option<String>) -> Result<Self, Failure> {
         let nodes = parse_urls(urls)?;
         let next_node = AtomicUsize::new(LAST_REACHED_NODE.load(Ordering::Relaxed));
-        Ok(Self { nodes, next_node, name, topology, lock, current: Mutex::default() })
+        Ok(Self {
+            nodes,
+            next_node,
+            name,
+            topology,
+            lock,
+            current: Mutex::default(),
+            reconnected_at: Default::default(),
+        })
     }
 
     /// Returns the open connection. If there is none, tries once to connect to the next node of the cluster and to
@@ -86,10 +100,24 @@ impl BrokerConnection {
 
             if is_reconnecting {
                 tracing::info!(connection = self.name, "connected to the broker again");
+                self.note_reconnection();
             }
             *current = Some(Arc::clone(&connection));
             Ok(connection)
         })
+    }
+
+    fn note_reconnection(&self) {
+        let mut times = self.reconnected_at.lock();
+        if times.len() == REMEMBERED_RECONNECTIONS {
+            times.pop_front();
+        }
+        times.push_back(SystemTime::now());
+    }
+
+    /// Returns how often a broken connection was replaced after `start`.
+    pub fn reconnections_since(&self, start: SystemTime) -> u64 {
+        self.reconnected_at.lock().iter().filter(|time| **time > start).count() as u64
     }
 
     /// Like [`Self::get`], but tries each node once.

@@ -169,7 +169,13 @@ impl<'a> Subscription<'a> {
 
         let delivery_count = wire::delivery_count(&receipt.delivery);
         let published = wire::published(&receipt.delivery.properties);
-        if let Err(SendError(unsent)) = sender.send(Delivery { message, delivery_count, published, receipt }).await {
+        // The broker also counts a delivery that has ended with a lost connection. An outage that this process has
+        // survived has probably hit the earlier receivers too, so it is not taken for a crash.
+        let outages = published.map_or(0, |time| self.queue.shared.consume_connection.reconnections_since(time));
+        let crashes = delivery_count.saturating_sub(outages);
+
+        let delivery = Delivery { message, delivery_count, crashes, published, receipt };
+        if let Err(SendError(unsent)) = sender.send(delivery).await {
             requeue(unsent.receipt).await;
         }
     }

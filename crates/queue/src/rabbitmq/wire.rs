@@ -22,7 +22,7 @@ use records::{
 /// The header that says why a message became a dead letter.
 const REASON_HEADER: &str = "reason";
 
-/// The header that says when a message was published, in milliseconds since 1970. Only metrics use it.
+/// The header that says when a message was published, in milliseconds since 1970.
 const PUBLISHED_HEADER: &str = "published_ms";
 
 /// The header with the [`RetryHistory`] as JSON. Most messages have none.

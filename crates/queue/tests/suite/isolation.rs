@@ -21,9 +21,10 @@ use records::{
     message::{Address, Message, RunId},
     reason::{Reason, StageName},
 };
+use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-use crate::broker::Broker;
+use crate::{broker::Broker, rabbitmq};
 
 const WORKERS: usize = 6;
 const CONCURRENCY: usize = 32;
@@ -133,4 +134,65 @@ async fn no_record_is_rejected_because_others_are_processed_alone() {
         worker.await.expect("no panic");
     }
     assert!(stages.iter().any(|stage| stage.accompanied.load(Ordering::SeqCst) > 0), "suspects hold up all work");
+}
+
+/// Never finishes a record.
+#[derive(Default)]
+struct Stuck {
+    has_begun: Notify,
+}
+
+impl Stage for Stuck {
+    type Input = Function;
+    type Output = Function;
+    const NAME: StageName = StageName::WriteInputs;
+
+    async fn process(&self, _function: Function, _seed: u64) -> Result<StageDecision<Function>, StageError> {
+        self.has_begun.notify_one();
+        std::future::pending().await
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_busy_worker_returns_a_suspect_that_it_has_not_run_long_enough_for() {
+    let broker = Broker::shared();
+    let queue = rabbitmq::queue(&broker, "busy").await;
+    let stage = Arc::new(Stuck::default());
+    let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("a fresh registry");
+    let share = Shares::started_at(tokio::time::Instant::now() - Duration::from_secs(5)).add("");
+    let ending = Ending::separate();
+    let working = consume_share(Arc::clone(&stage), queue.clone(), Route::WRITE_INPUTS, 1, metrics, share, ending);
+    let worker = tokio::spawn(working);
+
+    queue.publish(QueueName::Functions, &message(1)).await.expect("confirmed");
+    tokio::time::timeout(DEADLINE, stage.has_begun.notified()).await.expect("its only slot is in use");
+    let mut suspect = message(0);
+    suspect.history.crashes = 2;
+    queue.publish(QueueName::FunctionsIsolated, &suspect).await.expect("confirmed");
+
+    let returned = rabbitmq::next(&mut queue.consume(QueueName::FunctionsIsolated, 1)).await;
+    assert_eq!((returned.message, returned.crashes), (suspect, 0));
+    worker.abort();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_connection_is_no_crash() {
+    let broker = Broker::shared();
+    let survivor = rabbitmq::queue(&broker, "outage").await;
+    survivor.publish(QueueName::Functions, &message(0)).await.expect("confirmed");
+    let mut consumer = survivor.consume(QueueName::Functions, 1);
+    let _held = rabbitmq::next(&mut consumer).await;
+
+    let closed = broker.control(&["close_all_connections", "a test"]);
+    assert!(closed.expect("rabbitmqctl").status.success());
+    let after_outage = rabbitmq::next(&mut consumer).await;
+    assert_eq!((after_outage.delivery_count, after_outage.crashes), (1, 0));
+
+    // A worker that dies is still counted.
+    survivor.publish_with_retry(QueueName::Repairs, &message(1), &CancellationToken::new()).await.expect("confirmed");
+    let dying = rabbitmq::queue(&broker, "outage").await;
+    std::mem::forget(rabbitmq::next(&mut dying.consume(QueueName::Repairs, 1)).await);
+    dying.close().await;
+    let after_crash = rabbitmq::next(&mut survivor.consume(QueueName::Repairs, 1)).await;
+    assert_eq!((after_crash.delivery_count, after_crash.crashes), (1, 1));
 }
