@@ -69,6 +69,7 @@ test-slow: cargo python ## the slow tests, which CI also runs
 test-all: export RUST_TEST_THREADS ?= 4
 test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollama, Slurm, gVisor, and fleets with Compose and Kubernetes
 	./deploy/tests/services
+	./deploy/tests/images "$$(grep -om 1 'rabbitmq:[0-9.]*-management' deploy/compose.yaml)"
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
 	./deploy/tests/files
 	./tests/package/python
