@@ -21,6 +21,7 @@ use runtime::{
     error::Failure,
     progress::ProgressDisplay,
     telemetry::{Collectors, Telemetry, register},
+    timers,
 };
 use tokio::sync::watch;
 
@@ -35,8 +36,6 @@ use crate::{
     },
 };
 
-/// How often the status is published for `case2code status`.
-pub const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 /// How often the progress line is drawn.
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -261,7 +260,7 @@ impl RunMonitor {
 
     pub async fn keep_publishing(&self, queue: &RabbitQueue) -> Infallible {
         loop {
-            tokio::time::sleep(PUBLISH_INTERVAL).await;
+            tokio::time::sleep(timers::RUN_STATUS_INTERVAL.get()).await;
             self.publish(queue).await;
         }
     }

@@ -1,13 +1,16 @@
-//! Reads the AMQP frames that the broker sends (AMQP 0-9-1 specification, section 4.2.3). It counts events that show a
-//! fault, and can make deliveries vanish.
+//! Reads the AMQP frames of a connection (AMQP 0-9-1 specification, section 4.2.3). It counts events that show a fault,
+//! and can make deliveries vanish.
 
 use std::{
     collections::BTreeMap,
     sync::{
-        Mutex,
+        Arc, Mutex,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
+
+use crate::held_messages::HeldMessages;
 
 /// Something that the broker sends after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,6 +34,7 @@ pub struct BrokerEvents {
     counts: Mutex<BTreeMap<BrokerEvent, u64>>,
     /// How many of the next deliveries to drop.
     pub deliveries_to_drop: AtomicU64,
+    longest_hold_ms: AtomicU64,
 }
 
 impl BrokerEvents {
@@ -38,13 +42,23 @@ impl BrokerEvents {
         self.counts.lock().expect("nobody panics in here").get(&event).copied().unwrap_or(0)
     }
 
+    /// The longest time for which a client has left a message unacknowledged.
+    pub fn longest_hold(&self) -> Duration {
+        Duration::from_millis(self.longest_hold_ms.load(Ordering::SeqCst))
+    }
+
     fn add(&self, event: BrokerEvent) {
         *self.counts.lock().expect("nobody panics in here").entry(event).or_default() += 1;
     }
 }
 
+/// Reads one direction of a connection.
 #[derive(Default)]
 pub struct FrameFilter {
+    is_from_client: bool,
+    events: Arc<BrokerEvents>,
+    /// Both directions of a connection share this.
+    held: Arc<Mutex<HeldMessages>>,
     /// The beginning of a frame whose rest has not arrived yet.
     incomplete: Vec<u8>,
     /// The channel whose delivery is being dropped, and the rest of its body in bytes (`None` before the header).
@@ -58,14 +72,25 @@ const BODY: u8 = 3;
 const FRAME_OVERHEAD: usize = 8;
 
 impl FrameFilter {
-    /// Takes bytes from the broker and returns those to pass on to the client. Always returns whole frames.
-    pub fn filter(&mut self, bytes: &[u8], events: &BrokerEvents) -> Vec<u8> {
+    /// Returns the filters of a new connection: that for the client's data, and that for the broker's.
+    pub fn pair(events: &Arc<BrokerEvents>) -> [Self; 2] {
+        let held = Arc::default();
+        [true, false].map(|is_from_client| Self {
+            is_from_client,
+            events: Arc::clone(events),
+            held: Arc::clone(&held),
+            ..Self::default()
+        })
+    }
+
+    /// Takes bytes from one side and returns those to pass on to the other. Always returns whole frames.
+    pub fn filter(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut received = std::mem::take(&mut self.incomplete);
         received.extend_from_slice(bytes);
         let (mut passed, mut taken) = (Vec::with_capacity(received.len()), 0);
         while let Some(frame) = first_frame(&received[taken..]) {
             taken += frame.len();
-            if !self.is_dropped(frame, events) {
+            if !self.is_dropped(frame) {
                 passed.extend_from_slice(frame);
             }
         }
@@ -73,7 +98,8 @@ impl FrameFilter {
         passed
     }
 
-    fn is_dropped(&mut self, frame: &[u8], events: &BrokerEvents) -> bool {
+    fn is_dropped(&mut self, frame: &[u8]) -> bool {
+        let events = &self.events;
         let (kind, channel, payload) = (frame[0], u16::from_be_bytes([frame[1], frame[2]]), &frame[7..frame.len() - 1]);
         if let Some((dropping_channel, left)) = self.dropping
             && dropping_channel == channel
@@ -91,6 +117,16 @@ impl FrameFilter {
             return false;
         }
         let method = (u16::from_be_bytes([payload[0], payload[1]]), u16::from_be_bytes([payload[2], payload[3]]));
+
+        // The broker's acknowledgements are about published messages, not about held ones.
+        if self.is_from_client || !matches!(method, (60, 80 | 120)) {
+            let hold = self.held.lock().expect("nobody panics in here").note_method(channel, method, payload);
+            events.longest_hold_ms.fetch_max(hold.as_millis() as u64, Ordering::SeqCst);
+        }
+        if self.is_from_client {
+            return false;
+        }
+
         match method {
             (60, 60) => {
                 // A delivery has the consumer tag (a short string), the delivery tag and then the flag `redelivered`.
@@ -122,6 +158,10 @@ impl FrameFilter {
 
 /// The first frame in `bytes`, if it is complete.
 fn first_frame(bytes: &[u8]) -> Option<&[u8]> {
+    // A client begins with the name and the version of the protocol, in eight bytes.
+    if bytes.starts_with(b"AMQP") {
+        return bytes.get(..8);
+    }
     let size = u32::from_be_bytes(bytes.get(3..7)?.try_into().expect("four bytes"));
     bytes.get(..size as usize + FRAME_OVERHEAD)
 }

@@ -179,10 +179,14 @@ impl CaseContext<'_> {
         queues.iter().find(|known| known["queue"] == queue)?[field].as_u64()
     }
 
-    /// Runs a command about the case's run, in the case's folder.
+    /// A command about the case's run, in the case's folder.
+    pub fn command(&self, line: &str) -> std::process::Command {
+        command(self.folder, &format!("{line} --run {} --amqp-url {}", self.name, self.proxy.url()))
+    }
+
+    /// Runs such a command.
     pub fn case2code(&self, line: &str) -> std::process::Output {
-        let line = format!("{line} --run {} --amqp-url {}", self.name, self.proxy.url());
-        command(self.folder, &line).output().expect("case2code starts")
+        self.command(line).output().expect("case2code starts")
     }
 
     /// The same for a command that must be refused. Returns its message.

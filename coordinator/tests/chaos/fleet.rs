@@ -8,7 +8,7 @@ use std::{
     process::{Child, ExitStatus, Stdio},
     sync::{
         Arc, Mutex, MutexGuard,
-        atomic::{AtomicBool, AtomicI32, Ordering},
+        atomic::{AtomicBool, Ordering},
     },
     thread::JoinHandle,
     time::Duration,
@@ -17,7 +17,7 @@ use std::{
 use crate::{
     context::DEADLINE,
     llm::Llm,
-    process::{handles_sigterm, program, wait_until},
+    process::{WithFastTimers as _, handles_sigterm, program, wait_until},
     work::{Job, Work},
 };
 
@@ -30,6 +30,7 @@ pub struct FleetPlan {
     /// The program and the arguments of each role.
     commands: BTreeMap<&'static str, (&'static str, String)>,
     folder: PathBuf,
+    has_fast_timers: bool,
 }
 
 impl FleetPlan {
@@ -50,7 +51,7 @@ impl FleetPlan {
         commands.extend(["llm-0", "llm-1"].map(|role| (role, ("worker-llm", work.llm.flags()))));
         commands.extend(["exec-0", "exec-1"].map(|role| (role, ("worker-exec", work.sandbox_flags()))));
         commands.values_mut().for_each(|(_, arguments)| *arguments += &common);
-        Self { commands, folder: folder.to_owned() }
+        Self { commands, folder: folder.to_owned(), has_fast_timers: false }
     }
 
     /// Standing workers without a run. Each worker-llm has a server of its own.
@@ -64,11 +65,15 @@ impl FleetPlan {
         plan
     }
 
-    /// Further standing workers. Each has a role, a program and its flags.
+    /// Any processes. Each has a role, a program and its flags.
     pub fn of_roles(roles: Vec<(&'static str, &'static str, String)>, amqp_url: &str, folder: &Path) -> Self {
         let common = format!("--amqp-url {amqp_url} --startup-wait 600");
         let commands = roles.into_iter().map(|(role, program, flags)| (role, (program, format!("{flags} {common}"))));
-        Self { commands: commands.collect(), folder: folder.to_owned() }
+        Self { commands: commands.collect(), folder: folder.to_owned(), has_fast_timers: false }
+    }
+
+    pub fn with_fast_timers(self) -> Self {
+        Self { has_fast_timers: true, ..self }
     }
 }
 
@@ -82,8 +87,8 @@ pub struct Fleet {
 struct Shared {
     processes: Mutex<BTreeMap<&'static str, Process>>,
     is_ended: AtomicBool,
-    /// An exit code that the fault of this case may cause.
-    allowed_exit_code: AtomicI32,
+    /// The exit codes that the faults of this case may cause.
+    allowed_exit_codes: Mutex<Vec<i32>>,
 }
 
 struct Process {
@@ -112,7 +117,7 @@ impl Fleet {
         };
         let processes = Mutex::new(plan.commands.keys().copied().map(start).collect());
         let shared =
-            Arc::new(Shared { processes, is_ended: AtomicBool::default(), allowed_exit_code: AtomicI32::default() });
+            Arc::new(Shared { processes, is_ended: AtomicBool::default(), allowed_exit_codes: Mutex::default() });
         let (supervised, supervisor_plan) = (Arc::clone(&shared), plan.clone());
         let supervisor = std::thread::spawn(move || {
             while !supervised.is_ended.load(Ordering::SeqCst) {
@@ -123,8 +128,8 @@ impl Fleet {
         Self { plan, shared, supervisor: Some(supervisor) }
     }
 
-    pub fn roles(&self) -> impl Iterator<Item = &'static str> + Clone {
-        self.plan.commands.keys().copied()
+    pub fn roles(&self) -> impl Iterator<Item = &'static str> + Clone + use<> {
+        Vec::from_iter(self.plan.commands.keys().copied()).into_iter()
     }
 
     pub fn out(&self) -> PathBuf {
@@ -189,10 +194,14 @@ impl Fleet {
         }
     }
 
+    /// Sends a signal to the process of a role, unless it has ended.
     pub fn signal(&self, role: &str, signal: i32) {
-        let pid = i32::try_from(self.shared.processes()[role].child.id()).expect("a pid");
-        // SAFETY: no memory is involved; the child is ours, and whoever reaps it starts another in its place.
-        unsafe { libc::kill(pid, signal) };
+        let mut processes = self.shared.processes();
+        let child = &mut processes.get_mut(role).expect("a role").child;
+        if child.try_wait().expect("a child of ours").is_none() {
+            // SAFETY: no memory is involved; the child is ours and not reaped yet.
+            unsafe { libc::kill(i32::try_from(child.id()).expect("a pid"), signal) };
+        }
     }
 
     /// Waits until a held process has ended, and returns its status.
@@ -226,7 +235,7 @@ impl Fleet {
     }
 
     pub fn allow_exit_code(&self, code: i32) {
-        self.shared.allowed_exit_code.store(code, Ordering::SeqCst);
+        self.shared.allowed_exit_codes.lock().expect("no panic").push(code);
     }
 
     pub fn reconnects(&self) -> usize {
@@ -288,8 +297,8 @@ impl Shared {
                 process.is_done = true;
                 continue;
             }
-            let allowed = self.allowed_exit_code.load(Ordering::SeqCst);
-            process.unexpected_exit_codes.extend(status.code().filter(|code| *code != allowed));
+            let allowed = self.allowed_exit_codes.lock().expect("no panic");
+            process.unexpected_exit_codes.extend(status.code().filter(|code| !allowed.contains(code)));
             process.starts += 1;
             process.child = spawn(plan, role, process.failpoint);
         }
@@ -307,5 +316,8 @@ fn spawn(plan: &FleetPlan, role: &str, failpoint: &str) -> Child {
     let stderr = log.try_clone().expect("a log");
     let mut command = program(name);
     command.args(arguments.split_whitespace()).current_dir(&plan.folder).env("CASE2CODE_FAILPOINT", failpoint);
+    if plan.has_fast_timers {
+        command.with_fast_timers();
+    }
     command.stdout(Stdio::from(log)).stderr(Stdio::from(stderr)).spawn().expect("it starts")
 }

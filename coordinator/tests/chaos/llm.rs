@@ -3,10 +3,16 @@
 use std::{
     collections::HashSet,
     sync::{Arc, Mutex, MutexGuard},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
-use axum::{Router, extract::State, http::StatusCode, response::ErrorResponse, routing::post};
+use axum::{
+    Router,
+    extract::State,
+    http::{HeaderMap, StatusCode, header::RETRY_AFTER},
+    response::ErrorResponse,
+    routing::{get, post},
+};
 use serde_json::{Value, json};
 use testing::script::{self, Course, Subject};
 use tokio::runtime::{Builder, Runtime};
@@ -17,7 +23,7 @@ use crate::broker::free_port;
 pub const REFUSED_FIELD: &str = "unknown_option";
 pub const CRASHING_FIELD: &str = "fatal_option";
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Condition {
     #[default]
     Sound,
@@ -33,6 +39,22 @@ pub enum Condition {
     Limited,
     /// It finishes the requests that it has begun, and refuses new ones.
     Draining,
+    /// It does not even list its models yet.
+    Loading,
+    /// It refuses all requests with HTTP 429.
+    Overloaded {
+        retry_after_s: Option<u16>,
+    },
+}
+
+/// An answer that has reached its client.
+#[derive(Clone)]
+pub struct BilledAnswer {
+    pub time: Instant,
+    pub request: blake3::Hash,
+    pub tokens: u64,
+    pub is_about_function: bool,
+    pub is_sound: bool,
 }
 
 /// A server. It is killed when dropped.
@@ -52,7 +74,9 @@ struct Behaviour {
     condition: Condition,
     /// The body of each request about a function.
     requests: Vec<String>,
-    arrivals: usize,
+    /// When each request has come.
+    arrivals: Vec<Instant>,
+    bill: Vec<BilledAnswer>,
     /// Number of requests that it has not answered because it only half works.
     unanswered: usize,
 }
@@ -60,14 +84,17 @@ struct Behaviour {
 impl Behaviour {
     /// The status and the words with which a server that half works fails on the next request, if it does.
     fn failure(&mut self, prompt: &str) -> Option<(StatusCode, &'static str)> {
-        self.arrivals += 1;
         let is_review = script::step_of(prompt) == "review";
 
         let failure = match self.condition {
             Condition::Slow if is_review => (StatusCode::GATEWAY_TIMEOUT, "too slow"),
             Condition::Small if is_review => (StatusCode::BAD_REQUEST, "the maximum context length is 2048 tokens"),
-            Condition::Limited if !self.arrivals.is_multiple_of(5) => (StatusCode::TOO_MANY_REQUESTS, "slow down"),
+            Condition::Limited if !self.arrivals.len().is_multiple_of(5) => {
+                (StatusCode::TOO_MANY_REQUESTS, "slow down")
+            }
             Condition::Draining => (StatusCode::SERVICE_UNAVAILABLE, "shutting down"),
+            Condition::Loading => (StatusCode::SERVICE_UNAVAILABLE, "loading the model"),
+            Condition::Overloaded { .. } => (StatusCode::TOO_MANY_REQUESTS, "no capacity"),
             _ => return None,
         };
         self.unanswered += 1;
@@ -116,9 +143,21 @@ impl Llm {
         self.behaviour().unanswered
     }
 
+    pub fn bill(&self) -> Vec<BilledAnswer> {
+        self.behaviour().bill.clone()
+    }
+
+    pub fn arrivals(&self) -> Vec<Instant> {
+        self.behaviour().arrivals.clone()
+    }
+
+    pub fn url(&self) -> String {
+        format!("http://127.0.0.1:{}/v1", self.port)
+    }
+
     /// The flags that make a program use this server.
     pub fn flags(&self) -> String {
-        format!("--llm-url http://127.0.0.1:{}/v1 --model scripted --concurrency 6", self.port)
+        format!("--llm-url {} --model scripted --concurrency 6", self.url())
     }
 
     /// Closes the port and all connections.
@@ -130,16 +169,35 @@ impl Llm {
     pub fn restart(&mut self) {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
         let listener = runtime.block_on(tokio::net::TcpListener::bind(("127.0.0.1", self.port))).expect("our port");
-        let app = Router::new().route("/v1/chat/completions", post(answer)).with_state(Arc::clone(&self.behaviour));
+        let routes = Router::new().route("/v1/chat/completions", post(answer)).route("/v1/models", get(list_models));
+        let app = routes.with_state(Arc::clone(&self.behaviour));
         runtime.spawn(axum::serve(listener, app).into_future());
         self.server = Some(runtime);
     }
+}
+
+/// The server has no list of models, but says here that it is loading.
+async fn list_models(State(behaviour): State<Arc<Mutex<Behaviour>>>) -> StatusCode {
+    match behaviour.lock().expect("no panic").condition {
+        Condition::Loading => StatusCode::SERVICE_UNAVAILABLE,
+        _ => StatusCode::NOT_FOUND,
+    }
+}
+
+fn refusal(status: StatusCode, words: &str, condition: Condition) -> ErrorResponse {
+    let mut headers = HeaderMap::new();
+    if let Condition::Overloaded { retry_after_s: Some(seconds) } = condition {
+        headers.insert(RETRY_AFTER, seconds.into());
+    }
+    (status, headers, json!({ "error": { "message": words } }).to_string()).into()
 }
 
 async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) -> Result<String, ErrorResponse> {
     let behaviour = || behaviour.lock().expect("no panic");
     let request: Value = serde_json::from_str(&body).expect("JSON");
     let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
+    let request_hash = blake3::hash(body.as_bytes());
+    behaviour().arrivals.push(Instant::now());
     while behaviour().condition == Condition::Hanging {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -153,13 +211,13 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
     let failure = behaviour().failure(prompt);
     match failure {
         Some((StatusCode::GATEWAY_TIMEOUT, _)) => std::future::pending().await,
-        Some((status, words)) => return Err((status, json!({ "error": { "message": words } }).to_string()).into()),
+        Some((status, words)) => return Err(refusal(status, words, behaviour().condition)),
         None => {}
     }
 
     if let Some(subject) = Subject::named_in(prompt) {
         // Answers overtake each other.
-        let latency = behaviour().latency * u32::from(blake3::hash(body.as_bytes()).as_bytes()[0]) / 128;
+        let latency = behaviour().latency * u32::from(request_hash.as_bytes()[0]) / 128;
         behaviour().requests.push(body);
         tokio::time::sleep(latency).await;
         let may_be_held = subject.course == Course::Questioned && script::step_of(prompt) != "inputs";
@@ -168,7 +226,16 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
-    let text = if behaviour().condition == Condition::Nonsense { "!".repeat(200) } else { script::answer(prompt) };
+
+    let is_sound = behaviour().condition != Condition::Nonsense;
+    let text = if is_sound { script::answer(prompt) } else { "!".repeat(200) };
     let usage = json!({ "prompt_tokens": prompt.len() / 4, "completion_tokens": text.len() / 4 });
+    behaviour().bill.push(BilledAnswer {
+        time: Instant::now(),
+        request: request_hash,
+        tokens: (prompt.len() / 4 + text.len() / 4) as u64,
+        is_about_function: Subject::named_in(prompt).is_some(),
+        is_sound,
+    });
     Ok(json!({ "choices": [{ "message": { "content": text }, "finish_reason": "stop" }], "usage": usage }).to_string())
 }

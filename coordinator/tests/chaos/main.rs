@@ -14,6 +14,8 @@ mod containers;
 mod context;
 mod fleet;
 mod half_working;
+mod held_messages;
+mod history;
 mod llm;
 mod oracle;
 #[path = "../process/mod.rs"]
@@ -54,6 +56,9 @@ struct Cli {
     /// Seed for random faults [default: the current time]
     #[arg(long, default_value_t = unix_time_s(), hide_default_value = true)]
     seed: u64,
+    /// Play the histories with these seeds, and no other case
+    #[arg(long, num_args = 2, value_names = ["FIRST", "LAST"])]
+    histories: Vec<u64>,
     /// Print the names of all cases and run none
     #[arg(long)]
     list: bool,
@@ -80,7 +85,10 @@ fn main() -> ExitCode {
         names if cli.exact => names.iter().any(|name| case.name == name),
         names => names.iter().any(|name| case.name.contains(name)),
     };
-    let all = cases::all();
+    let all = match cli.histories[..] {
+        [first, last] => (first..=last).map(history::case).collect(),
+        _ => cases::all(),
+    };
     if cli.list {
         all.iter().filter(|case| !cli.ignored || !case.is_quick).for_each(|case| println!("{}: test", case.name));
         return ExitCode::SUCCESS;

@@ -26,6 +26,8 @@ pub enum NetworkCondition {
     Throttled(u64),
     /// Nothing arrives, and no connection is closed. The data arrives afterwards, as TCP retransmits it.
     BlackHole,
+    /// All connections are closed, and so is each new one.
+    Refusing,
 }
 
 /// A fault that hits all open connections once.
@@ -109,18 +111,23 @@ impl ProxiedConnection {
         if self.condition.wait_for(|condition| *condition != NetworkCondition::BlackHole).await.is_err() {
             return;
         }
+        if *self.condition.borrow() == NetworkCondition::Refusing {
+            return;
+        }
         self.fault.mark_unchanged();
         let Ok(broker) = TcpStream::connect(broker).await else { return };
         let _ = (client.set_nodelay(true), broker.set_nodelay(true));
         let (client, broker) = (Arc::new(client), Arc::new(broker));
         let mut tasks = JoinSet::new();
-        for (from, to, events) in [(&client, &broker, None), (&broker, &client, Some(self.events))] {
+        let [from_client, from_broker] = FrameFilter::pair(&self.events);
+        for (from, to, filter) in [(&client, &broker, from_client), (&broker, &client, from_broker)] {
             let (sender, receiver) = mpsc::channel(64);
-            tasks.spawn(read(Arc::clone(from), sender, self.condition.clone(), events));
+            tasks.spawn(read(Arc::clone(from), sender, self.condition.clone(), filter));
             tasks.spawn(write(Arc::clone(to), receiver, self.condition.clone()));
         }
         let fault = tokio::select! {
             () = one_direction_ends(&mut tasks) => return,
+            _ = self.condition.wait_for(|condition| *condition == NetworkCondition::Refusing) => return,
             Ok(()) = self.fault.changed() => self.fault.borrow().1,
         };
         tasks.shutdown().await;
@@ -153,9 +160,9 @@ async fn read(
     from: Arc<TcpStream>,
     sender: mpsc::Sender<(Instant, Vec<u8>)>,
     condition: watch::Receiver<NetworkCondition>,
-    events: Option<Arc<BrokerEvents>>,
+    mut filter: FrameFilter,
 ) {
-    let (mut filter, mut buffer) = (FrameFilter::default(), vec![0; 16 << 10]);
+    let mut buffer = vec![0; 16 << 10];
     loop {
         if from.readable().await.is_err() {
             return;
@@ -166,11 +173,7 @@ async fn read(
             Err(error) if error.kind() == ErrorKind::WouldBlock => continue,
             Err(_) => return,
         };
-        let bytes = match &events {
-            // Only data from the broker can be filtered. A client's first bytes are not a frame.
-            Some(events) => filter.filter(&buffer[..read], events),
-            None => buffer[..read].to_vec(),
-        };
+        let bytes = filter.filter(&buffer[..read]);
         let delay = if let NetworkCondition::Delayed(delay) = *condition.borrow() { delay } else { Duration::ZERO };
         if sender.send((Instant::now() + delay, bytes)).await.is_err() {
             return;

@@ -13,9 +13,27 @@ use std::{
 
 use serde_json::Value;
 
-/// A command for one of our programs. Cargo puts those of the whole workspace into one folder.
+/// How many times as fast the timers of a process go after [`WithFastTimers::with_fast_timers`].
+pub const FAST_TIMERS: u32 = 10;
+
+pub trait WithFastTimers {
+    /// Speeds up the timers of `runtime::timers`. All processes on the same queues need the same speed.
+    fn with_fast_timers(&mut self) -> &mut Self;
+}
+
+impl WithFastTimers for Command {
+    fn with_fast_timers(&mut self) -> &mut Self {
+        self.env(runtime::timers::SPEED_VARIABLE, FAST_TIMERS.to_string())
+    }
+}
+
+/// A command for one of our programs. Cargo puts those of the whole workspace into one folder, and `TEST_PROGRAMS` can
+/// name another.
 pub fn program(name: &str) -> Command {
-    let path = Path::new(env!("CARGO_BIN_EXE_case2code")).with_file_name(name);
+    let path = match std::env::var_os("TEST_PROGRAMS") {
+        Some(folder) => Path::new(&folder).join(name),
+        None => Path::new(env!("CARGO_BIN_EXE_case2code")).with_file_name(name),
+    };
     assert!(path.exists(), "{} is not built: run the tests of the whole workspace", path.display());
     let mut command = Command::new(path);
     command.stdin(Stdio::null()).current_dir(repository());

@@ -6,15 +6,12 @@ use std::{error::Error, fmt, io, time::Duration};
 
 use runtime::{
     attempt::StageError,
+    timers,
     tls::{CERTIFICATE_ADVICE, is_about_certificate},
 };
 use serde_json::Value;
 
 use crate::settings::KEY_VARIABLE;
-
-/// Maximum pause that a server can ask for. Some ask for days when a quota is used up. The client tries again
-/// sooner, because the user may have provided a new key by then.
-pub(crate) const MAX_RETRY_AFTER: Duration = Duration::from_secs(300);
 
 /// Codes and types of errors that say that an account has no money left.
 const QUOTA_CODES: [&str; 5] = [
@@ -112,7 +109,7 @@ impl RequestError {
         let error = error_in(body);
 
         // A quota that returns within minutes is only a rate limit.
-        let returns_soon = retry_after.is_some_and(|pause| pause < MAX_RETRY_AFTER);
+        let returns_soon = retry_after.is_some_and(|pause| pause < timers::MAX_RETRY_AFTER.get());
         let is_about_quota = status == 402 || reports_used_up_quota(&error);
         let is_out_of_quota = is_about_quota && !returns_soon;
         let is_too_long = matches!(status, 400 | 413 | 422) && reports_small_context(&error);

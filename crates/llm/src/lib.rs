@@ -56,4 +56,3 @@ pub use protocol::{Choice, Reply, Request, request_seed};
 pub use recent::RecentReplies;
 pub use schema::tuple_key;
 pub use servers::Servers;
-pub use settings::MAX_WAIT;

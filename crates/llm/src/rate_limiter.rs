@@ -14,6 +14,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use runtime::timers;
 
 use crate::{protocol::Request, settings::ServerSettings};
 
@@ -60,7 +61,8 @@ impl RateBucket {
         // Each refill adds a whole number of units. The interval is chosen so that the refills give `rate` per minute.
         let refill = (rate / REFILLS_PER_MINUTE).ceil();
         // The library counts in whole milliseconds.
-        let interval = Duration::from_millis((60_000.0 * refill / rate).ceil() as u64);
+        let interval =
+            Duration::from_millis((timers::RATE_PERIOD.get().as_millis() as f64 * refill / rate).ceil() as u64);
         // The bucket holds the amount of one second, and at least one refill.
         let burst = (rate / 60.0).max(refill) as usize;
 

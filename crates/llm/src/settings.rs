@@ -8,7 +8,6 @@ use std::{fmt::Display, ops::RangeInclusive, path::PathBuf, time::Duration};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use runtime::{
-    attempt::ATTEMPT_DEADLINE,
     error::Failure,
     settings::{defaults, finite},
 };
@@ -23,11 +22,6 @@ use crate::{
 
 /// The highest number of concurrent requests to a server, unless the user sets another.
 pub const MAX_CONCURRENCY: usize = 512;
-
-/// How long the requests for one function may wait for a server that works. It is also the longest timeout for an
-/// answer. The value is chosen so that one wait plus one answer fit within the worker's deadline for a function.
-/// Missing that deadline would count as a failure of the function.
-pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
 
 /// The highest limit on requests or tokens. No provider allows more.
 const MAX_PER_MINUTE: u64 = 100_000_000_000;

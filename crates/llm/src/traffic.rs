@@ -17,12 +17,9 @@ use std::{
 };
 
 use records::fleet::ServerLoad;
+use runtime::timers;
 
-use crate::error::{MAX_RETRY_AFTER, RequestError};
-
-/// Most rate limits last a minute. A server that refuses all requests for two minutes has another reason.
-const MAX_TOTAL_REFUSAL: Duration = Duration::from_secs(120);
-const MINUTE: Duration = Duration::from_secs(60);
+use crate::error::RequestError;
 
 /// A streak is *unlikely*, that is, too long to be due to chance, once it has `MIN_STREAK` refusals, plus
 /// `CHANCE_FACTOR` times as many as the longest streak that ended in an answer. Under a real rate limit, that happens
@@ -33,8 +30,6 @@ const CHANCE_FACTOR: f64 = 6.0;
 const STREAK_DECAY: f64 = 0.99;
 /// A request with an unlikely streak is given up only after it was overtaken this many times.
 const MIN_OVERTAKINGS: u32 = 3;
-/// A streak is forgotten if its request does not come again within this time.
-const STREAK_MEMORY: Duration = Duration::from_secs(30 * 60);
 
 #[derive(Debug)]
 pub(crate) struct Traffic {
@@ -71,7 +66,7 @@ impl TotalRefusal {
     /// Whether a new refusal continues this one. After a long silence it does not, because the server may have worked
     /// meanwhile.
     fn is_recent(&self, now: Instant) -> bool {
-        now < self.last_at + self.longest_retry_after.min(MAX_RETRY_AFTER) + MINUTE
+        now < self.last_at + self.longest_retry_after.min(timers::MAX_RETRY_AFTER.get()) + timers::RATE_PERIOD.get()
     }
 }
 
@@ -154,7 +149,7 @@ impl Traffic {
     pub fn lasting_refusal(&self) -> Option<&str> {
         let refusal = self.total_refusal.as_ref()?;
         let beyond_retry_after = (refusal.last_at - refusal.first_at).saturating_sub(refusal.longest_retry_after);
-        if beyond_retry_after >= MAX_TOTAL_REFUSAL { Some(&refusal.last_error) } else { None }
+        if beyond_retry_after >= timers::MAX_TOTAL_REFUSAL.get() { Some(&refusal.last_error) } else { None }
     }
 
     /// Records that a request has met a rate limit, and judges its streak.
@@ -186,7 +181,9 @@ impl Traffic {
     }
 
     fn is_singled_out(&self, streak: &Streak, now: Instant) -> bool {
-        self.is_unlikely(streak) && now - streak.first_at > MINUTE && streak.overtakings >= MIN_OVERTAKINGS
+        self.is_unlikely(streak)
+            && now - streak.first_at > timers::RATE_PERIOD.get()
+            && streak.overtakings >= MIN_OVERTAKINGS
     }
 
     fn needs_canary(&self, streak: &Streak, now: Instant) -> bool {
@@ -198,8 +195,8 @@ impl Traffic {
 
         // Without a canary, a server whose only request is too large would soon count as refusing everything.
         let seems_to_refuse_all =
-            self.total_refusal.as_ref().is_some_and(|refusal| now - refusal.first_at > MINUTE / 2);
-        let is_suspicious = self.is_unlikely(streak) && now - streak.first_at > MINUTE / 2;
+            self.total_refusal.as_ref().is_some_and(|refusal| now - refusal.first_at > timers::RATE_PERIOD.get() / 2);
+        let is_suspicious = self.is_unlikely(streak) && now - streak.first_at > timers::RATE_PERIOD.get() / 2;
         seems_to_refuse_all || is_suspicious
     }
 
@@ -228,14 +225,15 @@ impl Traffic {
     /// If the current minute is over, begins the next one and forgets old streaks.
     fn begin_minute_if_due(&mut self, now: Instant) {
         let age = now.saturating_duration_since(self.minute_began);
-        if age < MINUTE {
+        if age < timers::RATE_PERIOD.get() {
             return;
         }
 
         let ended_minute = std::mem::take(&mut self.current_minute);
-        self.previous_minute = if age < 2 * MINUTE { ended_minute } else { MinuteOfTraffic::default() };
+        self.previous_minute =
+            if age < 2 * timers::RATE_PERIOD.get() { ended_minute } else { MinuteOfTraffic::default() };
         self.minute_began = now;
-        self.streaks.retain(|_, streak| now < streak.last_at + STREAK_MEMORY);
+        self.streaks.retain(|_, streak| now < streak.last_at + timers::REFUSAL_MEMORY.get());
     }
 }
 
@@ -298,7 +296,7 @@ mod tests {
     #[test]
     fn one_request_with_long_pauses_does_not_make_its_server_seem_lost() {
         let (mut traffic, at) = start();
-        let error = RequestError::of_response(429, "", Some(MINUTE));
+        let error = RequestError::of_response(429, "", Some(timers::RATE_PERIOD.get()));
         let given_up_at = (0..900).step_by(60).find(|second| {
             traffic.record_error(at(*second), &error);
             assert_eq!(traffic.lasting_refusal(), None);

@@ -5,7 +5,7 @@ use std::{io::Write, path::Path, pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{Stream, StreamExt, stream};
 use records::{FilterCounts, Record, Rejection};
-use runtime::{attempt::MAX_ATTEMPTS, error::Failure, log_throttle::LogThrottle, shutdown::CancellationToken};
+use runtime::{attempt::MAX_ATTEMPTS, error::Failure, log_throttle::LogThrottle, shutdown::CancellationToken, timers};
 use tokio::{
     io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader, BufWriter},
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -14,7 +14,6 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
-    RETRY_PAUSE,
     consume::{poison_rejection, run_attempt, unanswered_rejection},
     stage::{Input, Stage, StageDecision, StageError},
 };
@@ -264,6 +263,6 @@ async fn pause_during_outage<S: Stage>(
     if log_throttle.allows(&reason) {
         tracing::warn!(stage = %S::NAME, reason, "waiting for a service");
     }
-    let _ = tokio::time::timeout(RETRY_PAUSE, stop.cancelled()).await;
+    let _ = tokio::time::timeout(timers::RETRY_PAUSE.get(), stop.cancelled()).await;
     Ok(())
 }

@@ -22,10 +22,11 @@ pub mod worker_process;
 use std::{
     hash::{BuildHasher as _, RandomState},
     pin::Pin,
-    time::{Duration, SystemTime},
+    time::SystemTime,
 };
 
 use records::message::Message;
+use runtime::timers::{self, Timer};
 use tokio_util::sync::CancellationToken;
 
 pub use self::queue_name::QueueName;
@@ -65,16 +66,13 @@ pub fn unique_id() -> String {
     format!("{:016x}", RandomState::new().hash_one(0))
 }
 
-/// Pause before something that failed is tried again.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-
 /// A set of queues, one for each [`QueueName`].
 pub trait Queue: Clone + Send + Sync + 'static {
     /// Receives messages from one queue.
     type Consumer: Consumer;
 
     /// How long a record waits for another attempt.
-    const RETRY_AFTER: Duration = Duration::from_secs(5);
+    const RETRY_AFTER: Timer = timers::RETRY_DELAY;
 
     /// Publishes a message. After `Ok` the queue has stored it. After `Err` it may or may not have arrived, and
     /// publishing it again is safe.

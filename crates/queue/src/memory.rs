@@ -10,11 +10,11 @@ use std::{
         Arc,
         atomic::{AtomicUsize, Ordering},
     },
-    time::Duration,
 };
 
 use parking_lot::Mutex;
 use records::message::Message;
+use runtime::timers::{self, Timer};
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -139,7 +139,7 @@ impl MemoryQueue {
         // space could block for ever.
         channel.take_space_without_waiting();
         tokio::spawn(async move {
-            tokio::time::sleep(Self::RETRY_AFTER).await;
+            tokio::time::sleep(Self::RETRY_AFTER.get()).await;
             channel.push(message);
         });
     }
@@ -148,7 +148,7 @@ impl MemoryQueue {
 impl Queue for MemoryQueue {
     type Consumer = MemoryConsumer;
 
-    const RETRY_AFTER: Duration = Duration::from_secs(1);
+    const RETRY_AFTER: Timer = timers::RETRY_PAUSE;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
         let message = message.clone();

@@ -2,19 +2,14 @@
 
 use std::{cell::Cell, time::Duration};
 
+use crate::timers;
+
 /// A record is rejected as `poison` after this many failed attempts.
 ///
 /// It is also the number of times that a message may be delivered without being acknowledged. After that, its record
 /// is suspected of crashing workers, and the message is isolated from the others. If the isolated message is delivered
 /// as many times again, the record is rejected.
 pub const MAX_ATTEMPTS: u32 = 3;
-
-/// How long one attempt may take. This is well below the 30 minutes after which RabbitMQ delivers an unacknowledged
-/// message again. Such a delivery would count against the record, even if the stage has only waited for a service.
-pub const ATTEMPT_DEADLINE: Duration = Duration::from_secs(20 * 60);
-
-/// An attempt that has waited this long for a service is not to blame if it passes its deadline.
-const EXCUSING_WAIT: Duration = Duration::from_secs(30);
 
 tokio::task_local! {
     /// How long the current attempt has waited for a service.
@@ -27,14 +22,14 @@ pub fn note_waiting(time: Duration) {
     let _ = WAITED.try_with(|waited| waited.set(waited.get() + time));
 }
 
-/// Runs an attempt until [`ATTEMPT_DEADLINE`].
+/// Runs an attempt until [`timers::ATTEMPT_DEADLINE`].
 ///
 /// # Errors
 /// If the deadline passes, the error is [`StageError::Failed`], or [`StageError::Unavailable`] if the attempt has had
 /// a long wait for a service.
 pub async fn within_deadline<T>(attempt: impl Future<Output = T>) -> Result<T, StageError> {
     let timed = async {
-        let result = tokio::time::timeout(ATTEMPT_DEADLINE, attempt).await;
+        let result = tokio::time::timeout(timers::ATTEMPT_DEADLINE.get(), attempt).await;
         result.map_err(|_| error_for_passed_deadline())
     };
     WAITED.scope(Cell::default(), timed).await
@@ -42,8 +37,8 @@ pub async fn within_deadline<T>(attempt: impl Future<Output = T>) -> Result<T, S
 
 /// Decides whether the record or a service is to blame that the current attempt has passed its deadline.
 fn error_for_passed_deadline() -> StageError {
-    if WAITED.with(Cell::get) < EXCUSING_WAIT {
-        StageError::Failed(format!("timed out after {} s", ATTEMPT_DEADLINE.as_secs()))
+    if WAITED.with(Cell::get) < timers::EXCUSING_WAIT.get() {
+        StageError::Failed(format!("timed out after {} s", timers::ATTEMPT_DEADLINE.get().as_secs()))
     } else {
         StageError::Unavailable("a record has waited too long for a free slot".into())
     }

@@ -3,6 +3,7 @@
 //! - [`settings`]: flags, environment variables and settings file
 //! - [`error`]: failures that end a process, and their exit codes
 //! - [`attempt`]: failures that concern one record
+//! - [`timers`]: the timeouts and intervals of the fleet
 //! - [`shutdown`]: stopping by signal
 //! - [`permit`]: the permission to begin paid requests
 //! - [`telemetry`]: logs, metrics and health endpoints. `scrapes` waits for the last scrape, and `new_counters` start at 0
@@ -42,6 +43,7 @@ mod scrapes;
 pub mod settings;
 pub mod shutdown;
 pub mod telemetry;
+pub mod timers;
 pub mod tls;
 
 pub use basics::{parallel, profile, random, usage};

@@ -1,11 +1,10 @@
 //! Limits how often a repeated warning is logged. Without this, an outage would log a line for every record.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
+
+use crate::timers;
 
 use parking_lot::Mutex;
-
-/// The same message is logged again after this time.
-const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
 /// Remembers the last logged message and its time.
 #[derive(Debug, Default)]
@@ -25,7 +24,7 @@ impl LogThrottle {
         let mut last = self.last.lock();
         if let Some(logged) = &*last
             && logged.text == message
-            && logged.time.elapsed() < REPEAT_AFTER
+            && logged.time.elapsed() < timers::LOG_REPEAT.get()
         {
             return false;
         }

@@ -13,13 +13,13 @@ use queue::{
     rabbitmq::{BrokerSettings, LOCK_TIMEOUT, RabbitQueue, ownership::Ownership},
 };
 use records::message::RunId;
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::{error::Failure, log_throttle::LogThrottle, timers};
 use tokio::time::{sleep, timeout};
 
 use super::name::RunName;
 use crate::{
     progress::run_status::{RunStatus, last_status},
-    sink::monitor::{PUBLISH_INTERVAL, RunMonitor},
+    sink::monitor::RunMonitor,
 };
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -88,7 +88,7 @@ impl RunOwner {
     /// Publishes the run's status at intervals, but only while this process is the owner.
     pub async fn keep_publishing(&self, monitor: &RunMonitor) -> Infallible {
         loop {
-            sleep(PUBLISH_INTERVAL).await;
+            sleep(timers::RUN_STATUS_INTERVAL.get()).await;
             self.ownership.held().await;
             monitor.publish(&self.queue).await;
         }

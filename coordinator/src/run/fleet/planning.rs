@@ -12,9 +12,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use queue::standing::REPORT_INTERVAL;
 use records::fleet::{Plan, WorkerState};
-use runtime::{error::Failure, failpoint, manifest::Identity, output_folder::state_file, saved_state};
+use runtime::{error::Failure, failpoint, manifest::Identity, output_folder::state_file, saved_state, timers};
 use serde_json::json;
 use tokio::time::sleep;
 use worker_exec::plan::ExecutionPlan;
@@ -156,7 +155,8 @@ async fn fill_from_offers(link: &FleetLink<'_>, draft: &mut RunPlan, failed_test
     }
 
     // After a failed test, the wait is longer, so that a slow worker with other servers is not overlooked.
-    let time_for_offers = if failed_tests.server_groups.is_empty() { OFFER_TIME } else { REPORT_INTERVAL };
+    let time_for_offers =
+        if failed_tests.server_groups.is_empty() { OFFER_TIME } else { timers::REPORT_INTERVAL.get() };
     sleep(time_for_offers).await;
     draft.execution.adopt_python(link.roster().python().as_deref());
     draft.writing.name_models(|role| link.roster().model(role));
@@ -274,7 +274,7 @@ async fn wait_for_test(link: &FleetLink<'_>, examiner: &str) -> ReviewTestEnd {
             Some(WorkerState::Starting) => {}
             Some(WorkerState::Halted(reason)) => return ReviewTestEnd::Halted(reason.clone()),
             // The examiner may not have answered the announcement yet.
-            None if asked_at.elapsed() < 2 * REPORT_INTERVAL => {}
+            None if asked_at.elapsed() < 2 * timers::REPORT_INTERVAL.get() => {}
             _ => {
                 let grade = roster.llm_offers().find_map(|(_, offer)| offer.grade);
                 return grade.map_or(ReviewTestEnd::Abandoned, ReviewTestEnd::Graded);

@@ -8,22 +8,16 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use records::{
     RecordType,
     fleet::{MAX_TRIED_GROUPS, Report, ServersByRole, WorkerState},
 };
+use runtime::timers;
 use serde::Deserialize as _;
 use worker_llm::{plan::Offer, roles::Role};
-
-/// A worker that has not reported for this long is gone. The broker has requeued its messages by then.
-const MAX_SILENCE: Duration = Duration::from_secs(45);
-
-/// Servers that were working this recently may be back soon, as after a restart of their worker. So a request that no
-/// other server can answer waits for them.
-pub const SERVER_MEMORY: Duration = Duration::from_secs(5 * 60);
 
 /// What the workers have last said about one plan.
 #[derive(Default)]
@@ -60,7 +54,7 @@ struct ReceivedReport {
 
 impl ReceivedReport {
     fn is_recent(&self) -> bool {
-        self.received_at.elapsed() < MAX_SILENCE
+        self.received_at.elapsed() < timers::WORKER_SILENCE.get()
     }
 }
 
@@ -109,8 +103,9 @@ impl Roster {
         let reported_groups = self.latest_reports.values().flat_map(|received| &received.report.server_groups);
         let reported_ids: BTreeSet<&String> = reported_groups.map(|group| &group.id).collect();
 
-        self.server_groups
-            .retain(|group, worked_at| reported_ids.contains(&group.id) || worked_at.elapsed() < SERVER_MEMORY);
+        self.server_groups.retain(|group, worked_at| {
+            reported_ids.contains(&group.id) || worked_at.elapsed() < timers::SERVER_MEMORY.get()
+        });
     }
 
     /// The latest reports of those workers of `program` that have not gone.
@@ -134,7 +129,7 @@ impl Roster {
     pub fn servers(&self) -> ServersByRole {
         let mut by_role = ServersByRole::new();
         for (group, worked_at) in &self.server_groups {
-            if worked_at.elapsed() >= SERVER_MEMORY {
+            if worked_at.elapsed() >= timers::SERVER_MEMORY.get() {
                 continue;
             }
             let ids = by_role.entry(group.role.clone()).or_default();

@@ -20,25 +20,16 @@ use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
     memory::{MemoryConsumer, MemoryQueue},
     rabbitmq::{RabbitQueue, consumer::RabbitConsumer, ownership::Ownership},
-    standing::REPORT_INTERVAL,
 };
 use records::message::{Message, RunId};
-use runtime::{error::Failure, shutdown::CancellationToken};
+use runtime::{error::Failure, shutdown::CancellationToken, timers};
 
 use super::{cursor::Cursor, link::FleetLink};
 use crate::{progress::run_status::OldestFunction, run::admission::Admission, sink::BATCH_SIZE};
 
-/// The functions under way count as lost if no queue and no worker has had any of them for this long.
-const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
-/// A busy run never reaches `MIN_IDLE_TIME`. Yet one lost function holds up its shard, and in a run with reviews all
-/// later shards too. So a *straggler* also counts as lost: a function that has been under way for this long, while a
-/// large number of later functions have finished. Each further attempt gets twice the time.
-const MIN_STRAGGLER_TIME: Duration = Duration::from_secs(30 * 60);
 /// How many later functions must have overtaken a straggler, as a multiple of the most functions that may be under way
 /// at once. See [`Admission::overtaken_by`].
 const STRAGGLER_BACKLOGS: usize = 3;
-/// A run in which nothing finishes declares its queues again at least this often.
-const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
 
 /// Carries the functions of a run to the workers, and their outcomes back.
 #[derive(Clone)]
@@ -117,7 +108,7 @@ impl FleetTransport {
         let mut tokens_before = 0;
 
         loop {
-            tokio::time::sleep(REPORT_INTERVAL / 2).await;
+            tokio::time::sleep(timers::REPORT_INTERVAL.get() / 2).await;
 
             let have_some_finished = self.drop_copies_of_finished() > 0;
             let tokens = link.budget.total().tokens();
@@ -137,7 +128,7 @@ impl FleetTransport {
             if declare_timer.has_expired() {
                 // The consumers log an outage, so the error is not logged here.
                 let _ = self.broker.declare().await;
-                declare_timer.wait = MAX_DECLARE_INTERVAL.min(2 * declare_timer.wait);
+                declare_timer.wait = timers::MAX_DECLARE_INTERVAL.get().min(2 * declare_timer.wait);
                 declare_timer.repeat_wait();
             }
 
@@ -210,7 +201,7 @@ struct BackoffTimer {
 impl BackoffTimer {
     /// Starts a timer with the shortest wait.
     fn with_shortest_wait() -> Self {
-        Self { started_at: Instant::now(), wait: MIN_IDLE_TIME }
+        Self { started_at: Instant::now(), wait: timers::LOST_WHEN_IDLE.get() }
     }
 
     /// Lets the current wait begin again.
@@ -251,9 +242,14 @@ impl Queue for FleetTransport {
         }
 
         // A function of an earlier process is overdue at once, because its outcome may have been lost with a work folder.
-        let wait = if was_published_before { Duration::ZERO } else { MIN_STRAGGLER_TIME };
+        let wait = if was_published_before { Duration::ZERO } else { timers::LOST_WHEN_OVERTAKEN.get() };
         let begun_at = Instant::now();
-        let copy = FunctionCopy { message, begun_at, overdue_at: begun_at + wait, next_wait: 2 * MIN_STRAGGLER_TIME };
+        let copy = FunctionCopy {
+            message,
+            begun_at,
+            overdue_at: begun_at + wait,
+            next_wait: 2 * timers::LOST_WHEN_OVERTAKEN.get(),
+        };
         self.copies.lock().insert(item, copy);
         Ok(())
     }

@@ -12,7 +12,7 @@ mod processes;
 mod records;
 mod services;
 
-use super::context::Case;
+use super::{context::Case, history};
 
 /// All cases.
 pub fn all() -> Vec<Case> {
@@ -29,6 +29,7 @@ pub fn all() -> Vec<Case> {
         records::CASES,
         disk::CASES,
         services::CASES,
+        &history::SEEDS_IN_CI.map(history::case),
     ]
     .concat()
 }

@@ -10,7 +10,7 @@ use backon::Retryable;
 use runtime::{attempt::StageError, error::Failure};
 use serde_json::Value;
 
-use super::{CallError, Client, PAUSES, Reply, Request, unavailable};
+use super::{CallError, Client, Reply, Request, pauses, unavailable};
 use crate::{
     batch::TEST_STEP, batch_mode::BatchMode, budget::Allowance, dialect::RequestDialect, error::RequestError,
     http::Endpoint,
@@ -94,7 +94,7 @@ impl Client {
     /// Finds out with direct requests which fields the provider accepts. A batch would need hours to show that.
     pub(super) async fn check_batch_provider(&self, provider: &Endpoint) -> Result<(), RequestError> {
         let negotiate = || self.negotiate(provider);
-        let pauses = PAUSES.with_factor(3.0).with_max_times(MAX_RETRIES);
+        let pauses = pauses().with_factor(3.0).with_max_times(MAX_RETRIES);
         let Err(error) = negotiate.retry(pauses).when(is_temporary).await else { return Ok(()) };
 
         if says_only_batches(&error) {

@@ -16,9 +16,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use runtime::timers;
 use tokio::time::{sleep, timeout};
 
-use super::{CANARY_TIMEOUT, CallError, Client, MAX_PAUSE, Request, unavailable};
+use super::{CallError, Client, Request, unavailable};
 use crate::{error::RequestError, http::Endpoint, pool::PooledServer, traffic::StreakFinding};
 
 /// After a request has failed this many times on a server that answers other requests, it is no longer sent to that
@@ -28,10 +29,6 @@ pub(super) const MAX_FAILURES: u32 = 6;
 /// A request is given up after only this many refusals if the caller has a *fallback*: a simpler request without the
 /// schema, or with a lower token limit.
 const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
-
-/// A try counts as slow if it takes at least this long to fail. A slow try is not repeated if an equally slow one would
-/// end after the deadline.
-const SLOW_FAILURE: Duration = Duration::from_secs(60);
 
 /// One try of a request that has got no answer.
 pub(super) struct FailedTry<'a> {
@@ -78,8 +75,9 @@ fn decide_blame(error: &RequestError, evidence: BlameEvidence) -> Blame {
     let is_certain = error.is_too_long || error.is_rate_limit();
     let falls_back = evidence.has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
     // Another try that takes as long would miss the deadline. But time may also be short just because the request has
-    // waited for a free server. So the request is blamed only if the try itself took at least `SLOW_FAILURE`.
-    let is_too_slow = !error.is_refusal() && evidence.took >= SLOW_FAILURE && evidence.took >= evidence.time_left;
+    // waited for a free server. So the request is blamed only if the try itself took at least `timers::SLOW_FAILURE`.
+    let is_too_slow =
+        !error.is_refusal() && evidence.took >= timers::SLOW_FAILURE.get() && evidence.took >= evidence.time_left;
 
     if is_certain || falls_back || is_too_slow || failures >= MAX_FAILURES {
         return Blame::RequestOnThisServer;
@@ -156,7 +154,8 @@ impl Client {
             server.endpoint.wait_out_pause().await;
             if self.budget.is_permitted() {
                 // The endpoint records the result in its traffic, where the next `extend_streak` sees it.
-                let _ = timeout(CANARY_TIMEOUT, self.send(&server.endpoint, &self.canary_for(request))).await;
+                let _ =
+                    timeout(timers::CANARY_TIMEOUT.get(), self.send(&server.endpoint, &self.canary_for(request))).await;
             }
         }
         finding
@@ -174,7 +173,7 @@ impl Client {
         if server.is_resting() {
             return false;
         }
-        sleep(server.endpoint.pause_left().min(CANARY_TIMEOUT)).await;
+        sleep(server.endpoint.pause_left().min(timers::CANARY_TIMEOUT.get())).await;
         if !self.budget.is_permitted() {
             return false;
         }
@@ -235,14 +234,14 @@ impl Client {
     }
 }
 
-/// Waits for [`CANARY_TIMEOUT`]. After that, keeps waiting until the deadline as long as the server still answers
+/// Waits for [`timers::CANARY_TIMEOUT`]. After that, keeps waiting until the deadline as long as the server still answers
 /// queries for the length of its queue. Such a server is alive, and may only be busy.
 async fn wait_until_canary_is_overdue(endpoint: &Endpoint, deadline: Instant) {
-    sleep(CANARY_TIMEOUT).await;
+    sleep(timers::CANARY_TIMEOUT.get()).await;
 
     let reports_queue = async || endpoint.queue_length().await.is_ok_and(|length| length.is_some());
     while Instant::now() < deadline && reports_queue().await {
-        sleep(MAX_PAUSE).await;
+        sleep(timers::MAX_REQUEST_PAUSE.get()).await;
     }
 }
 

@@ -6,7 +6,7 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::{error::Failure, log_throttle::LogThrottle, timers};
 use serde_json::Value;
 use tokio::{sync::OnceCell, time::timeout};
 
@@ -27,7 +27,7 @@ use crate::{
     pool::ServerPool,
     protocol::Request,
     servers::Servers,
-    settings::{LlmSettings, MAX_WAIT},
+    settings::LlmSettings,
 };
 
 /// Timeout for the test request at the start. A busy server may take longer, which is no reason to fail.
@@ -133,7 +133,7 @@ impl Client {
             removed_fields,
             easy_request: None,
             pool: ServerPool::new(servers, endpoints, circuits),
-            max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
+            max_wait: settings.max_wait.unwrap_or(timers::MAX_SERVER_WAIT.get()),
             is_in_fleet: settings.is_in_fleet,
             has_other_workers: false.into(),
             cache: None,

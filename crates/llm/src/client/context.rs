@@ -10,9 +10,10 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use runtime::timers;
 use tokio::time::timeout;
 
-use super::{CANARY_TIMEOUT, CallError, Client, Reply, Request, unavailable};
+use super::{CallError, Client, Reply, Request, unavailable};
 use crate::{error::RequestError, http::Endpoint, pool::PooledServer};
 
 /// The usual sizes of a context are multiples of this number of tokens.
@@ -146,7 +147,7 @@ impl Client {
 
     /// Sends the canary, which has a very short prompt. Returns the error if the server refuses even that as too long.
     async fn refusal_of_canary_as_too_long(&self, server: &PooledServer) -> Option<String> {
-        let result = timeout(CANARY_TIMEOUT, self.send(&server.endpoint, &self.canary)).await.ok()?;
+        let result = timeout(timers::CANARY_TIMEOUT.get(), self.send(&server.endpoint, &self.canary)).await.ok()?;
         match result {
             Err(error) if error.is_too_long => Some(error.to_string()),
             _ => None,

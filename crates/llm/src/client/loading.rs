@@ -10,12 +10,10 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use runtime::log_throttle::LogThrottle;
+use runtime::{log_throttle::LogThrottle, timers};
 use tokio::net::TcpSocket;
 
 use crate::{http::Endpoint, proxy, settings::LlmSettings};
-
-const MAX_LOADING_TIME: Duration = Duration::from_secs(30 * 60);
 
 /// If a port on this machine is still free after this time, and no server is starting, the URL is wrong.
 const MAX_STARTING_TIME: Duration = Duration::from_secs(30);
@@ -68,7 +66,7 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
 
     if error.is_unavailable() {
         // A proxy also answers 503 if it cannot reach the server at all.
-        let max_wait = if has_proxy { MAX_STARTING_TIME } else { MAX_LOADING_TIME };
+        let max_wait = if has_proxy { MAX_STARTING_TIME } else { timers::MAX_LOADING_TIME.get() };
         let description = format!("the LLM server at {} answers 503 ({error})", endpoint.url);
         return Some(SignOfLoading { max_wait, description });
     }
@@ -81,7 +79,7 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
     }
 
     let short_wait = MAX_STARTING_TIME.min(Duration::from_secs(settings.servers.llm_timeout));
-    let max_wait = if is_free_local_port(&endpoint.url) { short_wait } else { MAX_LOADING_TIME };
+    let max_wait = if is_free_local_port(&endpoint.url) { short_wait } else { timers::MAX_LOADING_TIME.get() };
     Some(SignOfLoading { max_wait, description: format!("the LLM server at {} refuses connections", endpoint.url) })
 }
 

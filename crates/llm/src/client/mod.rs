@@ -42,7 +42,7 @@ use std::{
 
 use backon::ExponentialBuilder;
 use records::fleet::ServerLoad;
-use runtime::{attempt::StageError, log_throttle::LogThrottle};
+use runtime::{attempt::StageError, log_throttle::LogThrottle, timers};
 use tokio::sync::OnceCell;
 
 pub use self::connect::{OTHER_MODEL, other_model};
@@ -63,15 +63,10 @@ use crate::{
 /// sure that the server is not at fault.
 pub type Check<'a> = Option<&'a (dyn Fn(&Reply) -> bool + Sync)>;
 
-/// A worker of a fleet leaves its work to other workers when all its servers have failed for longer than this.
-const MAX_DOWNTIME: Duration = Duration::from_secs(5);
-
 /// The pauses between retries, which double. The jitter keeps requests that failed together from coming back together.
-const PAUSES: ExponentialBuilder = ExponentialBuilder::new().with_min_delay(Duration::from_millis(150)).with_jitter();
-const MAX_PAUSE: Duration = Duration::from_secs(5);
-
-/// How long the client waits for the answer to [`Client::canary`].
-const CANARY_TIMEOUT: Duration = Duration::from_secs(30);
+fn pauses() -> ExponentialBuilder {
+    ExponentialBuilder::new().with_min_delay(timers::FIRST_REQUEST_PAUSE.get()).with_jitter()
+}
 
 /// Sends requests for one model to one or more servers.
 #[derive(Debug)]
@@ -202,7 +197,7 @@ impl Client {
 
     /// Whether this is a worker of a fleet that should leave its work to others, because none of its servers works.
     pub fn is_down(&self) -> bool {
-        self.is_in_fleet && self.pool.downtime().is_some_and(|downtime| downtime > MAX_DOWNTIME)
+        self.is_in_fleet && self.pool.downtime().is_some_and(|downtime| downtime > timers::MAX_DOWNTIME.get())
     }
 
     /// Notes whether a worker with other servers could take a request. If there is such a worker, an answer that a

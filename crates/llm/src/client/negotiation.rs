@@ -6,14 +6,14 @@
 use std::time::{Duration, Instant};
 
 use backon::Retryable;
-use runtime::attempt::StageError;
+use runtime::{attempt::StageError, timers};
 use serde_json::json;
 
-use super::{CallError, Client, PAUSES, blame::MAX_FAILURES};
+use super::{CallError, Client, blame::MAX_FAILURES, pauses};
 use crate::{
     breakpoints,
     dialect::{OPTIONAL_FIELDS, RequestDialect},
-    error::{MAX_RETRY_AFTER, RequestError},
+    error::RequestError,
     http::Endpoint,
 };
 
@@ -160,7 +160,7 @@ impl Client {
         };
 
         send_trial
-            .retry(PAUSES.with_factor(3.0).with_max_times(MAX_FAILURES as usize))
+            .retry(pauses().with_factor(3.0).with_max_times(MAX_FAILURES as usize))
             .when(RequestError::is_rate_limit)
             .adjust(pause_after_rate_limit)
             .await
@@ -171,5 +171,5 @@ impl Client {
 /// left.
 fn pause_after_rate_limit(error: &RequestError, usual_pause: Option<Duration>) -> Option<Duration> {
     let pause = error.retry_after.unwrap_or(usual_pause?);
-    Some(pause.min(MAX_RETRY_AFTER))
+    Some(pause.min(timers::MAX_RETRY_AFTER.get()))
 }

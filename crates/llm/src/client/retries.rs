@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use backon::BackoffBuilder as _;
 use records::answering_models::AnsweringModels;
-use runtime::attempt::note_waiting;
+use runtime::{attempt::note_waiting, timers};
 use tokio::time::{sleep, sleep_until, timeout_at};
 
 use super::{
-    CallError, Check, Client, MAX_DOWNTIME, MAX_PAUSE, PAUSES, Reply, Request,
+    CallError, Check, Client, Reply, Request,
     blame::{Blame, FailedTry},
-    unavailable,
+    pauses, unavailable,
 };
 use crate::{
     budget::Usage,
@@ -89,8 +89,8 @@ impl Client {
     }
 
     async fn try_until_answered<'a>(&'a self, mut pending: PendingRequest<'a>) -> Result<Reply, CallError> {
-        // The jitter can double a pause. So the limit here is half of `MAX_PAUSE`.
-        let mut pauses = PAUSES.with_max_delay(MAX_PAUSE / 2).without_max_times().build();
+        // The jitter can double a pause. So the limit here is half of `timers::MAX_REQUEST_PAUSE`.
+        let mut pauses = pauses().with_max_delay(timers::MAX_REQUEST_PAUSE.get() / 2).without_max_times().build();
         let mut waiting_since = Instant::now();
 
         loop {
@@ -107,7 +107,7 @@ impl Client {
                 AfterTry::Return(reply) => return Ok(*reply),
                 AfterTry::RetryAtOnce => {}
                 AfterTry::RetryAfterPause => {
-                    let pause_end = Instant::now() + pauses.next().unwrap_or(MAX_PAUSE);
+                    let pause_end = Instant::now() + pauses.next().unwrap_or(timers::MAX_REQUEST_PAUSE.get());
                     sleep_until(pause_end.min(pending.deadline).into()).await;
                 }
             }
@@ -235,7 +235,7 @@ impl Client {
         let sent_at = Instant::now();
         let hang = async {
             while !server.circuit.with_breaker(|breaker| breaker.has_hung_since(sent_at)) {
-                sleep(MAX_DOWNTIME / 5).await;
+                sleep(timers::MAX_DOWNTIME.get() / 5).await;
             }
         };
 

@@ -12,9 +12,10 @@
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use runtime::timers;
 use tokio::time::{timeout, timeout_at};
 
-use super::{CANARY_TIMEOUT, Check, Client, Reply};
+use super::{Check, Client, Reply};
 use crate::{
     health::{Breaker, EasyTask, ServedModel},
     pool::PooledServer,
@@ -89,7 +90,7 @@ impl Client {
 
         // A slow answer may come after the deadline. The answer is paid for already, so the test of its server still
         // gets some time to finish.
-        let test_deadline = deadline.max(received_at + CANARY_TIMEOUT);
+        let test_deadline = deadline.max(received_at + timers::CANARY_TIMEOUT.get());
         let is_cleared = server.circuit.wait_for(|breaker| breaker.is_cleared(sent_at, received_at));
         timeout_at(test_deadline.into(), is_cleared).await.unwrap_or(false)
     }

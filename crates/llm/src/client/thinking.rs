@@ -11,10 +11,11 @@ use std::{
     time::{Duration, Instant},
 };
 
+use runtime::timers;
 use tokio::sync::OnceCell;
 
 use super::{CallError, Check, Client, Reply, Request, unavailable};
-use crate::{recent::RecentReplies, settings::MAX_WAIT};
+use crate::recent::RecentReplies;
 
 /// Each raise multiplies the limit by `GROWTH`, up to `MAX_FACTOR` times `--max-tokens`.
 const GROWTH: u64 = 4;
@@ -232,7 +233,7 @@ impl Client {
         if factor < GROWTH {
             return timeout;
         }
-        timeout.saturating_mul(factor as u32).min(2 * MAX_WAIT)
+        timeout.saturating_mul(factor as u32).min(timers::LONGEST_REQUEST.get())
     }
 }
 

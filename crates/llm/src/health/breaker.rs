@@ -17,16 +17,7 @@
 
 use std::time::{Duration, Instant};
 
-/// A server gets a ping when it has had requests but no answer for some time. That time adapts to how long the server
-/// takes to answer, and stays within these bounds.
-const MIN_SILENCE: Duration = Duration::from_secs(30);
-const MAX_SILENCE: Duration = Duration::from_secs(18 * 60);
-
-/// The pause between the probes of an open circuit doubles from `FIRST_PAUSE` to a maximum. Pings have the lower
-/// maximum, because a failed ping costs no tokens.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const MAX_PING_PAUSE: Duration = Duration::from_secs(10);
-const MAX_TEST_PAUSE: Duration = Duration::from_secs(30);
+use runtime::timers;
 
 /// The bounds of [`Breaker::max_tries`].
 const MIN_TRIES: u32 = 2;
@@ -148,7 +139,7 @@ impl Breaker {
             has_answered: false,
             in_flight: 0,
             silent_since: now,
-            max_silence: MIN_SILENCE,
+            max_silence: timers::MIN_SERVER_SILENCE.get(),
             hung_at: None,
             suspected_at: None,
             cleared_at: None,
@@ -195,8 +186,10 @@ impl Breaker {
             _ => 0,
         };
 
-        let max_pause = if fault == ServerFault::Nonsense { MAX_TEST_PAUSE } else { MAX_PING_PAUSE };
-        let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(max_pause);
+        let max_pause =
+            if fault == ServerFault::Nonsense { timers::MAX_TEST_PAUSE.get() } else { timers::MAX_PING_PAUSE.get() };
+        let pause =
+            timers::FIRST_PROBE_PAUSE.get().saturating_mul(2_u32.saturating_pow(earlier_failures)).min(max_pause);
         self.ejection =
             Some(Ejection { problem, since, fault, failures: earlier_failures + 1, next_probe: now + pause });
     }
@@ -230,7 +223,8 @@ impl Breaker {
 
         // The allowed silence is twice as long as a slow answer, and shrinks a little with each quicker one.
         let shrunk_silence = self.max_silence * 15 / 16;
-        self.max_silence = shrunk_silence.max(2 * latency).clamp(MIN_SILENCE, MAX_SILENCE);
+        self.max_silence =
+            shrunk_silence.max(2 * latency).clamp(timers::MIN_SERVER_SILENCE.get(), timers::LONGEST_REQUEST.get());
     }
 
     pub fn max_silence(&self) -> Duration {
@@ -301,7 +295,7 @@ impl Breaker {
             self.hung_at = Some(now);
             // A slow server whose slots are all taken looks like one that hangs. So it gets more time in the next
             // round.
-            self.max_silence = (4 * self.max_silence).min(MAX_SILENCE);
+            self.max_silence = (4 * self.max_silence).min(timers::LONGEST_REQUEST.get());
         }
 
         // An ejection for nonsense keeps its fault, because only a test may end it.
@@ -456,11 +450,11 @@ mod tests {
         breaker.begin_request(at(100));
         assert!(!breaker.wants_ping(at(129)) && breaker.wants_ping(at(130)));
         breaker.record_ping(at(130), at(145), PingResult::Silent);
-        assert!(breaker.has_hung_since(at(100)) && breaker.max_silence() == 4 * MIN_SILENCE);
+        assert!(breaker.has_hung_since(at(100)) && breaker.max_silence() == 4 * timers::MIN_SERVER_SILENCE.get());
         breaker.record_answer(at(200), Duration::from_secs(100));
         assert!(breaker.ejection().is_none() && breaker.max_silence() == Duration::from_secs(200));
         (0..40).for_each(|_| breaker.record_answer(at(201), Duration::from_secs(1)));
-        assert_eq!(breaker.max_silence(), MIN_SILENCE);
+        assert_eq!(breaker.max_silence(), timers::MIN_SERVER_SILENCE.get());
     }
 
     #[test]

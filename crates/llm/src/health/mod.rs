@@ -26,6 +26,7 @@ use std::{
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use parking_lot::Mutex;
 use records::answering_models::MAX_NAMES;
+use runtime::timers;
 use tokio::time::{sleep, timeout};
 
 pub use self::probes::EasyTask;
@@ -35,7 +36,7 @@ pub(crate) use self::{
 };
 use self::{
     breaker::{PingResult, TestResult},
-    probes::{ModelListing, PING_PATIENCE},
+    probes::ModelListing,
 };
 use crate::settings::Api;
 
@@ -195,7 +196,7 @@ impl Circuit {
             let sent_at = Instant::now();
             let mut ping = Box::pin(self.prober.ping(&self.model));
             let (result_in_time, tokens_before) =
-                tokio::join!(timeout(PING_PATIENCE, &mut ping), self.prober.written_tokens());
+                tokio::join!(timeout(timers::PING_PATIENCE.get(), &mut ping), self.prober.written_tokens());
 
             let result = match result_in_time {
                 Ok(result) => result,

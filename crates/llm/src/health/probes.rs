@@ -13,6 +13,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use runtime::timers;
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -32,11 +33,6 @@ use crate::{
 
 /// The token limit of a ping. Some providers refuse a lower one.
 const PING_TOKENS: u64 = 16;
-/// How long to wait for the answer to a ping. A server that shows no sign of life in this time gets no work until it
-/// answers.
-pub(super) const PING_PATIENCE: Duration = Duration::from_secs(15);
-/// A ping that is later than `PING_PATIENCE` stays open, as its answer may still come. After this time, it is given up.
-const MAX_PING_TIME: Duration = Duration::from_secs(180);
 
 /// The possible token limits of a test. A model that thinks needs the highest, and a small context needs the lowest.
 const TEST_LIMITS: [u64; 3] = [128, 1_024, 4_096];
@@ -122,7 +118,9 @@ impl Prober {
 
     pub(super) async fn ping(&self, model: &ServedModel) -> PingResult {
         let request = Request::plain(model.api, &model.name, &format!("Say yes. ({})", random_number()), PING_TOKENS);
-        let Ok(result) = timeout(MAX_PING_TIME, self.send(model, &request, MAX_PING_TIME)).await else {
+        let Ok(result) =
+            timeout(timers::MAX_PING_TIME.get(), self.send(model, &request, timers::MAX_PING_TIME.get())).await
+        else {
             return PingResult::Silent;
         };
 

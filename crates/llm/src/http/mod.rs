@@ -21,12 +21,13 @@ use std::{
 
 use parking_lot::{Mutex, MutexGuard};
 use reqwest::{Method, RequestBuilder};
+use runtime::timers;
 
 pub(crate) use self::info::ListedModel;
 use self::secrets::EndpointSecrets;
 use crate::{
     dialect::RequestDialect,
-    error::{MAX_RETRY_AFTER, RequestError},
+    error::RequestError,
     protocol::{Reply, Request},
     rate_limiter::RateLimiter,
     traffic::Traffic,
@@ -184,7 +185,7 @@ impl Endpoint {
     /// Begins a pause, or makes the current one longer.
     fn pause(&self, duration: Duration) {
         let mut paused_until = self.paused_until.lock();
-        let new_end = Instant::now() + duration.min(MAX_RETRY_AFTER);
+        let new_end = Instant::now() + duration.min(timers::MAX_RETRY_AFTER.get());
         *paused_until = new_end.max(*paused_until);
     }
 }
@@ -212,7 +213,7 @@ mod tests {
         assert_eq!(endpoint.models().await.expect_err("a rate limit").retry_after, Some(Duration::from_millis(1500)));
 
         let proxy = Endpoint::new(&url.replace("/v1", "/proxy"), None, HeaderMap::new(), timeouts).expect("a URL");
-        assert!(proxy.models().await.expect_err("an outage").retry_after > Some(MAX_RETRY_AFTER));
-        assert!(!proxy.pause_left().is_zero() && proxy.pause_left() <= MAX_RETRY_AFTER);
+        assert!(proxy.models().await.expect_err("an outage").retry_after > Some(timers::MAX_RETRY_AFTER.get()));
+        assert!(!proxy.pause_left().is_zero() && proxy.pause_left() <= timers::MAX_RETRY_AFTER.get());
     }
 }

@@ -12,13 +12,13 @@ use reqwest::{
     Certificate, Url,
     header::{AUTHORIZATION, HeaderMap},
 };
-use runtime::error::Failure;
+use runtime::{error::Failure, timers};
 
 use super::{Endpoint, Timeouts, secrets::EndpointSecrets};
 use crate::{
     proxy,
     rate_limiter::RateLimiter,
-    settings::{KEY_VARIABLE, LlmSettings, MAX_WAIT, ServerSettings},
+    settings::{KEY_VARIABLE, LlmSettings, ServerSettings},
     traffic::Traffic,
 };
 
@@ -111,7 +111,7 @@ fn key_in(variable: &str) -> Option<String> {
 }
 
 fn timeouts_of(settings: &ServerSettings) -> Timeouts {
-    let capped = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
+    let capped = |seconds| Duration::from_secs(seconds).min(timers::MAX_SERVER_WAIT.get());
     Timeouts {
         connect: capped(settings.llm_connect_timeout),
         first_byte: capped(settings.llm_first_byte_timeout.unwrap_or(settings.llm_timeout)),

@@ -19,6 +19,7 @@ use std::{
 
 use parking_lot::Mutex;
 use records::fleet::ServerLoad;
+use runtime::timers;
 use tokio::sync::OnceCell;
 
 use crate::{
@@ -30,20 +31,11 @@ use crate::{
     servers::{ADJUST_INTERVAL, SharedServer, SlotClaim, SlotWaiters},
 };
 
-/// The pause of a client that is set back doubles from the first value to the second.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const MAX_PAUSE: Duration = Duration::from_secs(15);
-
 /// Settings count as wrong once a working server has refused them this many times in a row.
 const MAX_REFUSALS: u32 = 3;
 
 /// A server is too slow for a *step*, which is a kind of request, once it has failed on this many of them in a row.
 const MAX_STEP_FAILURES: u32 = 2;
-/// After this time, a server that was too slow for a step gets requests of that step again.
-const SLOW_STEP_PAUSE: Duration = Duration::from_secs(10 * 60);
-
-/// A request that the other servers cannot answer waits this long for a server that is down.
-const MAX_WAIT_FOR_RETURN: Duration = Duration::from_secs(5 * 60);
 
 const RATE_LIMITED: &str = "it limits the rate of requests";
 const REFUSES_ALL: &str = "it has refused every request for two minutes";
@@ -245,7 +237,10 @@ impl PooledServer {
 
         // Failures within one pause count once, because their requests were sent together.
         if now >= setback.paused_until {
-            let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(setback.failures)).min(MAX_PAUSE);
+            let pause = timers::FIRST_PROBE_PAUSE
+                .get()
+                .saturating_mul(2_u32.saturating_pow(setback.failures))
+                .min(timers::MAX_SETBACK_PAUSE.get());
             setback.paused_until = now + pause;
             setback.failures += 1;
             setback.refusals = if is_refusal { setback.refusals + 1 } else { 0 };
@@ -310,13 +305,13 @@ impl PooledServer {
         let Some(problem) = self.problem() else { return true };
 
         let has_worked = self.circuit.with_breaker(|breaker| breaker.has_worked());
-        !self.is_excluded() && has_worked && problem.since.elapsed() < MAX_WAIT_FOR_RETURN
+        !self.is_excluded() && has_worked && problem.since.elapsed() < timers::SERVER_MEMORY.get()
     }
 
     pub(super) fn is_too_slow_for(&self, step: Option<&str>) -> bool {
         let Some(step) = step else { return false };
         let Some(failures) = self.history.lock().step_failures.get(step).copied() else { return false };
-        failures.count >= MAX_STEP_FAILURES && failures.last_at.elapsed() < SLOW_STEP_PAUSE
+        failures.count >= MAX_STEP_FAILURES && failures.last_at.elapsed() < timers::SLOW_STEP_PAUSE.get()
     }
 
     /// Whether the server will not work for this client until a person repairs something.

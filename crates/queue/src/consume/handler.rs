@@ -9,11 +9,11 @@ use std::{
     collections::HashMap,
     hash::{BuildHasher, RandomState},
     sync::Arc,
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use records::message::{Message, RetryHistory};
-use runtime::log_throttle::LogThrottle;
+use runtime::{log_throttle::LogThrottle, timers};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
 
@@ -25,10 +25,6 @@ use super::{
     suspects::crashes_of,
 };
 use crate::{Delivery, Queue, Receipt, stage::Stage};
-
-/// A message that could not be acknowledged is expected again within this time. An equal message that comes later is
-/// processed, because `submit --again` publishes the same messages once more when their results got lost.
-const REDELIVERY_WINDOW: Duration = Duration::from_secs(10 * 60);
 
 /// When the result of a message was published. `None` if the message has no result yet.
 type PublishedAt = Option<Instant>;
@@ -59,7 +55,7 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
             metrics: metrics.clone(),
             log_throttle: Arc::clone(&log_throttle),
             finish: ending.finish.clone(),
-            retry_after: Q::RETRY_AFTER,
+            retry_after: Q::RETRY_AFTER.get(),
         };
 
         Self {
@@ -84,7 +80,8 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
 
         let message_hash = self.hasher.hash_one(&message);
         let mut result_published_at = self.lock_message(message_hash).await;
-        let has_recent_result = result_published_at.is_some_and(|time| time.elapsed() < REDELIVERY_WINDOW);
+        let has_recent_result =
+            result_published_at.is_some_and(|time| time.elapsed() < timers::REDELIVERY_WINDOW.get());
         // Only a redelivery may skip the work. A known message with a delivery count of 0 is a new copy, which somebody
         // has published because the result got lost, so it is processed again.
         let only_needs_acknowledgement = has_recent_result && delivery_count > 0;

@@ -41,7 +41,7 @@ impl<Q: Queue> Intake<Q> {
             queue,
             route,
             suspect_consumer: None,
-            min_uptime_for_suspects: suspects::SHORTEST_MIN_UPTIME,
+            min_uptime_for_suspects: suspects::SHORTEST_MIN_UPTIME.get(),
             ordinary_consumers: Vec::new(),
             prefetch_per_queue: 0,
             takes_ordinary_records: false,

@@ -8,6 +8,7 @@
 
 use std::{ops::ControlFlow, pin::pin, sync::Arc, time::Duration};
 
+use runtime::timers;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::TaskTracker;
 
@@ -25,13 +26,6 @@ use crate::{Delivery, Queue, stage::Stage};
 /// The longest time that the loop waits for a message or for a free slot, before it looks at the stage again. If a loop
 /// is accepting only suspects and none has come for this long, the loop starts to accept ordinary records too.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
-
-/// How long a loop that must hurry waits for unfinished records, before it requeues them. Kubernetes gives a pod 30
-/// seconds to end.
-const SHUTDOWN_GRACE: Duration = Duration::from_secs(25);
-
-/// The loop requeues unfinished records before [`SHUTDOWN_GRACE`] is over if the stage has had an outage for this long.
-const GRACE_DURING_OUTAGE: Duration = Duration::from_secs(3);
 
 /// The loop for one run, or for one part of a run.
 pub(super) struct MainLoop<S, Q: Queue> {
@@ -229,7 +223,9 @@ async fn wait_for_end_of_grace(ending: &Ending, stage: &impl Stage) {
 
     let grace_start = Instant::now();
     let mut last_seen_working = grace_start;
-    while grace_start.elapsed() < SHUTDOWN_GRACE && last_seen_working.elapsed() < GRACE_DURING_OUTAGE {
+    while grace_start.elapsed() < timers::SHUTDOWN_GRACE.get()
+        && last_seen_working.elapsed() < timers::GRACE_DURING_OUTAGE.get()
+    {
         sleep(POLL_INTERVAL).await;
         if stage.outage().is_none() {
             last_seen_working = Instant::now();

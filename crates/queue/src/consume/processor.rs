@@ -12,11 +12,7 @@ use std::{
 };
 
 use records::{Rejection, message::Message, reason::Reason};
-use runtime::{
-    attempt::{ATTEMPT_DEADLINE, MAX_ATTEMPTS},
-    failpoint,
-    log_throttle::LogThrottle,
-};
+use runtime::{attempt::MAX_ATTEMPTS, failpoint, log_throttle::LogThrottle, timers};
 use tokio::time::{sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
@@ -28,7 +24,7 @@ use super::{
     suspects::crashes_of,
 };
 use crate::{
-    Delivery, QueueName, RETRY_PAUSE,
+    Delivery, QueueName,
     stage::{Input, Output, Stage, StageDecision, StageError},
 };
 
@@ -78,7 +74,7 @@ impl<S: Stage> RecordProcessor<S> {
     /// Processes a record. If the route asks for it, failed attempts are repeated here, and not through a queue. These
     /// attempts share one deadline, because the broker waits for the acknowledgement.
     pub async fn process_with_retries(&self, message: &Message, crash_history: CrashHistory) -> Outgoing {
-        let deadline = tokio::time::Instant::now() + ATTEMPT_DEADLINE;
+        let deadline = tokio::time::Instant::now() + timers::ATTEMPT_DEADLINE.get();
         let mut earlier_failures = message.attempt;
         let mut outgoing = self.process(message, crash_history).await;
 
@@ -231,7 +227,7 @@ impl<S: Stage> RecordProcessor<S> {
     /// Requeues a record without trying it, so that a worker with other LLM servers takes it.
     async fn pass_on_to_other_servers(&self, mut message: Message) -> Outgoing {
         // The pause keeps the record from coming back at once while the other workers are busy.
-        self.finish.run_until_cancelled(sleep(RETRY_PAUSE)).await;
+        self.finish.run_until_cancelled(sleep(timers::RETRY_PAUSE.get())).await;
 
         message.history.passes = message.history.passes.saturating_add(1);
         Outgoing { to: self.route.retry, message }

@@ -11,17 +11,19 @@
 
 use std::time::Duration;
 
-use runtime::attempt::MAX_ATTEMPTS;
+use runtime::{
+    attempt::MAX_ATTEMPTS,
+    timers::{self, Timer},
+};
 
 use crate::Delivery;
 
 /// How long a worker must have been running to take a suspect. The index is the number of workers that have died with
 /// that suspect.
-const MIN_UPTIMES: [Duration; MAX_ATTEMPTS as usize] =
-    [Duration::from_secs(5), Duration::from_secs(20), Duration::from_secs(60)];
+const MIN_UPTIMES: [Timer; MAX_ATTEMPTS as usize] = timers::SUSPECT_UPTIMES;
 
 /// How long a worker must have been running to take any suspect.
-pub(super) const SHORTEST_MIN_UPTIME: Duration = MIN_UPTIMES[0];
+pub(super) const SHORTEST_MIN_UPTIME: Timer = MIN_UPTIMES[0];
 
 /// Returns how many workers have died with this suspect since it was isolated.
 pub(super) fn crashes_of(suspect: &Delivery) -> u32 {
@@ -33,5 +35,5 @@ pub(super) fn crashes_of(suspect: &Delivery) -> u32 {
 /// Returns how long a worker must have been running to take this suspect. The time is zero for a suspect that has no
 /// attempt left, because the worker only has to reject it.
 pub(super) fn min_uptime_for(suspect: &Delivery) -> Duration {
-    MIN_UPTIMES.get(crashes_of(suspect) as usize).copied().unwrap_or_default()
+    MIN_UPTIMES.get(crashes_of(suspect) as usize).map(|timer| timer.get()).unwrap_or_default()
 }

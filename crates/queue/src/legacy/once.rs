@@ -8,12 +8,12 @@ use lapin::{
     options::{QueueDeclareOptions, QueueDeleteOptions},
     types::{AMQPValue, FieldTable},
 };
-use runtime::{attempt::StageError, error::Failure};
+use runtime::{attempt::StageError, error::Failure, timers};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use crate::{
-    QueueError, RETRY_PAUSE,
+    QueueError,
     rabbitmq::{
         BrokerSettings, RabbitQueue,
         connection::{BrokerConnection, with_timeout},
@@ -107,7 +107,7 @@ impl OncePerRun {
     async fn wait_for_lock(&self) -> Result<Arc<Connection>, QueueError> {
         loop {
             match self.publisher.connection().get().await {
-                Err(QueueError::Taken(_)) => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(QueueError::Taken(_)) => tokio::time::sleep(timers::RETRY_PAUSE.get()).await,
                 result => return result,
             }
         }

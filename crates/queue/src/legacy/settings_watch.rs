@@ -20,7 +20,7 @@ use std::{
 use lapin::BasicProperties;
 use parking_lot::Mutex;
 use prometheus::{IntGaugeVec, Opts};
-use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
+use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry, timers};
 use tokio::sync::watch;
 
 pub use super::heard::statements;
@@ -30,11 +30,7 @@ use super::{
 };
 use crate::{
     QueueError,
-    rabbitmq::{
-        BrokerSettings, RabbitQueue,
-        processes::{INTERVAL, host},
-        publisher::IfUnroutable,
-    },
+    rabbitmq::{BrokerSettings, RabbitQueue, processes::host, publisher::IfUnroutable},
 };
 
 /// After this time, a worker that agrees with its run reads the statements only in every third round.
@@ -167,7 +163,7 @@ impl SettingsWatch {
 
         // This loop ends soon: the other `submit` is accepted or refused, or it was killed and its statement expires.
         while self.must_wait_for_other_submit() {
-            tokio::time::sleep(INTERVAL / 10).await;
+            tokio::time::sleep(timers::REPORT_INTERVAL.get() / 10).await;
             self.compare().await;
         }
 
@@ -222,7 +218,12 @@ impl SettingsWatch {
         loop {
             // The first two rounds come early, in order to see the processes that were hidden or started a little
             // later.
-            tokio::time::sleep(if round < 2 { INTERVAL / 5 } else { INTERVAL }).await;
+            tokio::time::sleep(if round < 2 {
+                timers::REPORT_INTERVAL.get() / 5
+            } else {
+                timers::REPORT_INTERVAL.get()
+            })
+            .await;
 
             let statement = self.current_statement();
             let is_agreeing_worker = statement.is_worker() && statement.differences.is_empty();

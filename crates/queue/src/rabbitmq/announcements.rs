@@ -15,7 +15,7 @@ use std::{
 use futures_util::StreamExt as _;
 use lapin::{BasicProperties, Consumer, options::BasicAckOptions};
 use records::fleet::Announcement;
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::{error::Failure, log_throttle::LogThrottle, timers};
 use tokio::{sync::watch, time::timeout};
 
 use super::{
@@ -23,21 +23,12 @@ use super::{
     publisher::{IfUnroutable, Publisher},
     stream,
 };
-use crate::{QueueError, RETRY_PAUSE};
+use crate::QueueError;
 
 /// The name of the stream. It cannot clash with the queue of a run, because no run's name begins with `_`. It ends in
 /// `.settings`, because worker-exec has the permission to read such names, but not to write to them.
 const STREAM: &str = "_plans.settings";
 const MAX_STREAM_BYTES: i32 = 32 << 20;
-
-/// How often a run is announced.
-pub const INTERVAL: Duration = Duration::from_secs(3);
-
-/// A run that is not announced for this long has lost its coordinator.
-pub const MAX_SILENCE: Duration = Duration::from_secs(30);
-
-/// How far a new reader looks back.
-const LOOK_BACK: &str = "10s";
 
 /// A reader acts on announcements only after no further one has come for this long, because a later announcement may
 /// say that a run has ended.
@@ -114,13 +105,13 @@ impl Announcements {
         loop {
             let Err(error) = self.read_until_silent(&mut heard, live_runs).await else { continue };
             self.warn_of_failed_read(&error);
-            tokio::time::sleep(RETRY_PAUSE).await;
+            tokio::time::sleep(timers::RETRY_PAUSE.get()).await;
 
             // After a request for a missing stream, the connection can never use that channel's number again. So the
             // next try gets a new connection.
             self.close().await;
             // During an outage of the broker, silence says nothing about a coordinator. So the timer of each run is
-            // restarted, and the run is forgotten only after a further `MAX_SILENCE`.
+            // restarted, and the run is forgotten only after a further `timers::RUN_SILENCE`.
             heard.restart_silence();
         }
     }
@@ -146,10 +137,11 @@ impl Announcements {
         if self.may_declare {
             stream::declare(&connection, STREAM, MAX_STREAM_BYTES).await?;
         }
-        let (channel, mut deliveries) = stream::consume(&connection, STREAM, LOOK_BACK).await?;
+        let look_back = format!("{}s", timers::ANNOUNCEMENT_LOOK_BACK.get().as_secs().max(1));
+        let (channel, mut deliveries) = stream::consume(&connection, STREAM, &look_back).await?;
 
         let mut last_delivery = Instant::now();
-        while last_delivery.elapsed() < MAX_SILENCE / 2 {
+        while last_delivery.elapsed() < timers::RUN_SILENCE.get() / 2 {
             if let Some(received_at) = read_batch(&mut deliveries, heard).await? {
                 last_delivery = received_at;
             }
@@ -221,8 +213,9 @@ impl HeardRuns {
     }
 
     fn forget_ended_and_silent(&mut self) {
-        self.by_source
-            .retain(|_, heard| !heard.run.announcement.has_ended && heard.silent_since.elapsed() < MAX_SILENCE);
+        self.by_source.retain(|_, heard| {
+            !heard.run.announcement.has_ended && heard.silent_since.elapsed() < timers::RUN_SILENCE.get()
+        });
     }
 
     fn live_runs(&self) -> LiveRuns {

@@ -11,7 +11,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use futures_util::StreamExt;
@@ -26,7 +26,7 @@ use records::{
     MessageBody,
     message::{Address, Message, RunId},
 };
-use runtime::log_throttle::LogThrottle;
+use runtime::{log_throttle::LogThrottle, timers};
 use tokio::{
     sync::{oneshot, watch},
     task::JoinHandle,
@@ -34,21 +34,12 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    RabbitQueue, announcements,
+    RabbitQueue,
     connection::{abandon, with_timeout},
     inspect::Depth,
     wire,
 };
-use crate::{Queue, QueueError, QueueName, RETRY_PAUSE};
-
-/// How often the caller checks that no request got lost.
-const CHECK_INTERVAL: Duration = Duration::from_secs(10);
-
-/// Requests seem to be lost if none of them waits in the queue, and no reply has arrived for this long.
-const MAX_SILENCE: Duration = Duration::from_secs(20);
-
-/// A single request is published again after this long, even if other requests get replies.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+use crate::{Queue, QueueError, QueueName};
 
 /// The requests that have no reply yet, by their numbers. Each sender leads to the task that waits for the reply.
 type PendingRequests = Mutex<HashMap<u64, oneshot::Sender<Message>>>;
@@ -110,7 +101,7 @@ impl Caller {
                         return Err(QueueError::Unavailable("nobody receives replies any more".into()));
                     }
                 }
-                () = tokio::time::sleep(REQUEST_TIMEOUT) => {}
+                () = tokio::time::sleep(timers::CONSUMER_TIMEOUT.get()) => {}
             }
         }
     }
@@ -150,7 +141,7 @@ impl ReplyReader {
             if let Err(error) = self.connect_and_read().await {
                 self.queue.warn(self.request_queue, &error, "cannot receive replies; trying again until it works");
             }
-            tokio::time::sleep(RETRY_PAUSE).await;
+            tokio::time::sleep(timers::RETRY_PAUSE.get()).await;
         }
     }
 
@@ -173,10 +164,10 @@ impl ReplyReader {
         self.publish_pending_requests(&reply_queue);
 
         let mut silent_since = Instant::now();
-        let mut checks = tokio::time::interval(CHECK_INTERVAL);
+        let mut checks = tokio::time::interval(timers::CALL_CHECK_INTERVAL.get());
         // Workers that serve all runs connect to these queues only after they have read an announcement of the run. So
         // the first check waits, and does not warn at once that there is no worker.
-        checks.reset_after(announcements::INTERVAL);
+        checks.reset_after(timers::ANNOUNCE_INTERVAL.get());
         let log_throttle = LogThrottle::default();
 
         loop {
@@ -249,7 +240,7 @@ impl ReplyReader {
             *silent_since = Instant::now();
         }
 
-        if has_pending_requests && ready == 0 && silent_since.elapsed() >= MAX_SILENCE {
+        if has_pending_requests && ready == 0 && silent_since.elapsed() >= timers::CALL_SILENCE.get() {
             tracing::info!("publishing requests without a reply again");
             self.publish_pending_requests(reply_queue);
             *silent_since = Instant::now();

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::{error::Failure, log_throttle::LogThrottle, timers};
 use tokio::sync::Mutex;
 
 use super::{
@@ -20,7 +20,7 @@ use super::{
     settings::BrokerSettings,
     topology::Topology,
 };
-use crate::{QueueError, QueueName, RETRY_PAUSE};
+use crate::{QueueError, QueueName};
 
 const NO_BROKER_YET: &str = "cannot use the broker yet; trying again";
 
@@ -127,7 +127,7 @@ async fn open_at_startup(connection: &BrokerConnection, settings: &BrokerSetting
         if log_throttle.allows("broker") {
             tracing::warn!(%error, "{NO_BROKER_YET}");
         }
-        tokio::time::sleep(RETRY_PAUSE).await;
+        tokio::time::sleep(timers::RETRY_PAUSE.get()).await;
     }
 
     runtime::repeated_errors::end(NO_BROKER_YET);

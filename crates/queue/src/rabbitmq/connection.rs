@@ -11,7 +11,7 @@ use std::{
 };
 
 use lapin::{Connection, ConnectionProperties, options::QueueDeclareOptions, types::FieldTable, uri::AMQPUri};
-use runtime::error::Failure;
+use runtime::{error::Failure, timers};
 use tokio::{
     runtime::{Builder, Runtime},
     sync::Mutex,
@@ -25,9 +25,6 @@ use super::{
     urls::parse_urls,
 };
 use crate::{BoxFuture, QueueError};
-
-/// How long to wait for the broker's answer to a call.
-const BROKER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long [`reach_any_node`] waits for each node.
 const REACH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -164,7 +161,7 @@ impl BrokerConnection {
     async fn connect_to_next_node(&self) -> Result<Connection, QueueError> {
         let node_index = self.next_node.fetch_add(1, Ordering::SeqCst) % self.nodes.len();
 
-        match timeout(BROKER_TIMEOUT, self.open_and_prepare(node_index)).await {
+        match timeout(timers::BROKER_TIMEOUT.get(), self.open_and_prepare(node_index)).await {
             Ok(result) => result.map_err(|error| self.explain(&error)),
             Err(_timeout) => Err(QueueError::Unavailable("no answer in time".into())),
         }
@@ -254,6 +251,8 @@ pub async fn with_timeout<T>(call: impl Future<Output = lapin::Result<T>>) -> Re
 
 /// Like [`with_timeout`], but fails only if the broker does not answer in time. The caller gets the answer as it is.
 pub(super) async fn answer_in_time<T>(call: impl Future<Output = T>) -> Result<T, QueueError> {
-    let answer = timeout(BROKER_TIMEOUT, call).await;
-    answer.map_err(|_timeout| QueueError::Unavailable(format!("no answer within {} s", BROKER_TIMEOUT.as_secs())))
+    let answer = timeout(timers::BROKER_TIMEOUT.get(), call).await;
+    answer.map_err(|_timeout| {
+        QueueError::Unavailable(format!("no answer within {} s", timers::BROKER_TIMEOUT.get().as_secs()))
+    })
 }

@@ -1,6 +1,6 @@
 //! Receives messages from a queue of the broker. After an outage it starts to consume again.
 
-use std::{ops::ControlFlow, sync::Arc, time::Duration};
+use std::{ops::ControlFlow, sync::Arc};
 
 use futures_util::{FutureExt, StreamExt, future::join_all};
 use lapin::{
@@ -10,6 +10,7 @@ use lapin::{
     types::FieldTable,
 };
 use records::message::Message;
+use runtime::timers;
 use tokio::{
     sync::mpsc::{self, error::SendError},
     task::JoinHandle,
@@ -21,11 +22,7 @@ use super::{
     receipt::RabbitReceipt,
     wire,
 };
-use crate::{Consumer, Delivery, QueueError, QueueName, RETRY_PAUSE, Receipt};
-
-/// A consumer that holds no message and receives none for this long is replaced by a new one. When the leader of a
-/// queue changes, the broker may silently forget a consumer, or believe that it holds messages which never arrived.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+use crate::{Consumer, Delivery, QueueError, QueueName, Receipt};
 
 /// Receives messages from one queue.
 pub struct RabbitConsumer {
@@ -81,7 +78,7 @@ async fn keep_receiving(queue: RabbitQueue, from: QueueName, prefetch: u16, send
             Ok(subscription) => subscription.forward_all(&sender).await,
             Err(error) => {
                 queue.warn(from, &error, "the broker sends no messages; trying again until it does");
-                tokio::time::sleep(RETRY_PAUSE).await;
+                tokio::time::sleep(timers::RETRY_PAUSE.get()).await;
             }
         }
     }
@@ -133,12 +130,12 @@ impl<'a> Subscription<'a> {
     async fn forward_all(mut self, sender: &mpsc::Sender<Delivery>) {
         loop {
             let waited = tokio::select! {
-                waited = tokio::time::timeout(IDLE_TIMEOUT, self.stream.next()) => waited,
+                waited = tokio::time::timeout(timers::CONSUMER_IDLE_TIMEOUT.get(), self.stream.next()) => waited,
                 () = sender.closed() => break,
             };
 
             let Ok(next) = waited else {
-                // Nothing has come for `IDLE_TIMEOUT`. The subscription ends so that the caller starts a new one, but
+                // Nothing has come for `timers::CONSUMER_IDLE_TIMEOUT`. The subscription ends so that the caller starts a new one, but
                 // only if no message is still being processed, because acknowledging such a message needs this channel.
                 if has_no_receipts(&self.channel) {
                     let _ = with_timeout(self.channel.close(200, "idle".into())).await;

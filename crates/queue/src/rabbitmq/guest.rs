@@ -10,14 +10,11 @@
 use std::{convert::Infallible, time::Duration};
 
 use records::fleet::Announcement;
-use runtime::error::Failure;
+use runtime::{error::Failure, timers};
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{
-    BrokerSettings, RabbitQueue,
-    announcements::{self, Announcements},
-};
+use super::{BrokerSettings, RabbitQueue, announcements::Announcements};
 use crate::{QueueError, QueueName, legacy::claim};
 
 /// The program name in the status of every guest.
@@ -134,6 +131,6 @@ async fn keep_inviting(queue: &RabbitQueue, announcements: &Announcements) -> In
         if is_known_to_be_unclaimed {
             announcements.announce(&invitation_to(queue)).await;
         }
-        sleep(announcements::INTERVAL).await;
+        sleep(timers::ANNOUNCE_INTERVAL.get()).await;
     }
 }

@@ -1,10 +1,11 @@
 //! Implements the [`Queue`] trait for RabbitMQ.
 
 use records::message::Message;
+use runtime::timers;
 use tokio_util::sync::CancellationToken;
 
 use super::{RabbitQueue, consumer::RabbitConsumer, publisher::IfUnroutable, wire};
-use crate::{Queue, QueueError, QueueName, RETRY_PAUSE};
+use crate::{Queue, QueueError, QueueName};
 
 impl Queue for RabbitQueue {
     type Consumer = RabbitConsumer;
@@ -32,7 +33,7 @@ impl Queue for RabbitQueue {
             match self.publish(to, message).await {
                 Err(error) if !stop.is_cancelled() => {
                     self.warn(to, &error, "the broker takes no messages; trying again until it does");
-                    let _ = tokio::time::timeout(RETRY_PAUSE, stop.cancelled()).await;
+                    let _ = tokio::time::timeout(timers::RETRY_PAUSE.get(), stop.cancelled()).await;
                 }
                 result => return result,
             }

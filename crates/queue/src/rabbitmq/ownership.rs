@@ -19,6 +19,7 @@ use lapin::{
     options::{BasicAckOptions, BasicConsumeOptions, BasicQosOptions},
     types::FieldTable,
 };
+use runtime::timers;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::watch,
@@ -31,13 +32,7 @@ use super::{
     connection::{abandon, with_timeout},
     publisher::IfUnroutable,
 };
-use crate::{QueueError, QueueName, RETRY_PAUSE, unique_id};
-
-const PING_INTERVAL: Duration = Duration::from_secs(2);
-
-/// A ping that comes back proves the ownership for this long after it was sent. A candidate that receives none of its
-/// pings for this long subscribes again, because the broker may have forgotten it.
-const LEASE: Duration = Duration::from_secs(10);
+use crate::{QueueError, QueueName, unique_id};
 
 /// How many pings the broker sends before it waits for acknowledgements.
 const PING_PREFETCH: u16 = 100;
@@ -128,14 +123,14 @@ impl OwnerCandidate {
         loop {
             if let Err(error) = self.subscribe_once(is_resubscribing).await {
                 tracing::debug!(%error, "cannot ask for the ownership of the run; trying again");
-                sleep(RETRY_PAUSE).await;
+                sleep(timers::RETRY_PAUSE.get()).await;
             }
             is_resubscribing = true;
         }
     }
 
     /// Opens a new channel, and competes for the ownership on that channel. Ends once none of our pings has come back
-    /// for the length of `LEASE`.
+    /// for the length of `timers::OWNER_LEASE`.
     async fn subscribe_once(&self, is_resubscribing: bool) -> Result<(), QueueError> {
         // The owner reads outcomes on the same connection, so it loses the ownership and the outcomes together.
         let connection = self.queue.shared.consume_connection.get().await?;
@@ -158,7 +153,7 @@ impl OwnerCandidate {
 
         // Since the last subscription, the broker may have lost its data, and with it the list of runs.
         let mut must_list_run_again = is_resubscribing;
-        let mut deadline = Instant::now() + LEASE;
+        let mut deadline = Instant::now() + timers::OWNER_LEASE.get();
 
         while let Ok(next) = timeout_at(deadline.into(), pings.next()).await {
             let Some(Ok(delivery)) = next else {
@@ -167,9 +162,9 @@ impl OwnerCandidate {
             with_timeout(delivery.acker.ack(BasicAckOptions::default())).await?;
             let Some(ping) = self.read_own_ping(&delivery.data) else { continue };
 
-            let lease_end = self.started + ping.sent + LEASE;
+            let lease_end = self.started + ping.sent + timers::OWNER_LEASE.get();
             self.held_until.send_modify(|until| *until = lease_end.max(*until));
-            deadline = Instant::now() + LEASE;
+            deadline = Instant::now() + timers::OWNER_LEASE.get();
 
             if must_list_run_again {
                 must_list_run_again = false;
@@ -198,9 +193,9 @@ impl OwnerCandidate {
             let sent_at = Instant::now();
             // `confirmed_until` is updated only after the pause. By then our own ping has come back if we own the run,
             // so the owner does not seem to have a rival.
-            let (is_confirmed, ()) = tokio::join!(self.publish_ping(), sleep(PING_INTERVAL));
+            let (is_confirmed, ()) = tokio::join!(self.publish_ping(), sleep(timers::OWNER_PING_INTERVAL.get()));
             if is_confirmed {
-                self.confirmed_until.send_replace(sent_at + LEASE);
+                self.confirmed_until.send_replace(sent_at + timers::OWNER_LEASE.get());
             }
         }
     }
@@ -217,7 +212,7 @@ impl OwnerCandidate {
             queue.publisher().publish(to, IfUnroutable::Drop, body.as_bytes(), BasicProperties::default()).await
         });
 
-        let Ok(task_result) = timeout(LEASE, publishing).await else { return false };
+        let Ok(task_result) = timeout(timers::OWNER_LEASE.get(), publishing).await else { return false };
         task_result.is_ok_and(|published| published.is_ok())
     }
 }

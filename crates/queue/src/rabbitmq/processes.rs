@@ -3,17 +3,15 @@
 //! The broker does not tell its clients which process holds messages, or why. So each process publishes its status to
 //! the queue `.processes`, where it expires soon.
 
-use std::{collections::BTreeMap, convert::Infallible, time::Duration};
+use std::{collections::BTreeMap, convert::Infallible};
 
 use lapin::BasicProperties;
 use records::fleet::ServerLoad;
+use runtime::timers;
 use serde::{Deserialize, Serialize};
 
 use super::{RabbitQueue, publisher::IfUnroutable};
 use crate::{QueueError, QueueName};
-
-/// How often a process publishes its status. The broker keeps it for three times as long.
-pub(crate) const INTERVAL: Duration = Duration::from_secs(5);
 
 /// The most statuses that are read from the queue. The queue has up to three from each process.
 pub(crate) const MAX_MESSAGES: usize = 3_000;
@@ -92,7 +90,7 @@ impl RabbitQueue {
             if let Err(error) = self.publish_status(&status).await {
                 tracing::debug!(%error, "could not publish the status of this process");
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(timers::REPORT_INTERVAL.get()).await;
         }
     }
 

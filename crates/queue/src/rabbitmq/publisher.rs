@@ -4,7 +4,7 @@
 //! broker returns a message that no queue takes, and the AMQP library lapin attaches the returned message to whichever
 //! confirmation comes next on the channel (`acknowledgement.rs` of version 4.12).
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use deadpool::managed::{Manager, Metrics, Object, Pool, PoolError, RecycleError, RecycleResult};
 use lapin::{
@@ -12,7 +12,7 @@ use lapin::{
     options::{BasicPublishOptions, ConfirmSelectOptions},
     types::ShortString,
 };
-use runtime::failpoint;
+use runtime::{failpoint, timers};
 
 use super::{
     connection::{BrokerConnection, abandon, with_timeout},
@@ -22,9 +22,6 @@ use crate::{BoxFuture, QueueError};
 
 /// Number of messages that a process can publish at the same time.
 const MAX_CHANNELS: usize = 256;
-
-/// How long to wait for the confirmation of a message.
-const CONFIRM_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// What happens to a message that no queue takes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -150,7 +147,7 @@ impl Publisher {
             pass_failpoint("publish.sent");
             confirmation.await
         };
-        let Ok(answer) = tokio::time::timeout(CONFIRM_TIMEOUT, publishing).await else {
+        let Ok(answer) = tokio::time::timeout(timers::BROKER_TIMEOUT.get(), publishing).await else {
             return Err(PublishProblem::Other("the broker did not confirm the message in time".to_owned()));
         };
 

@@ -13,16 +13,13 @@ use lapin::{
     },
     types::{AMQPValue, FieldTable, ShortString},
 };
+use runtime::timers::{self, Timer};
 
 use super::{
     compat,
     error::{ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED, reply_code},
 };
 use crate::QueueName;
-
-/// How long a record waits for another attempt. It is the same for all messages, because a message cannot leave the
-/// queue before those in front of it. A short delay behind a long one would have no effect.
-const RETRY_AFTER_MS: i32 = 5_000;
 
 /// How many times the broker delivers a message before it becomes a dead letter. The limit is high, because workers
 /// count attempts themselves. The broker's count also includes lost connections.
@@ -31,10 +28,6 @@ const DELIVERY_LIMIT: i32 = 1_000;
 /// The delivery limit of queues whose messages are only looked at, and never acknowledged. Every look counts as a
 /// delivery.
 const NO_DELIVERY_LIMIT: i32 = i32::MAX;
-
-/// How long the status of a process, or the ping of a coordinator, is kept. A process publishes its status every five
-/// seconds.
-const SIGN_OF_LIFE_TTL_MS: i32 = 15_000;
 
 /// The broker refuses further messages when a queue is this long. `submit` keeps queues much shorter.
 const MAX_LENGTH: i32 = 5_000_000;
@@ -247,9 +240,9 @@ impl Topology {
             }
             QueueName::Owner => {
                 arguments.insert("x-single-active-consumer".into(), AMQPValue::Boolean(true));
-                set_number(&mut arguments, "x-message-ttl", SIGN_OF_LIFE_TTL_MS);
+                set_time_to_live(&mut arguments, timers::SIGN_OF_LIFE_TTL);
             }
-            QueueName::Processes => set_number(&mut arguments, "x-message-ttl", SIGN_OF_LIFE_TTL_MS),
+            QueueName::Processes => set_time_to_live(&mut arguments, timers::SIGN_OF_LIFE_TTL),
             _ => {
                 set_length_limit(&mut arguments, name);
                 self.set_dead_lettering(&mut arguments, name);
@@ -274,7 +267,8 @@ impl Topology {
         set_text(arguments, "x-dead-letter-strategy", "at-least-once");
 
         if matches!(name, QueueName::FunctionsRetry | QueueName::InputsRetry) {
-            set_number(arguments, "x-message-ttl", RETRY_AFTER_MS);
+            // All messages have the same delay, because none can leave the queue before those in front of it.
+            set_time_to_live(arguments, timers::RETRY_DELAY);
         }
     }
 }
@@ -288,6 +282,10 @@ fn set_length_limit(arguments: &mut FieldTable, name: QueueName) {
     if !leads_back {
         set_number(arguments, "x-max-length", MAX_LENGTH);
     }
+}
+
+fn set_time_to_live(arguments: &mut FieldTable, timer: Timer) {
+    set_number(arguments, "x-message-ttl", timer.get().as_millis() as i32);
 }
 
 fn set_text(arguments: &mut FieldTable, key: &str, value: &str) {

@@ -1,13 +1,7 @@
 //! Reads the value of `--amqp-url`, which lists the nodes of a cluster, separated by commas.
 
 use lapin::uri::AMQPUri;
-use runtime::error::Failure;
-
-/// How long to wait until the broker accepts a connection, unless the URL says otherwise.
-const CONNECT_TIMEOUT_MS: u64 = 10_000;
-
-/// The interval of heartbeats, unless the URL says otherwise. A connection counts as lost after two missed heartbeats.
-const HEARTBEAT_S: u16 = 15;
+use runtime::{error::Failure, timers};
 
 /// Returns the address of each node.
 pub fn parse_urls(urls: &str) -> Result<Vec<AMQPUri>, Failure> {
@@ -37,8 +31,8 @@ fn parse_url(url: &str) -> Result<AMQPUri, Failure> {
     if uri.vhost.is_empty() {
         uri.vhost = "/".into();
     }
-    uri.query.heartbeat.get_or_insert(HEARTBEAT_S);
-    uri.query.connection_timeout.get_or_insert(CONNECT_TIMEOUT_MS);
+    uri.query.heartbeat.get_or_insert(timers::HEARTBEAT.get().as_secs_f64().ceil() as u16);
+    uri.query.connection_timeout.get_or_insert(timers::CONNECT_TIMEOUT.get().as_millis() as u64);
     Ok(uri)
 }
 

@@ -2,15 +2,14 @@
 //! the announcements: the permission to spend, and the signal to end.
 
 use records::fleet::{Announcement, ServersByRole};
-use runtime::permit::{Grant, Permit};
+use runtime::{
+    permit::{Grant, Permit},
+    timers,
+};
 use tokio::sync::watch;
 
 use super::resources::WorkOrder;
-use crate::{
-    consume::Ending,
-    rabbitmq::announcements::{LiveRun, MAX_SILENCE},
-    unique_id,
-};
+use crate::{consume::Ending, rabbitmq::announcements::LiveRun, unique_id};
 
 /// The work of this worker for one announced run.
 pub(super) struct Assignment {
@@ -38,14 +37,14 @@ impl Assignment {
         assignment
     }
 
-    /// Takes over the latest announcement, which permits paid requests for a further [`MAX_SILENCE`].
+    /// Takes over the latest announcement, which permits paid requests for a further [`timers::RUN_SILENCE`].
     pub fn renew(&self, run: &LiveRun) {
         // A run without allowances has no limit. If it has some, an assignment that is not listed may spend nothing
         // yet.
         let allowances = run.announcement.allowances.as_ref();
         let max_tokens = allowances.map(|allowances| allowances.get(&self.id).copied().unwrap_or(0));
 
-        self.permit.renew(Grant { until: Some(run.heard_at + MAX_SILENCE), max_tokens });
+        self.permit.renew(Grant { until: Some(run.heard_at + timers::RUN_SILENCE.get()), max_tokens });
         self.servers.send_replace(run.announcement.servers.clone());
     }
 

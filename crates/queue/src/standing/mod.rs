@@ -36,11 +36,8 @@ use runtime::{
 use tokio::sync::watch;
 use tokio_util::task::TaskTracker;
 
+pub use self::resources::{Follower, Resources, WorkOrder};
 use self::{assignment::Assignment, run_metrics::MetricsByRun, worker::StandingWorker};
-pub use self::{
-    resources::{Follower, Resources, WorkOrder},
-    status::REPORT_INTERVAL,
-};
 use crate::{
     consume::Shares,
     rabbitmq::{

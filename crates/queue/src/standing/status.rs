@@ -7,10 +7,10 @@
 use std::{
     convert::Infallible,
     sync::{Arc, OnceLock},
-    time::Duration,
 };
 
 use records::fleet::{Report, WorkerState};
+use runtime::timers;
 use tokio::{sync::watch, time::timeout};
 
 use super::{
@@ -20,9 +20,6 @@ use super::{
     run_queue::RunQueue,
 };
 use crate::{QueueError, consume::Ending, rabbitmq::processes::WorkerResources, stage::Stage};
-
-/// A worker reports at least this often.
-pub const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How far an assignment has come, and what it has spent.
 pub(super) struct AssignmentStatus<R: Resources> {
@@ -75,7 +72,7 @@ impl<R: Resources> AssignmentStatus<R> {
         report
     }
 
-    /// Publishes a report every [`REPORT_INTERVAL`], and whenever the state changes.
+    /// Publishes a report every [`timers::REPORT_INTERVAL`], and whenever the state changes.
     pub async fn keep_reporting(&self, queue: &RunQueue, ending: &Ending) -> Infallible {
         let mut state_changes = self.state.subscribe();
         loop {
@@ -86,7 +83,7 @@ impl<R: Resources> AssignmentStatus<R> {
                 ending.hurry.cancel();
             }
 
-            let _ = timeout(REPORT_INTERVAL, state_changes.changed()).await;
+            let _ = timeout(timers::REPORT_INTERVAL.get(), state_changes.changed()).await;
         }
     }
 

@@ -10,7 +10,7 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use records::fleet::WorkerState;
-use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken};
+use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken, timers};
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -18,17 +18,13 @@ use super::{
     resources::{Follower, Resources, WorkOrder},
     run_metrics::RunMetrics,
     run_queue::RunQueue,
-    status::{AssignmentStatus, REPORT_INTERVAL},
+    status::AssignmentStatus,
 };
 use crate::{
-    RETRY_PAUSE,
     consume::{Shares, consume_share},
     rabbitmq::{BrokerSettings, RabbitQueue, metrics::BrokerMetrics, topology::Topology},
     stage::Stage,
 };
-
-/// A refused plan is tried again after this time, because a server may have another model by then.
-const REFUSAL_PAUSE: Duration = Duration::from_secs(30);
 
 /// How often a worker that is stopping checks whether its paid requests are answered.
 const DRAIN_INTERVAL: Duration = Duration::from_millis(100);
@@ -92,7 +88,7 @@ impl<R: Resources> StandingWorker<R> {
                     }
                 }
             }
-            sleep(RETRY_PAUSE).await;
+            sleep(timers::RETRY_PAUSE.get()).await;
         }
     }
 
@@ -132,7 +128,7 @@ impl<R: Resources> StandingWorker<R> {
         status: &AssignmentStatus<R>,
     ) -> Option<Follower<R::Stage>> {
         let log_throttle = LogThrottle::default();
-        let mut outage_pause = RETRY_PAUSE;
+        let mut outage_pause = timers::RETRY_PAUSE.get();
         loop {
             let failure = match &order.run.plan {
                 Some(plan) if plan.version != VERSION => {
@@ -153,8 +149,8 @@ impl<R: Resources> StandingWorker<R> {
             status.state.send_replace(WorkerState::Refuses(reason));
 
             let is_plan_unsuitable = matches!(failure, Failure::Usage(_));
-            sleep(if is_plan_unsuitable { REFUSAL_PAUSE } else { outage_pause }).await;
-            outage_pause = (2 * outage_pause).min(REPORT_INTERVAL);
+            sleep(if is_plan_unsuitable { timers::PLAN_REFUSAL_PAUSE.get() } else { outage_pause }).await;
+            outage_pause = (2 * outage_pause).min(timers::REPORT_INTERVAL.get());
         }
     }
 
@@ -175,11 +171,11 @@ impl<R: Resources> StandingWorker<R> {
     /// Publishes the last report of an assignment, and closes its connections.
     async fn sign_off(&self, status: &AssignmentStatus<R>, run_queue: &RunQueue, broker: &RabbitQueue) {
         status.state.send_replace(WorkerState::Gone);
-        let _ = timeout(REPORT_INTERVAL, run_queue.publish_report()).await;
+        let _ = timeout(timers::REPORT_INTERVAL.get(), run_queue.publish_report()).await;
 
         // Only a process that is stopping reports its end. Otherwise it may go on with a new assignment for this run.
         if self.stop.is_cancelled() {
-            let _ = timeout(REPORT_INTERVAL, broker.report_end(R::PROGRAM)).await;
+            let _ = timeout(timers::REPORT_INTERVAL.get(), broker.report_end(R::PROGRAM)).await;
         }
         broker.close().await;
     }

@@ -7,16 +7,14 @@
 
 use std::{collections::BTreeMap, convert::Infallible, time::Instant};
 
-use queue::{rabbitmq::announcements, unique_id};
+use queue::unique_id;
 use records::fleet::{Announcement, Plan, ServersByRole};
+use runtime::timers;
 use tokio::time::{sleep, timeout};
 use worker_llm::roles::Role;
 
-use super::{ANSWER_TIME, CHECK_INTERVAL, FleetLink};
-use crate::run::{
-    admission::headroom,
-    fleet::roster::{Roster, SERVER_MEMORY},
-};
+use super::{CHECK_INTERVAL, FleetLink};
+use crate::run::{admission::headroom, fleet::roster::Roster};
 
 /// While a run has at least this many tokens left, its announcements contain no allowances, so the workers are not
 /// limited. That keeps its announcements small, because allowances list all workers. It is safe: no fleet spends so
@@ -72,7 +70,7 @@ impl FleetLink<'_> {
             }
 
             tokio::select! {
-                _ = timeout(announcements::INTERVAL, changes.changed()) => {}
+                _ = timeout(timers::ANNOUNCE_INTERVAL.get(), changes.changed()) => {}
                 () = self.wait_until_running_low(announcement.allowances.as_ref()) => {}
             }
         }
@@ -81,9 +79,10 @@ impl FleetLink<'_> {
     /// The server groups that may answer a request. `None` while the first workers may have yet to name their servers.
     fn servers(&self) -> Option<ServersByRole> {
         let roster = self.roster();
-        // If a worker is still starting, wait for `SERVER_MEMORY`, the same time that a restarting worker gets to come
+        // If a worker is still starting, wait for `timers::SERVER_MEMORY`, the same time that a restarting worker gets to come
         // back.
-        let time_to_answer = if roster.has_starting_worker() { SERVER_MEMORY } else { ANSWER_TIME };
+        let time_to_answer =
+            if roster.has_starting_worker() { timers::SERVER_MEMORY.get() } else { timers::ANSWER_TIME.get() };
         if self.announced_at.get().elapsed() < time_to_answer {
             return None;
         }

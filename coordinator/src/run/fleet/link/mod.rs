@@ -25,7 +25,6 @@ use llm::budget::Budget;
 use queue::{
     Receipt,
     rabbitmq::{BrokerSettings, RabbitQueue, announcements::Announcements, ownership::Ownership},
-    standing::REPORT_INTERVAL,
 };
 use records::fleet::Announcement;
 use runtime::error::Failure;
@@ -37,8 +36,6 @@ use super::{ledger::Ledger, owner::RunOwner, roster::Roster};
 use crate::destination::Destination;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
-/// A running worker answers an announcement within this time.
-const ANSWER_TIME: Duration = REPORT_INTERVAL.saturating_add(Duration::from_secs(1));
 /// The longest wait for the broker. A process that is told to stop must end soon, even if the broker is down.
 const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -9,9 +9,9 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use queue::{Consumer as _, Delivery, Queue as _, QueueName, Receipt, standing::REPORT_INTERVAL, unique_id};
+use queue::{Consumer as _, Delivery, Queue as _, QueueName, Receipt, unique_id};
 use records::{RecordType, fleet::Report};
-use runtime::{error::Failure, failpoint, log_throttle::LogThrottle};
+use runtime::{error::Failure, failpoint, log_throttle::LogThrottle, timers};
 use tokio::time::{sleep, timeout};
 
 use super::FleetLink;
@@ -63,7 +63,7 @@ impl FleetLink<'_> {
             let _ = self.queue.publish(QueueName::Reports, &marker.message(RecordType::LlmReport)).await;
 
             let marker_returns = returned_markers.wait_for(|id| *id == marker.assignment);
-            if timeout(REPORT_INTERVAL, marker_returns).await.is_ok() {
+            if timeout(timers::REPORT_INTERVAL.get(), marker_returns).await.is_ok() {
                 return;
             }
         }

@@ -6,10 +6,10 @@ use std::{
 };
 
 use queue::rabbitmq::announcements;
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::{error::Failure, log_throttle::LogThrottle, timers};
 use tokio::time::{sleep, timeout};
 
-use super::{ANSWER_TIME, BROKER_TIMEOUT, CHECK_INTERVAL, FleetLink};
+use super::{BROKER_TIMEOUT, CHECK_INTERVAL, FleetLink};
 
 /// While workers are missing, the coordinator checks this often whether the broker is to blame.
 const REPLICA_CHECK_INTERVAL: Duration = Duration::from_secs(30);
@@ -35,7 +35,8 @@ impl FleetLink<'_> {
     /// Like [`Self::missing_workers`], but only once the workers have had the time to answer and to start.
     pub(super) fn overdue_workers(&self) -> Option<String> {
         let missing = self.missing_workers()?;
-        let may_still_come = self.last_served.get().elapsed() < ANSWER_TIME || self.roster().has_starting_worker();
+        let may_still_come =
+            self.last_served.get().elapsed() < timers::ANSWER_TIME.get() || self.roster().has_starting_worker();
         if may_still_come { None } else { Some(missing) }
     }
 
@@ -59,7 +60,8 @@ impl FleetLink<'_> {
             };
 
             let unserved_for = self.last_served.get().elapsed();
-            let may_still_answer = unserved_for < ANSWER_TIME || self.announced_at.get().elapsed() < ANSWER_TIME;
+            let may_still_answer = unserved_for < timers::ANSWER_TIME.get()
+                || self.announced_at.get().elapsed() < timers::ANSWER_TIME.get();
             if may_still_answer {
                 continue;
             }

@@ -1,0 +1,77 @@
+//! The search for faults that overlap. A history is a run on a fleet whose timers go ten times as fast, with faults
+//! that its seed chooses. The same seed gives the same faults, but not the same order of events.
+//!
+//! - `schedule`: draws the fleet and its faults
+//! - `stage`: the processes and servers of a history, and how a fault strikes them
+//! - `watch`: checks, while the faults last, that the run goes on or `status` says why not
+//! - `audit`: checks the bill, the rate limit and the messages afterwards
+//! - `clock`: the fleet's time
+
+mod audit;
+mod clock;
+mod schedule;
+mod stage;
+mod watch;
+
+use std::time::Duration;
+
+use testing::script::Course;
+
+use self::{schedule::Schedule, stage::Stage, watch::Watch};
+use crate::{
+    context::{BrokerNeeds, Case, CaseContext, CaseReport},
+    llm::Llm,
+    oracle::expected_output,
+    work::{Job, Work},
+};
+
+/// The histories that CI plays.
+pub const SEEDS_IN_CI: [u64; 3] = [1, 2, 3];
+
+const NAME_START: &str = "history-";
+const TICK: Duration = Duration::from_millis(25);
+
+const COURSES: [Course; 10] = [
+    Course::Kept,
+    Course::Unusable,
+    Course::Mended,
+    Course::Declined,
+    Course::Repaired,
+    Course::Buggy,
+    Course::Kept,
+    Course::Unreviewed,
+    Course::Questioned,
+    Course::Kept,
+];
+
+pub fn case(seed: u64) -> Case {
+    let name = format!("{NAME_START}{seed}").leak();
+    Case { name, is_quick: true, broker: BrokerNeeds::VirtualHost, run: play }
+}
+
+fn play(context: &mut CaseContext) -> Result<CaseReport, String> {
+    let seed = context.name.trim_start_matches(NAME_START).parse().expect("a seed");
+    let schedule = Schedule::draw(seed);
+    play_schedule(context, &schedule).map_err(|problem| format!("{problem}\n{schedule}"))
+}
+
+fn play_schedule(context: &CaseContext, schedule: &Schedule) -> Result<CaseReport, String> {
+    let job = Job { flags: "--mutants 0", ..Job::of_courses(&COURSES) };
+    let work = Work { job, neighbour: None, llm: Llm::start(Duration::ZERO), sandbox: testing::sandbox() };
+    let expected = expected_output(&work, &work.job);
+
+    let mut stage = Stage::start(context, schedule, &work);
+    let mut watch = Watch::default();
+    while !stage.fleet.is_done("run") && stage.fleet.unexpected_exit_codes().is_empty() {
+        stage.apply_faults();
+        watch.check(&stage)?;
+        std::thread::sleep(TICK);
+    }
+    stage.end_faults();
+
+    let faults = format!("{} faults", schedule.faults.len());
+    let report = context.finish_without_comparison(&mut stage.fleet, &work, &faults, &[])?;
+    expected.compare(&stage.fleet.out())?;
+    audit::check(&stage)?;
+    Ok(CaseReport { repeated_requests: stage.answers().len() - stage.distinct_answers(), ..report })
+}
