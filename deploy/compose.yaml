@@ -21,7 +21,7 @@ x-locked: &locked
 # The services that run `case2code`.
 x-of-coordinator: &of-coordinator
   <<: *locked
-  image: &image ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
+  image: &image ${IMAGES:-case2code}/coordinator:${TAG:-0.11.0}
   depends_on:
     rabbitmq: {condition: service_healthy}
     coordinator-image: {condition: service_started}
@@ -153,7 +153,7 @@ services:
     <<: *locked
     restart: unless-stopped
     stop_grace_period: 19m # it waits for the answers that are paid for, and a request may take 18 minutes
-    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.10.0}
+    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.11.0}
     build: {<<: *build, target: worker-llm}
     environment:
       <<: *environment
@@ -179,7 +179,7 @@ services:
 
   # Runs the programs, one at a time in each container. worker-exec reaches it over a socket in the volume `sandboxes`.
   sandbox:
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.10.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.11.0}
     build: {<<: *build, target: worker-exec}
     pull_policy: *pull
     command: [sandbox, /run/sandboxes]
@@ -208,7 +208,7 @@ services:
   worker-exec:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.10.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.11.0}
     environment:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"

@@ -50,7 +50,7 @@ choose_images() {
   local registry run_tag
   registry=$(setting IMAGE_REGISTRY)
   IMAGES=$(setting IMAGES case2code)
-  TAG=$(setting TAG 0.10.0)
+  TAG=$(setting TAG 0.11.0)
   export IMAGES TAG
   run_tag=run-${RUN:0:60}-$(echo "$out $TAG $(setting PACKAGES)" | checksum)
   if [ -d "$out" ] && has_images "$run_tag"; then

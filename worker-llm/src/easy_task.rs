@@ -3,13 +3,16 @@
 
 use llm::{EasyTask, Reply, settings::Api};
 use python::{follow_up_examples_block, without_reasoning};
+use serde_json::{Value, json};
+
+use crate::opinion;
 
 const PROMPT: &str = include_str!("../../prompts/easy-task.txt");
 
 /// A model without a chat template only continues a text, so its prompt ends with this start of the answer.
 const ANSWER_START: &str = "```python\nexamples = [";
 
-pub(crate) const EASY_TASK: EasyTask = EasyTask { prompt, is_solved };
+pub(crate) const EASY_TASK: EasyTask = EasyTask { prompt, schema, is_solved };
 
 fn prompt(api: Api, number: u64) -> String {
     let prompt = PROMPT.replace("{number}", &number.to_string());
@@ -19,10 +22,27 @@ fn prompt(api: Api, number: u64) -> String {
     }
 }
 
+fn schema() -> Value {
+    let call = json!({
+        "type": "object",
+        "properties": { "x": { "type": "integer" } },
+        "required": ["x"],
+        "additionalProperties": false,
+    });
+    json!({
+        "type": "object",
+        "properties": { "examples": { "type": "array", "items": call, "minItems": 1, "maxItems": 3 } },
+        "required": ["examples"],
+        "additionalProperties": false,
+    })
+}
+
+/// Inputs in any form make sense, and so does declining the function.
 fn is_solved(api: Api, reply: &Reply) -> bool {
     let text = without_reasoning(&reply.text);
     let has_examples = |text: &str| follow_up_examples_block(text).is_ok();
-    if has_examples(&text) {
+    let has_json_examples = serde_json::from_str::<Value>(&text).is_ok_and(|json| json["examples"][0].is_object());
+    if has_examples(&text) || has_json_examples || opinion::declined(&text).is_some() {
         return true;
     }
 
@@ -35,10 +55,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_inputs_solve_the_task() {
+    fn only_inputs_or_a_decline_solve_the_task() {
         let cases = [
             (Api::Chat, "```python\nexamples = [dict(x=7)]\n```", true),
             (Api::Completion, "dict(x=7), dict(x=9)]\n```\nThat is all.", true),
+            (Api::Chat, r#"{"examples": [{"x": 7}]}"#, true),
+            (Api::Chat, "skip: trivial\nreason: It only adds.", true),
+            (Api::Chat, r#"{"examples": []}"#, false),
             (Api::Chat, "!!!!!!!!", false),
             (Api::Completion, "!!!!!!!!", false),
             (Api::Completion, "the the the the", false),

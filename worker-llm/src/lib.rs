@@ -24,7 +24,7 @@
 //! Beside the way of a function:
 //!
 //! - `compat`: words questions as older releases did, so that their cached answers are found
-//! - `easy_task`: the question that tests a server. `proofs` remembers which models have solved it
+//! - `easy_task`: the question that tests a server
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
 //! - `fitness`: stops a run whose model gives no usable inputs at all
 //! - [`metrics`]: Prometheus metrics of the writer and its client
@@ -46,7 +46,6 @@ pub mod plan;
 pub mod process;
 pub mod prompt;
 mod prompts;
-mod proofs;
 pub mod published;
 mod questions;
 mod role;

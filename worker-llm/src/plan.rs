@@ -7,10 +7,11 @@
 //! (or blind reader) tries to solve the finished prompt without seeing the code. The *test* of `--review auto` checks
 //! whether a model can review, on functions with known faults.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use llm::{
     budget::Usage,
+    is_same_model,
     settings::{AnswersPerRequest, LlmSettings, RoleOfModel, Sampling},
 };
 use runtime::error::Failure;
@@ -33,10 +34,6 @@ pub struct WritingPlan {
     models: BTreeMap<Role, ModelPlan>,
     /// The result of the test of `--review auto`.
     pub grade: Option<Grade>,
-    /// The models that have solved the easy task, the question that tests a server. If such a model fails that task on
-    /// another server, that server is broken.
-    #[serde(default)]
-    pub proven_models: BTreeSet<String>,
 }
 
 /// Everything that changes a model's answers.
@@ -57,9 +54,6 @@ pub struct Offer {
     pub models: BTreeMap<Role, String>,
     /// The result of the test of `--review auto`, if the worker was asked to take it.
     pub grade: Option<Grade>,
-    /// The worker's models that have solved the easy task.
-    #[serde(default)]
-    pub proven_models: BTreeSet<String>,
 }
 
 /// The field `usage` in the report of a worker-llm.
@@ -79,7 +73,9 @@ impl ModelPlan {
     /// Returns the settings with which a worker asks its own servers for this model.
     fn applied_to(&self, worker: &LlmSettings) -> LlmSettings {
         let Self { name, answers, sampling } = self.clone();
-        let model = worker.model.clone().or(name);
+        // Records name their model, so the plan's spelling wins over the worker's.
+        let is_workers_model = |planned: &String| worker.model.as_ref().is_none_or(|own| is_same_model(own, planned));
+        let model = name.filter(is_workers_model).or_else(|| worker.model.clone());
         LlmSettings { model, n: AnswersPerRequest(answers), sampling, ..worker.clone() }
     }
 }
@@ -101,7 +97,7 @@ impl WritingPlan {
             output.templates = Prompts::load(settings)?.own_texts;
         }
 
-        Ok(Self { output, models, grade: None, proven_models: BTreeSet::new() })
+        Ok(Self { output, models, grade: None })
     }
 
     /// The name of a role's model, once it is known. A role without its own model has that of the role before it.
@@ -122,11 +118,6 @@ impl WritingPlan {
     /// Whether all models have their names.
     pub fn has_models(&self) -> bool {
         self.models.values().all(|model| model.name.is_some())
-    }
-
-    /// Whether all models are known to solve the easy task.
-    pub fn has_proven_models(&self) -> bool {
-        self.models.values().all(|model| model.name.as_ref().is_some_and(|name| self.proven_models.contains(name)))
     }
 
     /// Whether the run still needs a result for the test of `--review auto`.

@@ -37,6 +37,11 @@ impl SharedServers {
         self.groups.iter().any(|servers| servers.are_down())
     }
 
+    /// The servers that fail, each with the reason.
+    pub fn failing(&self) -> Vec<String> {
+        self.groups.iter().flat_map(|servers| servers.failing()).collect()
+    }
+
     /// Connects a client to the shared servers of its model. If there are none, the client starts its own.
     pub async fn connect(
         &self,

@@ -3,14 +3,14 @@
 //! The run's *plan* has all settings that change the results. The worker brings only its servers, and tells the run in
 //! an *offer* which models they have.
 //!
-//! A *role* is a use of a model: writer, reviewer or reader. The *easy task* is a question that tests a server, and a
-//! model that has solved it is *proven*. The *examiner* is the worker that tests whether the model can review.
+//! A *role* is a use of a model: writer, reviewer or reader. The *examiner* is the worker that tests whether the model can review.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use llm::{
+    Client,
     budget::{Budget, Usage},
-    other_model,
+    is_same_model, other_model,
     settings::{AnswersPerRequest, Sampling, SpendingLimits},
 };
 use parking_lot::Mutex;
@@ -87,8 +87,12 @@ impl LlmResources {
             }
 
             // If the model comes only from the plan, the servers might lack it. `planned_for` makes the client check.
-            let is_named_in_flags =
-                self.settings.models().iter().any(|flags| flags.model.as_deref() == Some(planned_model));
+            let is_named_in_flags = self
+                .settings
+                .models()
+                .iter()
+                .filter_map(|flags| flags.model.as_deref())
+                .any(|own| is_same_model(own, planned_model));
             if !is_named_in_flags {
                 llm.planned_for.get_or_insert(role.name());
             }
@@ -97,26 +101,18 @@ impl LlmResources {
     }
 
     /// Finds out what the worker can tell the run about its models.
-    async fn make_offer(&self, order: &WorkOrder<'_>, plan: &WritingPlan, writer: &Writer) -> Result<Offer, Failure> {
+    async fn make_offer(&self, order: &WorkOrder<'_>, writer: &Writer) -> Result<Offer, Failure> {
         let mut offer = Offer::default();
         for role in self.served_roles() {
             let model_name = writer.model(role).map_or("builtin", ModelWriter::model);
             offer.models.insert(role, model_name.to_owned());
         }
 
-        for client in writer.clients() {
-            if plan.proven_models.contains(&client.model) {
-                client.trust_model();
-            } else if !order.run.is_fixed && client.solves_easy_task().await {
-                offer.proven_models.insert(client.model.clone());
-            }
-        }
-
         if order.is_examiner {
             match writer.take_test().await {
                 Ok(grade) => offer.grade = Some(grade),
-                // The budget has halted. The worker's next report says so, and that halts the run.
-                Err(_) if writer.budget().why().is_some() => {}
+                // The worker's next report says that it has halted, and the run turns to another one.
+                Err(_) if reason_to_halt(writer).is_some() => {}
                 Err(failure) => return Err(failure),
             }
         }
@@ -124,11 +120,18 @@ impl LlmResources {
     }
 }
 
+/// Says why further requests for a run would be useless, if they would.
+fn reason_to_halt(writer: &Writer) -> Option<String> {
+    writer.budget().why().or_else(|| writer.clients().find_map(Client::lack_of_usable_answers))
+}
+
 /// What the worker has spent on one run.
 #[derive(Default)]
 pub(crate) struct RunSpending {
     /// The budget of the latest attempt to follow the plan. It includes the usage of all earlier attempts.
     budget: Mutex<Option<Budget>>,
+    /// The servers on which it is spent.
+    servers: OnceLock<SharedServers>,
 }
 
 impl RunSpending {
@@ -169,9 +172,9 @@ impl Resources for LlmResources {
         let budget = settings.budget(spending.total())?.with_permit(order.permit.clone());
         *spending.budget.lock() = Some(budget.clone());
 
-        let servers = self.servers.for_run(&order.run.account);
-        let writer = Writer::start_in_fleet(&settings, &servers, budget, metrics.clone()).await?;
-        let offer = self.make_offer(order, &plan, &writer).await?;
+        let servers = spending.servers.get_or_init(|| self.servers.for_run(&order.run.account));
+        let writer = Writer::start_in_fleet(&settings, servers, budget, metrics.clone()).await?;
+        let offer = self.make_offer(order, &writer).await?;
 
         Ok(Follower {
             stage: Arc::new(LlmWorker::planned(writer, plan.grade, order.servers.clone())),
@@ -186,12 +189,22 @@ impl Resources for LlmResources {
         spending.budget.lock().as_ref().is_some_and(Budget::has_requests_under_way)
     }
 
+    fn has_paid(spending: &RunSpending) -> bool {
+        spending.total().tokens() > 0
+    }
+
     fn complete(spending: &RunSpending, stage: Option<&LlmWorker>, report: &mut Report) {
         let adaptations = stage.map(|stage| stage.writer.adaptations()).unwrap_or_default();
         report.usage = json!(WorkerUsage { usage: spending.total(), adaptations });
         report.server_groups = stage.map(LlmWorker::server_groups).unwrap_or_default();
 
-        if let Some(reason) = stage.and_then(|stage| stage.writer.budget().why()) {
+        // A worker may be starting for minutes, while its server loads or hangs.
+        if report.state == WorkerState::Starting
+            && let Some(servers) = spending.servers.get()
+        {
+            report.failing_servers = servers.failing();
+        }
+        if let Some(reason) = stage.and_then(|stage| reason_to_halt(&stage.writer)) {
             report.state = WorkerState::Halted(reason);
         }
     }

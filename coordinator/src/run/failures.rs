@@ -76,7 +76,7 @@ impl<C: Consumer> Consumer for FailureGuard<C> {
                 // The error is ignored because most runs have no such file.
                 let _ = std::fs::remove_file(&self.held_count_file);
                 let receipt = Box::new(AlreadyAcknowledged);
-                return Some(Delivery { message, delivery_count: 0, crashes: 0, published: None, receipt });
+                return Some(Delivery { message, delivery_count: 0, published: None, receipt });
             }
             if is_run_over {
                 self.stop_run_if_failures_are_held();

@@ -163,7 +163,7 @@ impl<'a> LocalPipeline<'a> {
             metrics.clone(),
             // Shares divide a worker among several runs. Here there is only one, so it needs no name.
             Shares::default().add(""),
-            Ending { finish: stop.clone(), hurry: self.context.stop.clone() },
+            Ending { finish: stop.clone(), ..Ending::at(self.context.stop.clone()) },
         ));
         let exec_stage = tokio::spawn(consume(
             Arc::clone(&self.exec_worker),

@@ -25,6 +25,7 @@ pub enum LimitingFactor {
     Collector,
     Writing,
     Budget,
+    Crashes,
 }
 
 #[derive(Debug, Serialize)]
@@ -45,6 +46,8 @@ pub struct Backlogs {
     pub llm: u64,
     pub exec: u64,
     pub sink: u64,
+    /// The functions that wait for none of the stages, because their deliveries were lost.
+    pub set_aside: u64,
 }
 
 /// Finds what limits the run. `admission` says why its coordinator lets no further functions begin. Returns `None` while
@@ -57,6 +60,11 @@ pub fn find(admission: AdmissionState, backlogs: Backlogs, processes: &[ProcessS
     }
 
     let workers_have_room = backlogs.llm <= llm_capacity / 2 && backlogs.exec <= exec_capacity / 2;
+    if backlogs.set_aside > 0 && (workers_have_room || backlogs.set_aside >= backlogs.llm + backlogs.exec) {
+        let explanation = "workers that have crashed or lost their connections. Their functions are set aside for a moment. \
+                           If this goes on, find out why the workers end";
+        return Some(Bottleneck::new(LimitingFactor::Crashes, explanation));
+    }
     if let Some(bottleneck) = in_coordinator(admission, backlogs, workers_have_room) {
         return Some(bottleneck);
     }

@@ -3,6 +3,7 @@
 #![allow(dead_code, reason = "each test program uses only a part")]
 
 use std::{
+    cell::Cell,
     collections::BTreeMap,
     io::{Read as _, Write as _},
     net::TcpStream,
@@ -27,6 +28,13 @@ impl WithFastTimers for Command {
     }
 }
 
+thread_local!(static HAS_FAST_TIMERS: Cell<bool> = const { Cell::new(false) });
+
+/// Gives fast timers to all programs that this thread starts from now on. Each test has its own thread.
+pub fn use_fast_timers() {
+    HAS_FAST_TIMERS.set(true);
+}
+
 /// A command for one of our programs. Cargo puts those of the whole workspace into one folder, and `TEST_PROGRAMS` can
 /// name another.
 pub fn program(name: &str) -> Command {
@@ -49,6 +57,9 @@ pub fn program(name: &str) -> Command {
     // A broker that is busy with other tests may need longer than the default.
     command.env("CASE2CODE_STARTUP_WAIT", "900");
     command.env("CASE2CODE_SANDBOX", testing::sandbox());
+    if HAS_FAST_TIMERS.get() {
+        command.with_fast_timers();
+    }
     command
 }
 

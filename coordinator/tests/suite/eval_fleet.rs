@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::{
     broker::Broker,
-    process::{Running, program, repository, succeed, wait_until},
+    process::{Running, program, repository, succeed, use_fast_timers, wait_until},
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
@@ -133,6 +133,7 @@ fn test_items(data: &str) -> usize {
 
 #[test]
 fn a_program_that_crashes_workers_is_wrong_and_does_not_affect_others() {
+    use_fast_timers();
     let broker = Broker::shared();
     let folder = tempfile::tempdir().expect("a folder");
     let item = json!({

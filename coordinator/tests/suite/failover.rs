@@ -16,7 +16,7 @@ use testing::script::{Course, step_of};
 use crate::{
     chat,
     healing::scene_with,
-    process::{Running, command, counts, expect_exit, parts, wait_until},
+    process::{FAST_TIMERS, Running, command, counts, expect_exit, parts, use_fast_timers, wait_until},
     review::Scene,
     standing::{DEADLINE, Fleet, ONE_REQUEST_EACH, json},
 };
@@ -79,11 +79,7 @@ fn run_beside_faulty_worker(fault_of: fn(&str, &Value) -> Option<Fault>, run_fla
         fleet.worker("worker-llm", &format!("--model any --llm-url {sound} --concurrency 1")),
         fleet.worker("worker-exec", ""),
     ];
-    // Both workers must be there before the run begins.
-    let mut waiting = fleet.start("run corpus --fleet --run waiting --out waiting --model other");
-    wait_until("both have answered", DEADLINE, || fleet.stdout("status").contains("2 processes of worker-llm"));
-    waiting.terminate();
-    waiting.wait(DEADLINE);
+    fleet.wait_for_llm_workers(2);
 
     fleet.expect_exit(0, &format!("run corpus --fleet --out out {REVIEWED} {run_flags}"));
     assert_same_as_undisturbed(&fleet.scene, &format!("{REVIEWED} {run_flags}"));
@@ -139,19 +135,15 @@ fn what_one_server_of_a_process_refuses_goes_to_the_other() {
 
 #[test]
 fn a_worker_that_dies_after_each_start_makes_no_function_poison() {
+    use_fast_timers();
     let fleet = Fleet::new(scene_with(3));
     let (url, requests) = faulty(&fleet.scene, |step, _| (step == "inputs").then_some(Fault::Hang));
     let _exec = fleet.worker("worker-exec", "");
     let mut run = fleet.start(&format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
-    // Six kills used to be enough. From the fourth on, the worker gets a function only once it has lasted a while.
-    for _ in 0..5 {
+    for _ in 0..8 {
         let before = requests.load(Ordering::SeqCst);
         let _doomed = fleet.worker("worker-llm", &format!("--model any --llm-url {url}"));
         wait_until("it has begun a request", DEADLINE, || requests.load(Ordering::SeqCst) > before);
-    }
-    for _ in 0..3 {
-        let _doomed = fleet.worker("worker-llm", &format!("--model any --llm-url {url}"));
-        std::thread::sleep(Duration::from_secs(3));
     }
 
     let _sound = fleet.llm_worker("");
@@ -161,6 +153,7 @@ fn a_worker_that_dies_after_each_start_makes_no_function_poison() {
 
 #[test]
 fn a_worker_that_is_told_to_stop_waits_for_its_paid_answers() {
+    use_fast_timers();
     let fleet = Fleet::new(scene_with(6));
     let (complete, begun) = (Arc::clone(&fleet.scene.complete), Arc::new(AtomicUsize::new(0)));
     let counted = Arc::clone(&begun);
@@ -168,7 +161,7 @@ fn a_worker_that_is_told_to_stop_waits_for_its_paid_answers() {
         let reply = complete(body.clone());
         if body.contains("kept_") {
             counted.fetch_add(1, Ordering::SeqCst);
-            tokio::time::sleep(Duration::from_secs(40)).await; // other work has 25 seconds
+            tokio::time::sleep(Duration::from_secs(40) / FAST_TIMERS).await; // other work has 25 seconds
         }
         reply
     });

@@ -79,25 +79,6 @@ fn a_run_waits_out_the_nonsense_of_its_only_server_and_caches_none() {
 }
 
 #[test]
-fn a_run_that_is_restarted_on_a_broken_server_still_knows_nonsense() {
-    let scene = scene_with(6);
-    let is_mended = Arc::default();
-    let line = line("out", &breaking_after(&scene, 3, &is_mended), "--review off --concurrency 1");
-    let start = |log: &str| {
-        let log = scene.path().join(log);
-        let mut run = command(scene.path(), &line);
-        let run = Running(run.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts"));
-        wait_until("it notices", DEADLINE, || fs::read_to_string(&log).is_ok_and(|said| said.contains("nonsense")));
-        run
-    };
-    drop(start("first.log"));
-    let mut second = start("second.log");
-    is_mended.store(true, Ordering::SeqCst);
-    assert_eq!(second.wait(DEADLINE), Some(0));
-    assert_same_as_undisturbed(&scene, "--review off");
-}
-
-#[test]
 fn a_weak_model_finishes_its_run() {
     // It solves the easy task never, or only every third time.
     for period in [usize::MAX, 3] {

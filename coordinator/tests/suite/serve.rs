@@ -31,6 +31,10 @@ impl Server {
         Self { process, address }
     }
 
+    pub fn pid(&self) -> u32 {
+        self.process.0.id()
+    }
+
     /// Sends a request. Returns the status and the body of the response.
     pub fn post(&self, path: &str, body: &str) -> (u16, Value) {
         self.post_with_cookie(path, body, &mut String::new())

@@ -57,6 +57,14 @@ impl Fleet {
         expect_exit(code, self.scene.path(), &self.line(line))
     }
 
+    /// Waits until so many processes of worker-llm are ready for a run.
+    pub fn wait_for_llm_workers(&self, count: usize) {
+        let mut waiting = self.start("run corpus --fleet --run waiting --out waiting --model other");
+        self.wait_for_status("", &format!("{count} processes of worker-llm"));
+        waiting.terminate();
+        waiting.wait(DEADLINE);
+    }
+
     pub fn wait_for_status(&self, flags: &str, text: &str) {
         wait_until(text, DEADLINE, || {
             let status = command(self.scene.path(), &self.line(&format!("status {flags}"))).output();

@@ -14,9 +14,9 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const LAST_RELEASE: &str = "bdc6fd6";
-const OLDER_RELEASES: [&str; 9] =
-    ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7"];
+const LAST_RELEASE: &str = "3825c30";
+const OLDER_RELEASES: [&str; 10] =
+    ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7", "bdc6fd6"];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --shard-size 4";
 
@@ -96,6 +96,7 @@ fn continue_stopped_run(release: &str, out: &str) {
     );
     let run = run_json(&stopped);
     let (version, answer, later_column) = match release {
+        "3825c30" => ("0.10.0".to_owned(), "clean", "no later column"),
         "bdc6fd6" => ("0.9.0".to_owned(), "clean", "no later column"),
         "7c84cf7" => ("0.8.0".to_owned(), "clean", "no later column"),
         "9a3d3e8" => ("0.7.0".to_owned(), "clean", "original_code"),

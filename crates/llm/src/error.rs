@@ -11,7 +11,11 @@ use runtime::{
 };
 use serde_json::Value;
 
-use crate::settings::KEY_VARIABLE;
+use crate::{
+    content_filter::{self, WITHHELD},
+    protocol::Reply,
+    settings::KEY_VARIABLE,
+};
 
 /// Codes and types of errors that say that an account has no money left.
 const QUOTA_CODES: [&str; 5] = [
@@ -46,6 +50,8 @@ pub enum CallError {
         /// Whether the last try has timed out. A simpler request would then be no quicker.
         is_timeout: bool,
     },
+    /// The content filters of all servers withhold the answer. Some send a reply all the same.
+    Withheld(Option<Box<Reply>>),
     /// The model has used all its tokens for thinking. It would do so on any server.
     OnlyThoughts(String),
     /// No server works, or the request waits for a batch.
@@ -56,6 +62,7 @@ impl From<CallError> for StageError {
     fn from(error: CallError) -> Self {
         match error {
             CallError::Refused(reason) | CallError::OnlyThoughts(reason) => Self::Refused(reason),
+            CallError::Withheld(_) => Self::Refused(WITHHELD.into()),
             CallError::Failed { reason, .. } => Self::Unanswered(reason),
             CallError::Service(error) => error,
         }
@@ -77,6 +84,8 @@ pub(crate) struct RequestError {
     pub unsupported_field: Option<String>,
     /// Whether the prompt and the token limit do not fit into the model's context.
     pub is_too_long: bool,
+    /// Whether a content filter has refused the prompt.
+    pub is_withheld: bool,
     /// How long the server wants the client to wait.
     pub retry_after: Option<Duration>,
     /// Whether the account has no money or quota left, so that waiting does not help.
@@ -113,8 +122,10 @@ impl RequestError {
         let is_about_quota = status == 402 || reports_used_up_quota(&error);
         let is_out_of_quota = is_about_quota && !returns_soon;
         let is_too_long = matches!(status, 400 | 413 | 422) && reports_small_context(&error);
+        let is_withheld = content_filter::is_in_error(&error);
 
         let what_happened = match status {
+            _ if is_withheld => "has a content filter that refuses the request",
             _ if is_too_long => TOO_LONG,
             _ if is_out_of_quota => "says that the quota is used up",
             429 => "limits the rate of requests",
@@ -126,7 +137,16 @@ impl RequestError {
         let code = error["code"].as_str().unwrap_or_default().to_owned();
         let unsupported_field =
             if code.starts_with("unsupported_") { error["param"].as_str().map(str::to_owned) } else { None };
-        Self { status, retry_after, is_out_of_quota, is_too_long, code, unsupported_field, ..Self::new(description) }
+        Self {
+            status,
+            retry_after,
+            is_out_of_quota,
+            is_too_long,
+            is_withheld,
+            code,
+            unsupported_field,
+            ..Self::new(description)
+        }
     }
 
     /// The error for a request that does not fit into the model's context.
@@ -242,7 +262,7 @@ impl RequestError {
             _ if self.is_out_of_quota => {
                 write!(formatter, ": add credit or change {key}, then run the same command again")
             }
-            _ if self.is_too_long => Ok(()),
+            _ if self.is_too_long || self.is_withheld => Ok(()),
             401..=403 if self.lacks_key => write!(formatter, ": check {key}, which is not set"),
             401..=403 => write!(formatter, ": check {key}"),
             _ if self.is_refusal() => write!(

@@ -7,7 +7,7 @@
 //! 2. `pool` chooses a server. [`Servers`] has the slots that all clients share, and `concurrency` decides how many
 //!    there are. `rate_limiter` keeps the limits that the user has set.
 //! 3. `dialect` adapts the request to that server, with the help of `schema` and `breakpoints`.
-//! 4. `http` sends it, and `protocol` reads the reply.
+//! 4. `http` sends it, and `protocol` reads the reply, with the help of `content_filter`.
 //! 5. `meter` adds the tokens to the [`budget`], which stops the work at a limit. [`price`] says what they cost.
 //!
 //! If the request fails, `error` describes the failure. The client then decides whether the request or the server is at
@@ -26,6 +26,7 @@ mod cache;
 mod client;
 mod compat;
 mod concurrency;
+mod content_filter;
 mod count_guard;
 mod dialect;
 mod entry_files;
@@ -49,8 +50,9 @@ mod traffic;
 
 pub use answer::Answer;
 pub use client::{Check, Client, OTHER_MODEL, other_model};
+pub use content_filter::FILTER_REASONS;
 pub use error::CallError;
-pub use health::EasyTask;
+pub use health::{EasyTask, is_same_model};
 pub use metrics::Metrics;
 pub use protocol::{Choice, Reply, Request, request_seed};
 pub use recent::RecentReplies;

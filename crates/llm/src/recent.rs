@@ -54,11 +54,11 @@ impl RecentReplies {
 
     pub(crate) fn put(&self, hash: blake3::Hash, reply: &Reply) {
         let mut memory = self.memory.lock();
-        let replaced = memory.replies.insert(hash, reply.clone());
-        if replaced.is_some() {
-            return;
+        match memory.replies.insert(hash, reply.clone()) {
+            Some(replaced) if replaced == *reply => return,
+            Some(replaced) => memory.bytes -= bytes_of(&replaced),
+            None => memory.order.push_back(hash),
         }
-        memory.order.push_back(hash);
         memory.bytes += bytes_of(reply);
 
         while memory.bytes > MAX_BYTES {

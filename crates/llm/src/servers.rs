@@ -7,6 +7,7 @@
 //! process, each client has its own.
 
 use std::{
+    collections::BTreeSet,
     convert::Infallible,
     sync::{
         Arc, Weak,
@@ -23,7 +24,7 @@ use tokio::{sync::Notify, task::JoinSet};
 
 use crate::{
     concurrency::ConcurrencyLimit,
-    health::{Circuit, Prober, ServedModel},
+    health::{Breaker, Circuit, Prober, ServedModel},
     http::Endpoint,
     metrics::Metrics,
     proxy,
@@ -45,7 +46,7 @@ pub struct Servers {
     pub(crate) recent: RecentReplies,
     /// Whether another server or worker could take the requests of a server that hangs.
     has_alternative: bool,
-    /// A hash that is equal in all workers that have the same servers and timeouts.
+    /// A hash that is equal in all workers that have the same servers, keys, headers and timeouts.
     pub(crate) id: blake3::Hash,
     metrics: Metrics,
     /// Locked while circuits are added, so that two clients of one model get the same ones.
@@ -74,7 +75,7 @@ impl Servers {
         }
 
         Ok(Arc::new(Self {
-            id: id_of(&all, settings),
+            id: id_of(&all, settings)?,
             has_alternative: settings.is_in_fleet || all.len() > 1,
             all,
             recent: RecentReplies::default(),
@@ -87,6 +88,11 @@ impl Servers {
     /// Whether each server has a model that fails.
     pub fn are_down(&self) -> bool {
         !self.all.is_empty() && self.all.iter().all(|server| server.has_open_circuit())
+    }
+
+    /// The servers that fail for some model, each with the reason.
+    pub fn failing(&self) -> Vec<String> {
+        self.all.iter().filter_map(|server| Some(format!("{}: {}", server.endpoint.url, server.problem()?))).collect()
     }
 
     /// The endpoints for a new client.
@@ -131,16 +137,17 @@ impl Servers {
 }
 
 /// Computes [`Servers::id`].
-fn id_of(servers: &[Arc<SharedServer>], settings: &LlmSettings) -> blake3::Hash {
-    let mut urls: Vec<_> = servers.iter().map(|server| &server.endpoint.url).collect();
-    urls.sort();
+fn id_of(servers: &[Arc<SharedServer>], settings: &LlmSettings) -> Result<blake3::Hash, Failure> {
+    let headers = settings.headers()?;
+    let identities = BTreeSet::from_iter(servers.iter().map(|server| server.endpoint.identity(&headers).to_string()));
 
     // `localhost` is another server on each machine, so the name of the machine counts too.
-    let has_local_server = urls.iter().any(|url| reqwest::Url::parse(url).is_ok_and(|url| proxy::is_local(&url)));
+    let mut urls = servers.iter().filter_map(|server| reqwest::Url::parse(&server.endpoint.url).ok());
+    let has_local_server = urls.any(|url| proxy::is_local(&url));
     let host = has_local_server.then(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
 
     let timeouts = (settings.servers.llm_timeout, settings.servers.llm_first_byte_timeout);
-    blake3::hash(format!("{urls:?} {host:?} {timeouts:?}").as_bytes())
+    Ok(blake3::hash(format!("{identities:?} {host:?} {timeouts:?}").as_bytes()))
 }
 
 /// One server, as all clients of a process see it.
@@ -285,15 +292,20 @@ impl SharedServer {
         self.with_slots(|slots| Instant::now() < slots.paused_until)
     }
 
+    /// How many requests the server is answering.
+    pub fn requests_under_way(&self) -> usize {
+        self.slots.lock().in_flight.saturating_sub(self.throttled.load(Ordering::SeqCst))
+    }
+
     /// What the command `status` shows of the server.
     pub fn load(&self) -> ServerLoad {
-        let (taken_slots, limit) = self.with_slots(|slots| (slots.in_flight, slots.limit.current));
+        let limit = self.with_slots(|slots| slots.limit.current);
         let throttled = self.throttled.load(Ordering::SeqCst);
         let recent_traffic = self.endpoint.traffic().recent(Instant::now());
 
         ServerLoad {
             url: self.endpoint.url.clone(),
-            in_flight: taken_slots.saturating_sub(throttled),
+            in_flight: self.requests_under_way(),
             limit,
             is_throttled: throttled > 0,
             ..recent_traffic
@@ -306,8 +318,14 @@ impl SharedServer {
         circuits.find(|circuit| circuit.model.name == model_name && circuit.model.api == api).cloned()
     }
 
+    /// Why one of the circuits is open.
+    fn problem(&self) -> Option<String> {
+        let problem_of = |breaker: &mut Breaker| breaker.ejection().map(|ejection| ejection.problem.clone());
+        self.circuits.lock().iter().find_map(|probed| probed.circuit.with_breaker(problem_of))
+    }
+
     fn has_open_circuit(&self) -> bool {
-        self.circuits.lock().iter().any(|probed| probed.circuit.is_open())
+        self.problem().is_some()
     }
 
     /// Once the server works with some model, removes the circuits of the models that no client uses. The server might

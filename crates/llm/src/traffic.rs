@@ -194,8 +194,10 @@ impl Traffic {
         }
 
         // Without a canary, a server whose only request is too large would soon count as refusing everything.
-        let seems_to_refuse_all =
-            self.total_refusal.as_ref().is_some_and(|refusal| now - refusal.first_at > timers::RATE_PERIOD.get() / 2);
+        let seems_to_refuse_all = self
+            .total_refusal
+            .as_ref()
+            .is_some_and(|refusal| now - refusal.first_at > timers::MAX_RATE_LIMIT_WAIT.get());
         let is_suspicious = self.is_unlikely(streak) && now - streak.first_at > timers::RATE_PERIOD.get() / 2;
         seems_to_refuse_all || is_suspicious
     }

@@ -22,7 +22,7 @@ pub mod worker_process;
 use std::{
     hash::{BuildHasher as _, RandomState},
     pin::Pin,
-    time::SystemTime,
+    time::{Instant, SystemTime},
 };
 
 use records::message::Message;
@@ -97,6 +97,11 @@ pub trait Consumer: Send + 'static {
     /// lost connection. Cancelling the call loses nothing.
     fn next(&mut self) -> impl Future<Output = Option<Delivery>> + Send;
 
+    /// When the message that [`Self::next`] would return has arrived in this process. `None` if no message waits here.
+    fn waiting_since(&mut self) -> Option<Instant> {
+        None
+    }
+
     /// Stops receiving. Requeues messages that have arrived but were not returned by [`Self::next`]. Deliveries that
     /// were returned can still be acknowledged.
     fn retire(self) -> impl Future<Output = ()> + Send;
@@ -108,8 +113,6 @@ pub struct Delivery {
     pub message: Message,
     /// How many times it was delivered before without being acknowledged.
     pub delivery_count: u64,
-    /// How many of these deliveries may have ended with a crash, because no outage of the broker explains them.
-    pub crashes: u64,
     /// When it was published, by the clock of its publisher. `None` if that is not known.
     pub published: Option<SystemTime>,
     /// Tells the queue what became of the message.
@@ -122,6 +125,11 @@ pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 /// Tells the queue what became of one delivery. If it is dropped unused, or returns an error, the queue may deliver the
 /// message again.
 pub trait Receipt: Send + Sync {
+    /// Whether the queue has taken the message back, as it does when a connection breaks. It then delivers it again.
+    fn is_lost(&self) -> bool {
+        false
+    }
+
     /// Acknowledges the message: it is done.
     fn ack(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>>;
 

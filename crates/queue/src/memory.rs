@@ -193,7 +193,7 @@ impl Consumer for MemoryConsumer {
         let message = self.channel.waiting.lock().pop_front()?;
 
         let receipt = MemoryReceipt { channel: Arc::clone(&self.channel), message: Some(message.clone()) };
-        Some(Delivery { message, delivery_count: 0, crashes: 0, published: None, receipt: Box::new(receipt) })
+        Some(Delivery { message, delivery_count: 0, published: None, receipt: Box::new(receipt) })
     }
 
     async fn retire(self) {

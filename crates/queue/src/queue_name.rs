@@ -28,9 +28,9 @@ pub enum QueueName {
     FunctionsRetry,
     /// Example inputs that wait for another attempt.
     InputsRetry,
-    /// Functions that may crash workers. They are processed one at a time.
+    /// Records for worker-llm that are set aside for a moment, because their deliveries were lost.
     FunctionsIsolated,
-    /// Example inputs that may crash workers. They are processed one at a time.
+    /// The same for worker-exec.
     InputsIsolated,
     /// Dead letters: messages that belong to no item, and messages that the broker gave up on.
     Dead,
@@ -95,6 +95,11 @@ impl QueueName {
     /// Whether the queue is for the workers that serve one role: the reviewer or the blind reader.
     pub fn is_of_role(self) -> bool {
         matches!(self, Self::Reviews | Self::Attempts)
+    }
+
+    /// Whether the queue holds records that are set aside.
+    pub fn is_isolated(self) -> bool {
+        matches!(self, Self::FunctionsIsolated | Self::InputsIsolated)
     }
 
     /// Whether the queue contains records. The other queues only hold information about the run.

@@ -140,6 +140,8 @@ pub struct Report {
     pub plan_id: String,
     /// Whether the worker can follow the plan.
     pub state: WorkerState,
+    /// Whether the worker refuses the plan only because it cannot reach a service. Its LLM server may be loading.
+    pub awaits_service: bool,
     /// How many records the worker can use at once.
     pub capacity: usize,
     /// Whether the worker has unacknowledged messages of the run.

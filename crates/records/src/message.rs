@@ -87,9 +87,11 @@ pub struct RetryHistory {
     pub server_failures: u32,
     /// How often a worker has passed the record on without trying it.
     pub passes: u32,
-    /// How many workers have died with this record since it was isolated as a possible cause of crashes. The field has
-    /// the crashes up to the last time that the record was published. The broker counts the later ones.
-    pub crashes: u32,
+    /// Why the last servers have refused the record. `None` if they have failed in another way.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
+    /// How often the record was set aside, because its workers had died or lost their connections.
+    pub times_set_aside: u32,
 }
 
 /// A record on its way to the next stage.

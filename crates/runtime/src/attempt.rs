@@ -5,10 +5,6 @@ use std::{cell::Cell, time::Duration};
 use crate::timers;
 
 /// A record is rejected as `poison` after this many failed attempts.
-///
-/// It is also the number of times that a message may be delivered without being acknowledged. After that, its record
-/// is suspected of crashing workers, and the message is isolated from the others. If the isolated message is delivered
-/// as many times again, the record is rejected.
 pub const MAX_ATTEMPTS: u32 = 3;
 
 tokio::task_local! {

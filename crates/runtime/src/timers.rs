@@ -45,6 +45,8 @@ const fn minutes(count: u64) -> Timer {
 
 /// RabbitMQ takes back a message that is not acknowledged in this time. It is the broker's setting, not ours.
 pub const CONSUMER_TIMEOUT: Timer = minutes(30);
+/// A message that has waited this long in a worker without being begun goes back to its queue.
+pub const MAX_PREFETCH_WAIT: Timer = minutes(1);
 /// How long one attempt at a record may take.
 pub const ATTEMPT_DEADLINE: Timer = minutes(20);
 /// An attempt that has waited this long for a service is not to blame if it passes its deadline.
@@ -60,8 +62,8 @@ pub const REDELIVERY_WINDOW: Timer = minutes(10);
 pub const SHUTDOWN_GRACE: Timer = seconds(25);
 /// That wait ends early if the worker's stage has had an outage for this long.
 pub const GRACE_DURING_OUTAGE: Timer = seconds(3);
-/// How long a worker must have been running to take a record with which so many workers have died.
-pub const SUSPECT_UPTIMES: [Timer; 3] = [seconds(5), seconds(20), seconds(60)];
+/// A record that is set aside after lost deliveries returns within this time.
+pub const MAX_SET_ASIDE_DELAY: Timer = seconds(20);
 
 // The broker.
 
@@ -115,7 +117,8 @@ pub const MAX_DECLARE_INTERVAL: Timer = minutes(2);
 
 /// How long the requests for one function may wait for a server that works. It is also the highest `--llm-timeout`.
 pub const MAX_SERVER_WAIT: Timer = minutes(9);
-/// The longest timeout of a request, for a model that thinks. A stopping worker waits this long for an answer.
+/// The longest timeout of a request, for a model that thinks. A stopping worker-llm waits this long for its answers,
+/// and for the broker to take them.
 pub const LONGEST_REQUEST: Timer = minutes(18);
 /// The pauses between the tries of a request double from the first value to the second.
 pub const FIRST_REQUEST_PAUSE: Timer = milliseconds(150);
@@ -128,6 +131,8 @@ pub const SLOW_FAILURE: Timer = seconds(60);
 pub const MAX_RETRY_AFTER: Timer = minutes(5);
 /// The period of rate limits.
 pub const RATE_PERIOD: Timer = minutes(1);
+/// A run pauses on a server whose rate limit has let nothing through for this long. Other workers then get the work.
+pub const MAX_RATE_LIMIT_WAIT: Timer = seconds(15);
 /// A server that refuses all requests for this long has another reason than a rate limit.
 pub const MAX_TOTAL_REFUSAL: Timer = minutes(2);
 /// The refusals that a request has met are forgotten if it does not come again within this time.
@@ -141,6 +146,8 @@ pub const MAX_LOADING_TIME: Timer = minutes(30);
 pub const MAX_DOWNTIME: Timer = seconds(5);
 /// A server that was working this recently may be back soon. So a request that no other server can answer waits for it.
 pub const SERVER_MEMORY: Timer = minutes(5);
+/// A server's list of models is read again after this time, because a server may come back with another model unnoticed.
+pub const MODEL_LIST_AGE: Timer = minutes(1);
 /// A server that was too slow for a step gets requests of that step again after this time.
 pub const SLOW_STEP_PAUSE: Timer = minutes(10);
 /// A server gets a ping when it has had requests but no answer for this long, or for longer if its answers are slow.
@@ -172,8 +179,13 @@ mod tests {
         let rules: [(&str, &[Timer], Timer); _] = [
             ("a wait and an answer fit into an attempt", &[MAX_SERVER_WAIT, MAX_SERVER_WAIT], ATTEMPT_DEADLINE),
             ("so does the longest request", &[LONGEST_REQUEST], ATTEMPT_DEADLINE),
-            ("a result is published in time", &[ATTEMPT_DEADLINE, RETRY_DELAY, BROKER_TIMEOUT], CONSUMER_TIMEOUT),
+            (
+                "a result is published in time",
+                &[MAX_PREFETCH_WAIT, ATTEMPT_DEADLINE, RETRY_DELAY, BROKER_TIMEOUT],
+                CONSUMER_TIMEOUT,
+            ),
             ("a server's pause does not outlast the wait", &[MAX_RETRY_AFTER], MAX_SERVER_WAIT),
+            ("a run pauses before it gives a server up", &[MAX_RATE_LIMIT_WAIT], MAX_TOTAL_REFUSAL),
             ("a new worker sees the last announcement", &[ANNOUNCE_INTERVAL; 2], ANNOUNCEMENT_LOOK_BACK),
             ("a new worker sees no dead run", &[ANNOUNCEMENT_LOOK_BACK], RUN_SILENCE),
             ("workers can answer an announcement", &[REPORT_INTERVAL], ANSWER_TIME),

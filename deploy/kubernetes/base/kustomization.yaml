@@ -31,6 +31,6 @@ configMapGenerator:
   - name: llm
     literals: ["OPENAI_BASE_URL=http://vllm.llm.svc:8000/v1"]
 images:
-  - {name: case2code/coordinator, newTag: 0.10.0}
-  - {name: case2code/worker-llm, newTag: 0.10.0}
-  - {name: case2code/worker-exec, newTag: 0.10.0}
+  - {name: case2code/coordinator, newTag: 0.11.0}
+  - {name: case2code/worker-llm, newTag: 0.11.0}
+  - {name: case2code/worker-exec, newTag: 0.11.0}

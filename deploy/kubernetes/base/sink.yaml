@@ -14,7 +14,7 @@ spec:
       securityContext: {fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: case2code
-          image: case2code/coordinator:0.10.0
+          image: case2code/coordinator:0.11.0
           args: [sink, --out, $(OUTPUT)/$(CASE2CODE_RUN), --work-dir, /data, --stay, --part, $(PART)]
           envFrom:
             - configMapRef: {name: case2code}

@@ -24,7 +24,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
       - name: case2code
-        image: case2code/worker-exec:0.10.0
+        image: case2code/worker-exec:0.11.0
         ports:
         - {name: metrics, containerPort: 9090}
         startupProbe:
@@ -62,7 +62,7 @@ spec:
         envFrom:
         - configMapRef: {name: case2code}
       - name: sandbox-1
-        image: case2code/worker-exec:0.10.0
+        image: case2code/worker-exec:0.11.0
         args: [sandbox, /run/sandboxes]
         resources:
           requests: {cpu: '1', memory: 256Mi}
@@ -81,7 +81,7 @@ spec:
         - {name: scratch-1, mountPath: /scratch}
         - {name: nothing, mountPath: /dev/shm, readOnly: true}
       - name: sandbox-2
-        image: case2code/worker-exec:0.10.0
+        image: case2code/worker-exec:0.11.0
         args: [sandbox, /run/sandboxes]
         resources:
           requests: {cpu: '1', memory: 256Mi}

@@ -25,7 +25,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
       - name: case2code
-        image: case2code/worker-llm:0.10.0
+        image: case2code/worker-llm:0.11.0
         ports:
         - {name: metrics, containerPort: 9090}
         startupProbe:

@@ -1,5 +1,5 @@
 # Upgrades installations of the last release in the middle of their runs, with each of its two fleets.
-release=bdc6fd6
+release=3825c30
 if [ -z "${RELEASED_BIN:-}" ]; then
   mkdir -p target/$release
   git archive $release | tar -x -C target/$release

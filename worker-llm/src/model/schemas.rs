@@ -54,7 +54,7 @@ impl ModelWriter {
         let (reason, is_timeout) = match &error {
             CallError::Refused(reason) | CallError::OnlyThoughts(reason) => (reason, false),
             CallError::Failed { reason, is_timeout } => (reason, *is_timeout),
-            CallError::Service(_) => return Err(error),
+            CallError::Withheld(_) | CallError::Service(_) => return Err(error),
         };
         if !is_timeout {
             self.metrics.schemas_refused.inc();

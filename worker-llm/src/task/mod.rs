@@ -33,7 +33,6 @@ use tokio::sync::{OnceCell, watch};
 pub use self::kinds::{LlmResult, LlmTask};
 use crate::{
     derive::derive,
-    proofs::ProvenModels,
     questions::{self, exam::Grade},
     roles::Role,
     switches,
@@ -62,8 +61,6 @@ pub struct LlmWorker {
     deriving_refusal: OnceLock<String>,
     /// The folder of the run's state. Workers of a fleet have none.
     state_folder: Option<PathBuf>,
-    /// Only a worker with a state folder has this.
-    proven_models: Option<ProvenModels>,
     /// The servers of all workers in the fleet. Only a standing worker has this.
     fleet_servers: Option<watch::Receiver<Option<ServersByRole>>>,
     /// Only a worker of the old fleet has this.
@@ -88,12 +85,7 @@ impl Stage for LlmWorker {
         }
 
         self.tell_client_about_other_workers(&task);
-        let result = self.carry_out(task, seed, is_reviewed?).await;
-
-        if let Some(proven_models) = &self.proven_models {
-            proven_models.update(&self.writer);
-        }
-        result
+        self.carry_out(task, seed, is_reviewed?).await
     }
 
     /// Takes the test of `--review auto` before the task begins. On a slow server, the test takes longer than an
@@ -235,13 +227,8 @@ impl LlmWorker {
             model.client().recent().keep_in(state, model.role_name())?;
         }
         let grade = saved_state::read_json(&state.join(GRADE_FILE))?;
-        let proven_models = ProvenModels::resume(state, &writer)?;
 
-        Ok(Self {
-            state_folder: Some(state.to_owned()),
-            proven_models: Some(proven_models),
-            ..Self::new(writer, grade)
-        })
+        Ok(Self { state_folder: Some(state.to_owned()), ..Self::new(writer, grade) })
     }
 
     /// Creates the stage of a standing worker. `grade` comes from the run's plan, and is present once the plan is
@@ -266,7 +253,6 @@ impl LlmWorker {
             has_begun_test: false.into(),
             deriving_refusal: OnceLock::new(),
             state_folder: None,
-            proven_models: None,
             fleet_servers: None,
             shared_test: None,
         }

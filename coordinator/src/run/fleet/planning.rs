@@ -25,9 +25,6 @@ use crate::{destination::names::PLAN_NOTE, progress::review_test, run::admission
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// How long to wait for the offers of slower workers after the first offers have arrived.
 const OFFER_TIME: Duration = Duration::from_millis(500);
-/// A model is *proven* once one of its servers has solved an easy task. Until then, workers that are still starting have this
-/// long for their offers, because the quickest server may be broken.
-const PROOF_TIME: Duration = Duration::from_secs(40);
 
 pub type RunPlan = Plan<WritingPlan, ExecutionPlan>;
 
@@ -110,10 +107,7 @@ fn has_gaps(plan: &RunPlan) -> bool {
 }
 
 /// Fails if another part has stored a plan that differs from `plan`. The plans of different versions are not compared.
-fn ensure_same_plan(mut stored: RunPlan, plan: &RunPlan) -> Result<(), Failure> {
-    // The lists of proven models may differ, because they change no result.
-    stored.writing.proven_models.clone_from(&plan.writing.proven_models);
-
+fn ensure_same_plan(stored: RunPlan, plan: &RunPlan) -> Result<(), Failure> {
     let differences = saved_state::differences("", &json!(stored), &json!(plan));
     if stored.version == plan.version && !differences.is_empty() {
         return Err(Failure::Usage(format!(
@@ -138,7 +132,6 @@ fn fill_from_identity(draft: &mut RunPlan, saved: &Identity) {
 /// Fills the gaps of a draft from a complete plan.
 fn fill_from_plan(draft: &mut RunPlan, complete: &RunPlan) {
     draft.execution.adopt_python(complete.execution.python());
-    draft.writing.proven_models.extend(complete.writing.proven_models.iter().cloned());
     draft.writing.name_models(|role| complete.writing.model_of(role).map(str::to_owned));
 
     let has_same_reviewer = draft.writing.model_of(Role::Reviewer) == complete.writing.model_of(Role::Reviewer);
@@ -160,17 +153,6 @@ async fn fill_from_offers(link: &FleetLink<'_>, draft: &mut RunPlan, failed_test
     sleep(time_for_offers).await;
     draft.execution.adopt_python(link.roster().python().as_deref());
     draft.writing.name_models(|role| link.roster().model(role));
-
-    let waiting_since = Instant::now();
-    loop {
-        draft.writing.proven_models.extend(link.roster().llm_offers().flat_map(|(_, offer)| offer.proven_models));
-
-        let may_get_more_offers = link.roster().has_starting_worker() && waiting_since.elapsed() < PROOF_TIME;
-        if draft.writing.has_proven_models() || !may_get_more_offers {
-            break;
-        }
-        sleep(CHECK_INTERVAL).await;
-    }
 }
 
 /// The review tests that went wrong through the fault of a server. The test is taken again on other servers, if there are any.
@@ -184,10 +166,8 @@ struct FailedTests {
     last_halt: Option<String>,
 }
 
-/// A worker that can take the review test. The order of the fields makes a worker with a proven model the greatest.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+/// A worker that can take the review test.
 struct Examiner {
-    has_proven_model: bool,
     worker: String,
     server_group: String,
 }
@@ -208,8 +188,7 @@ async fn try_review_test(
     failed_tests: &mut FailedTests,
 ) -> Result<(), Failure> {
     let Some(examiner) = choose_examiner(link, draft, failed_tests) else {
-        // A worker that is still starting may be able to take the test in the next round.
-        if link.roster().has_starting_worker() {
+        if link.expects_more_workers() {
             return Ok(());
         }
         return accept_failed_tests(draft, failed_tests);
@@ -242,23 +221,18 @@ fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> R
     }
 }
 
-/// Chooses a worker that has the reviewer's model on servers that have not spoiled a test. It prefers one that has proven the
-/// model.
+/// Chooses a worker that has the reviewer's model on servers that have not spoiled a test.
 fn choose_examiner(link: &FleetLink<'_>, draft: &RunPlan, failed_tests: &FailedTests) -> Option<Examiner> {
     let reviewer = draft.writing.model_of(Role::Reviewer)?;
     let roster = link.roster();
 
-    let mut candidates = Vec::new();
-    for (worker, offer) in roster.llm_offers() {
+    roster.llm_offers().find_map(|(worker, offer)| {
         let has_model = offer.models.get(&Role::Reviewer).is_some_and(|model| model == reviewer);
         let server_group = roster.server_group_of(worker, Role::Reviewer).unwrap_or_default();
 
-        if has_model && !failed_tests.server_groups.contains(&server_group) {
-            let has_proven_model = offer.proven_models.contains(reviewer);
-            candidates.push(Examiner { has_proven_model, worker: worker.clone(), server_group });
-        }
-    }
-    candidates.into_iter().max()
+        let is_suitable = has_model && !failed_tests.server_groups.contains(&server_group);
+        is_suitable.then(|| Examiner { worker: worker.clone(), server_group })
+    })
 }
 
 /// Waits until the worker with the id `examiner` has ended the review test.

@@ -188,6 +188,11 @@ impl Roster {
         self.all_reports().any(|report| report.state == WorkerState::Starting)
     }
 
+    /// Whether some worker-llm cannot reach its servers yet. vLLM refuses connections while it loads its model.
+    pub fn has_worker_without_servers(&self) -> bool {
+        self.llm_reports().any(|report| report.awaits_service)
+    }
+
     /// Whether some worker is processing messages of this run.
     pub fn is_busy(&self) -> bool {
         self.all_reports().any(|report| report.is_busy)
@@ -205,7 +210,7 @@ impl Roster {
         let recent_servers = self.servers();
         let has_servers =
             |role: &Role| recent_servers.contains_key(role.name()) || self.has_unhalted_worker_for(role.name());
-        if self.has_starting_worker() || roles.iter().all(has_servers) {
+        if self.has_starting_worker() || self.has_worker_without_servers() || roles.iter().all(has_servers) {
             return None;
         }
 

@@ -32,6 +32,8 @@ pub struct FleetStatus {
     /// The command that deletes the queues.
     purge_command: String,
     queues: Vec<QueueStatus>,
+    /// How many functions are set aside for a moment, because their deliveries were lost.
+    set_aside: u64,
     /// What the sink has published last, if anything.
     pub sink: Option<RunStatus>,
     /// When the sink published it, in seconds since 1970.
@@ -56,6 +58,12 @@ struct QueueStatus {
     unacknowledged: u64,
 }
 
+impl QueueStatus {
+    fn messages(&self) -> u64 {
+        u64::from(self.depth.ready) + self.unacknowledged
+    }
+}
+
 /// Which of the processes that drive a run are connected to the broker.
 #[derive(Clone, Copy)]
 struct ConnectedProcesses {
@@ -72,6 +80,7 @@ impl FleetStatus {
             state: RunPhase::Stopped,
             purge_command: run.purge_command(),
             queues: Vec::new(),
+            set_aside: 0,
             sink: None,
             told_unix_s: None,
             shards_waiting_on_dead: BTreeSet::new(),
@@ -96,6 +105,7 @@ impl FleetStatus {
         let mut status = Self {
             state: phase(connected, sink.as_ref()),
             purge_command: queue.listed().purge_command(),
+            set_aside: count_set_aside(&queues),
             queues,
             sink,
             told_unix_s,
@@ -130,10 +140,11 @@ impl FleetStatus {
             let backlog = match name {
                 QueueName::Dead => continue,
                 QueueName::Outcomes => &mut backlogs.sink,
-                QueueName::Inputs | QueueName::InputsRetry | QueueName::InputsIsolated => &mut backlogs.exec,
+                QueueName::FunctionsIsolated | QueueName::InputsIsolated => &mut backlogs.set_aside,
+                QueueName::Inputs | QueueName::InputsRetry => &mut backlogs.exec,
                 _ => &mut backlogs.llm,
             };
-            *backlog += u64::from(queue.depth.ready) + queue.unacknowledged;
+            *backlog += queue.messages();
         }
         bottleneck::find(admission, backlogs, &self.processes)
     }
@@ -142,6 +153,10 @@ impl FleetStatus {
 /// The queues that the status shows, in its order.
 fn work_queues() -> impl Iterator<Item = QueueName> {
     QueueName::ALL.into_iter().filter(|name| name.holds_work())
+}
+
+fn count_set_aside(queues: &[QueueStatus]) -> u64 {
+    work_queues().zip(queues).filter(|(name, _)| name.is_isolated()).map(|(_, queue)| queue.messages()).sum()
 }
 
 async fn read_queues(queue: &RabbitQueue, processes: &[ProcessStatus]) -> Result<Vec<QueueStatus>, QueueError> {

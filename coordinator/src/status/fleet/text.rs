@@ -85,6 +85,11 @@ impl FleetStatus {
             }
         }
 
+        if self.set_aside > 0 {
+            let cause = "whose workers have crashed or lost their connections";
+            text += &line("set aside", format_args!("{} functions, {cause}", self.set_aside));
+        }
+
         text += &line("state", self.state);
         if self.is_running() {
             return text;

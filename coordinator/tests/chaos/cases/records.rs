@@ -13,6 +13,7 @@ use testing::script::Course;
 
 use crate::{
     context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence},
+    fleet::{Fleet, FleetPlan},
     oracle::expected_output,
     process::wait_until,
     work::{Job, Work},
@@ -55,7 +56,8 @@ fn crashing_record(
     let subjects =
         [crasher, Course::Kept.numbered(10), Course::Rewritten.numbered(11), Course::Questioned.numbered(12)];
     let work = Work { job: Job::of(subjects.map(|subject| subject.source()).into()), ..Work::usual() };
-    let mut fleet = context.start_fleet(&work, &workers);
+    let plan = FleetPlan::new(&work, context.name, &context.proxy.url(), context.folder).with_fast_timers();
+    let mut fleet = Fleet::start(plan, &workers);
     workers.iter().for_each(|role| fleet.start_with_failpoint(role, failpoint));
     let evidence = [Evidence::Restarts(3)];
     let report = context.finish_without_comparison(&mut fleet, &work, "a record that crashes its worker", &evidence)?;

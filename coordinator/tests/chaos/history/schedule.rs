@@ -14,6 +14,12 @@ const WORKER_OF_SERVER: [&str; 3] = ["llm-0", "llm-0", "llm-1"];
 const LONG_HISTORY_PERIOD: u64 = 25;
 const LONG_FAULT_S: u64 = 33 * 60;
 
+/// The end of a fault that the run must do without.
+const NEVER_S: u64 = 1_000_000;
+
+const FAMILIES: [Family; 6] =
+    [Family::Server, Family::Outage, Family::Cut, Family::Kill, Family::Restart, Family::Pause];
+
 const SERVER_CONDITIONS: [Condition; 7] = [
     Condition::Failing,
     Condition::Hanging,
@@ -23,6 +29,18 @@ const SERVER_CONDITIONS: [Condition; 7] = [
     Condition::Overloaded { retry_after_s: None },
     Condition::Overloaded { retry_after_s: Some(2) },
 ];
+
+/// A history draws its faults from two families only. A mix of all would seldom repeat a fault, and one fault would
+/// often hide what another does.
+#[derive(Clone, Copy)]
+enum Family {
+    Server,
+    Outage,
+    Cut,
+    Kill,
+    Restart,
+    Pause,
+}
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum FaultKind {
@@ -80,19 +98,34 @@ pub struct Schedule {
     pub worker_of_server: &'static [&'static str],
     /// The `--requests-per-minute` of the worker `llm-0`.
     pub rate_limit: Option<usize>,
+    /// The mean time for an answer about a function.
+    pub latency_s: u64,
+    /// Whether the faults' times count from the start of the processes. Otherwise they count from the first answer.
+    pub begins_with_faults: bool,
     pub faults: Vec<Fault>,
 }
 
 impl Schedule {
     pub fn draw(seed: u64) -> Self {
         let mut random = Random::new(seed, "history");
-        let has_second_worker = random.chance(60);
+        let has_second_worker = random.chance(45);
         let worker_of_server = if has_second_worker { &WORKER_OF_SERVER[..] } else { &WORKER_OF_SERVER[..2] };
         let rate_limit = *random.pick(&[None, Some(30), if has_second_worker { Some(6) } else { None }]);
 
-        let mut schedule = Self { worker_of_server, rate_limit, faults: Vec::new() };
-        for _ in 0..random.between(1, 3) {
-            schedule.add_overlapping_faults(&mut random);
+        let latency_s = *random.pick(&[10, 10, 45]);
+        let begins_with_faults = random.chance(25);
+
+        let mut schedule = Self { worker_of_server, rate_limit, latency_s, begins_with_faults, faults: Vec::new() };
+        if begins_with_faults {
+            schedule.add_faults_of_starting_servers(&mut random);
+        }
+        let families = [*random.pick(&FAMILIES), *random.pick(&FAMILIES)];
+        for _ in usize::from(begins_with_faults)..random.between(1, 2) as usize {
+            schedule.add_overlapping_faults(families, &mut random);
+        }
+        if random.chance(25) {
+            let kind = FaultKind::Server(0, *random.pick(&SERVER_CONDITIONS));
+            schedule.faults.push(Fault { kind, start_s: 0, end_s: NEVER_S });
         }
 
         if seed.is_multiple_of(LONG_HISTORY_PERIOD) {
@@ -105,24 +138,18 @@ impl Schedule {
         schedule
     }
 
-    /// When the last fault ends.
+    /// When the last of the faults ends that end at all. From then on, a sound server can be reached.
     pub fn end(&self) -> Duration {
-        self.faults.iter().map(Fault::end).max().unwrap_or_default()
+        self.faults.iter().filter(|fault| fault.end_s < NEVER_S).map(Fault::end).max().unwrap_or_default()
     }
 
-    /// Adds a fault, and one or two others that begin while it lasts. Faults at random times would seldom meet.
-    fn add_overlapping_faults(&mut self, random: &mut Random) {
-        let is_at_start = self.faults.is_empty() && random.chance(30);
-        if is_at_start {
-            return self.add_faults_of_starting_servers(random);
-        }
+    /// Adds a fault of each family, the second while the first lasts. Faults at random times would seldom meet.
+    fn add_overlapping_faults(&mut self, families: [Family; 2], random: &mut Random) {
+        let start_s = random.between(0, 30) as u64;
+        let first = self.add_fault(families[0], start_s, random);
 
-        let start_s = random.between(10, 90) as u64;
-        let first = self.add_fault(start_s, random);
-        for _ in 0..random.between(1, 2) {
-            let delay_s = random.below((first.end_s - start_s).min(40) as usize) as u64;
-            self.add_fault(start_s + delay_s, random);
-        }
+        let delay_s = random.below((first.end_s - start_s).min(20) as usize) as u64;
+        self.add_fault(families[1], start_s + delay_s, random);
     }
 
     /// Lets the run begin while no server works yet.
@@ -134,34 +161,33 @@ impl Schedule {
         }
     }
 
-    fn add_fault(&mut self, start_s: u64, random: &mut Random) -> Fault {
+    fn add_fault(&mut self, family: Family, start_s: u64, random: &mut Random) -> Fault {
         let role =
-            if random.chance(60) { *random.pick(self.worker_of_server) } else { random.pick(&["exec-0", "run"]) };
+            if random.chance(80) { *random.pick(self.worker_of_server) } else { random.pick(&["exec-0", "run"]) };
         let period_s = *random.pick(&[12, 20, 45]);
 
-        let kind = match random.below(12) {
-            0..=2 => FaultKind::Server(random.below(self.worker_of_server.len()), *random.pick(&SERVER_CONDITIONS)),
-            3 | 4 => FaultKind::BrokerDown,
-            5 => *random.pick(&[FaultKind::BlackHole, FaultKind::Frozen(role), FaultKind::Absent(role)]),
-            6 | 7 => FaultKind::Repeated(Blow::Cut, period_s),
-            8 | 9 => FaultKind::Repeated(Blow::Kill(role), period_s),
-            _ => FaultKind::Repeated(Blow::Restart(role), period_s),
+        let kind = match family {
+            Family::Server => {
+                FaultKind::Server(random.below(self.worker_of_server.len()), *random.pick(&SERVER_CONDITIONS))
+            }
+            Family::Outage => *random.pick(&[FaultKind::BrokerDown, FaultKind::BrokerDown, FaultKind::BlackHole]),
+            Family::Cut => FaultKind::Repeated(Blow::Cut, period_s),
+            Family::Kill => FaultKind::Repeated(Blow::Kill(role), period_s),
+            Family::Restart => FaultKind::Repeated(Blow::Restart(role), period_s),
+            Family::Pause => *random.pick(&[FaultKind::Frozen(role), FaultKind::Absent(role)]),
         };
         *self.faults.push_mut(Fault { kind, start_s, end_s: start_s + draw_length_s(random) })
     }
 }
 
 fn draw_length_s(random: &mut Random) -> u64 {
-    *random.pick(&[10, 30, 70, 130, 220])
+    *random.pick(&[10, 70, 130, 130, 220])
 }
 
 impl fmt::Display for Schedule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "  the servers belong to {:?}, and llm-0 has the limit {:?}",
-            self.worker_of_server, self.rate_limit
-        )?;
+        let Self { worker_of_server, rate_limit, latency_s, .. } = self;
+        write!(f, "  servers of {worker_of_server:?} answer in {latency_s} s, and llm-0 has the limit {rate_limit:?}")?;
         for Fault { kind, start_s, end_s } in &self.faults {
             write!(f, "\n  from {start_s} to {end_s} s: {kind:?}")?;
         }

@@ -10,15 +10,13 @@ use super::{
     schedule::{Blow, FaultKind, Schedule},
 };
 use crate::{
-    context::CaseContext,
+    context::{CaseContext, DEADLINE},
     fleet::{Fleet, FleetPlan},
     llm::{BilledAnswer, Condition, Llm},
+    process::wait_until,
     proxy::{ConnectionFault, NetworkCondition},
     work::Work,
 };
-
-/// The mean time for an answer, in the fleet's seconds.
-const LATENCY_S: u64 = 10;
 
 /// The exit code of a coordinator that has got a signal.
 const STOPPED: i32 = 130;
@@ -42,8 +40,11 @@ pub struct Stage<'a> {
 
 impl<'a> Stage<'a> {
     pub fn start(context: &'a CaseContext<'a>, schedule: &'a Schedule, work: &Work) -> Self {
-        let servers = Vec::from_iter(schedule.worker_of_server.iter().map(|_| Llm::start(fleet_seconds(LATENCY_S))));
-        set_conditions(&servers, schedule, Duration::ZERO);
+        let latency = fleet_seconds(schedule.latency_s);
+        let servers = Vec::from_iter(schedule.worker_of_server.iter().map(|_| Llm::start(latency)));
+        if schedule.begins_with_faults {
+            set_conditions(&servers, schedule, Duration::ZERO);
+        }
 
         let mut roles = vec![
             ("run", "case2code", format!("run {} --fleet --out out --run {}", work.job.arguments(), context.name)),
@@ -58,6 +59,11 @@ impl<'a> Stage<'a> {
         fleet.allow_exit_code(STOPPED);
         if schedule.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Server(_, Condition::Nonsense))) {
             fleet.allow_exit_code(NO_SERVICE);
+        }
+
+        if !schedule.begins_with_faults {
+            let has_answered = |server: &Llm| server.bill().iter().any(|answer| answer.is_about_function);
+            wait_until("a function has an answer", DEADLINE, || servers.iter().any(has_answered));
         }
 
         Self {
@@ -159,7 +165,9 @@ fn servers_of<'s>(worker: &str, servers: &'s [Llm], schedule: &Schedule) -> Vec<
 
 fn flags_of(worker: &str, servers: &[Llm], schedule: &Schedule) -> String {
     let urls = Vec::from_iter(servers_of(worker, servers, schedule).into_iter().map(Llm::url));
-    let mut flags = format!("--llm-url {} --model scripted --concurrency 2", urls.join(","));
+    // Slower servers take more requests at once, so that all runs last about as long.
+    let concurrency = schedule.latency_s / 5;
+    let mut flags = format!("--llm-url {} --model scripted --concurrency {concurrency}", urls.join(","));
 
     if let Some(limit) = schedule.rate_limit
         && worker == "llm-0"

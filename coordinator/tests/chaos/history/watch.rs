@@ -9,14 +9,18 @@ use super::{
 };
 use crate::{llm::Condition, process::WithFastTimers as _};
 
-/// A run has stalled if no further request has been answered for this many of the fleet's seconds.
-const STALL_S: u64 = 150;
+/// A run has stalled if no further request is answered for this many of the fleet's seconds, plus its mean latency.
+const STALL_S: u64 = 90;
+/// Beside a sound server, a stall must end after this many further latencies. It takes that long to tell a server that
+/// hangs from a slow one.
+const LATENCIES_TO_MOVE_ON: u64 = 6;
 /// A fault may still show for this long after its end.
 const AFTERMATH_S: u64 = 120;
 /// `status` must name a fault that has lasted for this long.
 const NOTICING_S: u64 = 60;
-/// The run must end this long after the last fault. All of its work takes about a third of that.
-const RECOVERY_S: u64 = 400;
+/// After the last fault, the run has this long to recover, and `LATENCIES_OF_RUN` for all of its work.
+const RECOVERY_S: u64 = 240;
+const LATENCIES_OF_RUN: u64 = 12;
 /// `status` shows one moment, so it may miss a repeated fault. It must not do so this often in a row.
 const MAX_MISSES: u32 = 4;
 
@@ -38,8 +42,10 @@ impl Watch {
         if now < stage.schedule.end() {
             self.since_last_fault = Stopwatch::default();
         }
-        if self.since_last_fault.tick() > fleet_seconds(RECOVERY_S) {
-            return Err(format!("the run has not ended {RECOVERY_S} s after the last fault"));
+        let latency_s = stage.schedule.latency_s;
+        let time_to_end_s = RECOVERY_S + LATENCIES_OF_RUN * latency_s;
+        if self.since_last_fault.tick() > fleet_seconds(time_to_end_s) {
+            return Err(format!("the run has not ended {time_to_end_s} s after the last fault"));
         }
 
         let distinct_answers = stage.distinct_answers();
@@ -48,12 +54,15 @@ impl Watch {
             self.since_progress = Stopwatch::default();
             self.misses = 0;
         }
-        if self.since_progress.tick() < fleet_seconds(STALL_S) {
+        let stall = self.since_progress.tick();
+        if stall < fleet_seconds(STALL_S + latency_s) {
             return Ok(());
         }
 
-        if now < stage.schedule.end() && has_sound_path(stage, now) {
-            return Err(format!("the run has stalled for {STALL_S} s beside a sound server"));
+        let max_stall_s = STALL_S + LATENCIES_TO_MOVE_ON * latency_s;
+        let stall_start = now.saturating_sub(fleet_seconds(max_stall_s));
+        if stall > fleet_seconds(max_stall_s) && now < stage.schedule.end() && has_sound_path(stage, stall_start, now) {
+            return Err(format!("the run has stalled for {max_stall_s} s beside a sound server"));
         }
         self.check_status(stage, now)
     }
@@ -88,8 +97,7 @@ impl Watch {
 }
 
 /// Whether only LLM servers have had faults during the stall, and one of them none.
-fn has_sound_path(stage: &Stage, now: Duration) -> bool {
-    let stall_start = now.saturating_sub(fleet_seconds(STALL_S));
+fn has_sound_path(stage: &Stage, stall_start: Duration, now: Duration) -> bool {
     let mut is_sound = vec![true; stage.servers.len()];
 
     for fault in stage.schedule.faults.iter().filter(|fault| fault.is_active_between(stall_start, now)) {

@@ -28,23 +28,8 @@ const LIMITS: [&str; 7] = [
     "limit",
     "model_context_window_exceeded",
 ];
-/// The stop reasons that mean that the request failed or was filtered. They say nothing about the model.
-const FAILURES: [&str; 14] = [
-    "content_filter",
-    "content_filtered",
-    "guardrail_intervened",
-    "prohibited_content",
-    "blocklist",
-    "spii",
-    "sensitive",
-    "model_armor",
-    "safety",
-    "recitation",
-    "refusal",
-    "error",
-    "abort",
-    "insufficient_system_resource",
-];
+/// The stop reasons that mean that the request failed. Like those of filters, they say nothing about the model.
+const FAILURES: [&str; 3] = ["error", "abort", "insufficient_system_resource"];
 /// The fields that hold a model's thoughts.
 const THOUGHT_FIELDS: [&str; 3] = ["reasoning_content", "reasoning", "thinking"];
 /// The fields that hold the answers of a response: of a batch, of OpenAI's two older APIs, of vLLM and of Gemini.
@@ -269,7 +254,7 @@ pub(super) fn ended(answer: Option<Answer>, reason: &Value) -> Option<Answer> {
 
     if LIMITS.contains(&reason.as_str()) {
         Some(Answer { is_cut_off: true, ..answer.unwrap_or_default() })
-    } else if FAILURES.contains(&reason.as_str()) {
+    } else if FAILURES.contains(&reason.as_str()) || llm::FILTER_REASONS.contains(&reason.as_str()) {
         Some(failed(&reason.into()))
     } else {
         answer

@@ -5,7 +5,7 @@
 
 use std::time::Instant;
 
-use super::{CallError, Check, Client, Reply, Request, thinking::only_thoughts};
+use super::{CallError, Check, Client, Reply, Request, passes, thinking::only_thoughts};
 use crate::{budget::Usage, cache::Cache};
 
 impl Client {
@@ -29,15 +29,15 @@ impl Client {
     pub async fn reply_to(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
         let key_in_memory = self.key_in_memory(request);
         let stored_reply = match &self.cache {
-            Some(cache) => self.cached_reply(cache, request, deadline).await?,
-            None => self.recent().get(&key_in_memory),
+            Some(cache) => self.cached_reply(cache, request, check, deadline).await?,
+            None => self.recent().get(&key_in_memory).filter(|reply| is_final(reply, check)),
         };
         if let Some(reply) = stored_reply {
             self.budget.spend(&Usage { cache_hits: 1, ..Usage::default() });
             return Ok(reply);
         }
 
-        let reply = match &self.easy_request {
+        let mut reply = match &self.easy_request {
             Some(easy_request) => self.ask_with_rising_limit(request, easy_request, check, deadline).await?,
             None => self.ask_servers(request, check, deadline).await?,
         };
@@ -46,10 +46,10 @@ impl Client {
             return Ok(reply);
         }
 
-        if let Some(cache) = &self.cache {
-            cache.put(request, &reply).await;
-        } else if !self.may_come_from_broken_server(&reply, check) {
-            self.recent().put(key_in_memory, &reply);
+        reply.is_models_fault = !passes(check, &reply);
+        match &self.cache {
+            Some(cache) => cache.put(request, &reply).await,
+            None => self.recent().put(key_in_memory, &reply),
         }
         Ok(reply)
     }
@@ -67,6 +67,7 @@ impl Client {
         &self,
         cache: &Cache,
         request: &Request,
+        check: Check<'_>,
         deadline: Instant,
     ) -> Result<Option<Reply>, CallError> {
         let mut entry = cache.get(request).await;
@@ -78,7 +79,7 @@ impl Client {
         {
             self.tag_thoughts(reply, deadline).await?;
         }
-        let reply = entry.filter(|reply| !self.lacks_answer(reply));
+        let reply = entry.filter(|reply| !self.lacks_answer(reply) && is_final(reply, check));
 
         let outcome = if reply.is_some() { "hit" } else { "miss" };
         self.metrics.cache.with_label_values(&[outcome]).inc();
@@ -102,4 +103,9 @@ impl Client {
     fn may_raise_limit(&self) -> bool {
         self.easy_request.is_some()
     }
+}
+
+/// Whether a stored reply may be used again. Older releases have also stored what a broken server or a filter has said.
+fn is_final(reply: &Reply, check: Check<'_>) -> bool {
+    reply.is_models_fault || check.is_none() || (passes(check, reply) && !reply.is_withheld(|| true))
 }

@@ -17,10 +17,16 @@ use std::{
 };
 
 use runtime::timers;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::{CallError, Client, Request, unavailable};
-use crate::{error::RequestError, http::Endpoint, pool::PooledServer, traffic::StreakFinding};
+use crate::{
+    error::RequestError,
+    http::Endpoint,
+    pool::{PooledServer, SetbackCause},
+    rate_limiter::Reservation,
+    traffic::StreakFinding,
+};
 
 /// After a request has failed this many times on a server that answers other requests, it is no longer sent to that
 /// server.
@@ -150,12 +156,16 @@ impl Client {
         server.record_rate_limit();
 
         let finding = server.endpoint.traffic().extend_streak(Instant::now(), request.hash());
+        if finding != StreakFinding::SingledOut && server.refuses_for_long() {
+            server.set_back(error.to_string(), SetbackCause::Failure);
+        }
+
         if finding == StreakFinding::NeedsCanary {
-            server.endpoint.wait_out_pause().await;
+            let canary = self.canary_for(request);
+            let reservation = server.endpoint.reserve(&canary).await;
             if self.budget.is_permitted() {
                 // The endpoint records the result in its traffic, where the next `extend_streak` sees it.
-                let _ =
-                    timeout(timers::CANARY_TIMEOUT.get(), self.send(&server.endpoint, &self.canary_for(request))).await;
+                let _ = self.send_canary(server, &canary, reservation, Instant::now()).await;
             }
         }
         finding
@@ -178,28 +188,45 @@ impl Client {
             return false;
         }
 
-        let canary_sent_at = Instant::now();
         let canary = self.canary_for(request);
-        let result = tokio::select! {
-            result = self.send(&server.endpoint, &canary) => result,
-            () = wait_until_canary_is_overdue(&server.endpoint, deadline) => Err(RequestError::new("timed out")),
+        let sending =
+            async { self.send_canary(server, &canary, server.endpoint.reserve(&canary).await, deadline).await };
+        let error = tokio::select! {
+            result = sending => match result {
+                Ok(()) => return true,
+                Err(error) => error,
+            },
             () = server.wait_for_answer_to_request_after(request_sent_at) => return true,
         };
 
-        let error = match result {
-            Ok(reply) if reply.is_empty(&canary) => RequestError::new("it gives empty answers"),
-            Ok(_) => {
-                server.record_answer(canary_sent_at);
-                return true;
-            }
-            Err(error) => error,
-        };
         if error.is_about_body() {
             // Another model or version may be behind the address now.
             server.endpoint.doubt_dialect();
         }
         self.blame_server_or_run(server, &error).await;
         false
+    }
+
+    /// Sends a canary, and records its answer. A server that is alive but busy has until the deadline.
+    async fn send_canary(
+        &self,
+        server: &PooledServer,
+        canary: &Request,
+        reservation: Reservation,
+        deadline: Instant,
+    ) -> Result<(), RequestError> {
+        let sent_at = Instant::now();
+        let dialect = server.endpoint.dialect();
+        let reply = tokio::select! {
+            result = self.send_reserved(&dialect, &server.endpoint, canary, reservation) => result?,
+            () = wait_until_canary_is_overdue(&server.endpoint, deadline) => return Err(RequestError::new("timed out")),
+        };
+
+        if reply.is_empty(canary) {
+            return Err(RequestError::new("it gives empty answers"));
+        }
+        server.record_answer(sent_at);
+        Ok(())
     }
 
     /// Handles an error that no single request has caused. A ping decides whether the server or the run is at fault.
@@ -213,7 +240,8 @@ impl Client {
             server.record_outage();
         } else {
             let refuses_settings = answers_ping && (error.is_refusal() || error.is_out_of_quota);
-            server.set_back(error.to_string(), refuses_settings);
+            let cause = if refuses_settings { SetbackCause::Refusal } else { SetbackCause::Failure };
+            server.set_back(error.to_string(), cause);
         }
     }
 

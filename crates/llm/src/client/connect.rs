@@ -21,6 +21,7 @@ use crate::{
     budget::Budget,
     cache::Cache,
     error::RequestError,
+    health::is_same_model,
     http::{Endpoint, ListedModel},
     meter::UsageMeter,
     metrics::Metrics,
@@ -47,8 +48,8 @@ struct ChosenModel {
     /// Whether the server's list of models has failed or lacks the name. Only a request can then show whether the model
     /// exists.
     is_in_doubt: bool,
-    /// The names that the server lists instead, separated by commas. It is empty if the model is not in doubt, or if
-    /// the list has failed.
+    /// The names that the server lists instead, separated by commas. It is empty if the list has the model under any
+    /// spelling, or has failed.
     listed_instead: String,
 }
 
@@ -236,7 +237,7 @@ async fn choose_on_first_server(
 /// Fails if the server says that the model's context is too small for `token_limit`.
 fn check_context_size(models: &[ListedModel], wanted: Option<&str>, token_limit: Option<u64>) -> Result<(), Failure> {
     let model = match wanted {
-        Some(name) => models.iter().find(|model| model.name == name),
+        Some(name) => models.iter().find(|model| is_same_model(&model.name, name)),
         None if models.len() == 1 => models.first(),
         None => None,
     };
@@ -259,7 +260,9 @@ fn choose_from_list(models: Vec<ListedModel>, wanted: Option<String>) -> Result<
         if names.is_empty() || names.contains(&name) {
             return Ok(ChosenModel::without_doubt(name));
         }
-        return Ok(ChosenModel { name, is_in_doubt: true, listed_instead: listed });
+        let has_other_spelling = names.iter().any(|listed| is_same_model(listed, &name));
+        let listed_instead = if has_other_spelling { String::new() } else { listed };
+        return Ok(ChosenModel { name, is_in_doubt: true, listed_instead });
     }
 
     match names.as_slice() {

@@ -17,6 +17,7 @@
 //! - `negotiation` finds out which fields the server accepts.
 //! - `context` finds out whether the prompt fits into the model's context.
 //! - `blame` finds the cause of any other failure.
+//! - `replies` decides whether a reply goes to the caller.
 //! - `soundness` finds out whether an unusable answer comes from the model or from a broken server.
 
 mod ask;
@@ -26,6 +27,7 @@ mod connect;
 mod context;
 mod loading;
 mod negotiation;
+mod replies;
 mod retries;
 mod send;
 mod soundness;
@@ -62,6 +64,11 @@ use crate::{
 /// A caller's function that says whether a reply is usable. The client returns an unusable reply only after it has made
 /// sure that the server is not at fault.
 pub type Check<'a> = Option<&'a (dyn Fn(&Reply) -> bool + Sync)>;
+
+/// Whether a reply passes a check. Without a check, every reply does.
+fn passes(check: Check<'_>, reply: &Reply) -> bool {
+    check.is_none_or(|is_usable| is_usable(reply))
+}
 
 /// The pauses between retries, which double. The jitter keeps requests that failed together from coming back together.
 fn pauses() -> ExponentialBuilder {
@@ -152,10 +159,12 @@ impl Client {
 
     /// How many functions the caller should work on at once. This is one and a half times the number of concurrent
     /// requests that the servers currently accept, so that the next request is always ready and the servers' limits can
-    /// grow.
+    /// grow. Under a rate limit of this process, it is no more than are under way or can begin soon.
     pub fn capacity(&self) -> usize {
-        let limit = if self.sends_batches() { batched::CONCURRENCY } else { self.pool.limit() };
-        limit + limit / 2
+        if self.sends_batches() {
+            return batched::CONCURRENCY * 3 / 2;
+        }
+        (self.pool.limit() * 3 / 2).min(self.pool.requests_within_rate())
     }
 
     /// If no server works, returns the reason. A run that sends batches has no outages.
@@ -187,8 +196,8 @@ impl Client {
         self.pool.loads()
     }
 
-    /// Returns an id that is equal in all workers of a run that have the same servers. It does not reveal their
-    /// addresses.
+    /// Returns an id that is equal in all workers of a run that have the same servers. It reveals neither their
+    /// addresses nor their keys.
     pub fn server_group(&self) -> String {
         let account = self.account.as_deref().unwrap_or_default();
         let hash = blake3::keyed_hash(self.pool.servers.id.as_bytes(), account.as_bytes());

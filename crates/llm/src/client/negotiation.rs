@@ -39,9 +39,9 @@ impl Client {
 
         match self.ask(&canary, None, deadline).await {
             Ok(_) => Ok(true),
-            // Some servers fail on a schema instead of refusing it.
-            Err(CallError::Refused(_) | CallError::Failed { .. } | CallError::OnlyThoughts(_)) => Ok(false),
             Err(CallError::Service(error)) => Err(error),
+            // Some servers fail on a schema instead of refusing it.
+            Err(_) => Ok(false),
         }
     }
 

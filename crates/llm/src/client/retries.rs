@@ -9,16 +9,16 @@
 use std::time::{Duration, Instant};
 
 use backon::BackoffBuilder as _;
-use records::answering_models::AnsweringModels;
 use runtime::{attempt::note_waiting, timers};
 use tokio::time::{sleep, sleep_until, timeout_at};
 
 use super::{
     CallError, Check, Client, Reply, Request,
     blame::{Blame, FailedTry},
-    pauses, unavailable,
+    passes, pauses, unavailable,
 };
 use crate::{
+    batch::TEST_STEP,
     budget::Usage,
     dialect::RequestDialect,
     error::RequestError,
@@ -30,27 +30,27 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A request that has no answer yet, and what has happened to it so far.
-struct PendingRequest<'a> {
-    request: &'a Request,
-    check: Check<'a>,
-    deadline: Instant,
+pub(super) struct PendingRequest<'a> {
+    pub request: &'a Request,
+    pub check: Check<'a>,
+    pub deadline: Instant,
     /// Has an entry for each time that a server has failed on this request while it answered others.
     failures: Vec<&'a PooledServer>,
     /// The servers that cannot answer this request.
     given_up: Vec<&'a PooledServer>,
     /// Why the servers in `given_up` cannot answer.
     cause: Option<CallError>,
-    last_error: Option<String>,
+    pub last_error: Option<String>,
 }
 
 /// The right to send one request now.
 struct SendingTurn<'a> {
     lease: SlotLease<'a>,
-    reservation: Reservation<'a>,
+    reservation: Reservation,
 }
 
 /// What follows from one try.
-enum AfterTry {
+pub(super) enum AfterTry {
     Return(Box<Reply>),
     RetryAtOnce,
     RetryAfterPause,
@@ -73,8 +73,12 @@ impl Client {
         check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        if let Some(result) = self.ask_batches(request).await {
-            return result;
+        match self.ask_batches(request).await {
+            Some(Ok(reply)) if reply.is_withheld(|| passes(check, &reply)) => {
+                return Err(CallError::Withheld(Some(Box::new(reply))));
+            }
+            Some(result) => return result,
+            None => {}
         }
 
         let check = if self.sends_batches() { None } else { check };
@@ -82,7 +86,7 @@ impl Client {
         if check.is_some() && is_running() {
             // An unusable answer can be blamed on its server only if the model is known to solve the *easy task*, with
             // which servers are tested. So that is established first.
-            let _ = timeout_at(deadline.into(), self.solves_easy_task()).await;
+            let _ = timeout_at(deadline.into(), self.take_baseline()).await;
         }
 
         self.try_until_answered(PendingRequest::new(request, check, deadline)).await
@@ -151,8 +155,8 @@ impl Client {
             let lease = self.pool.lease(pending.request.step, |server| pending.may_go_to(server)).await;
             let reservation = lease.server.wait_for_rate_limiter(pending.request).await;
 
-            // The permit may have expired while the request waited.
-            if self.budget.is_permitted() {
+            // The permit may have expired while the request waited, or the server may have asked for a pause.
+            if self.budget.is_permitted() && lease.server.takes_requests() {
                 return SendingTurn { lease, reservation };
             }
         }
@@ -205,87 +209,21 @@ impl Client {
     ) -> Result<AfterTry, CallError> {
         let SendingTurn { lease, reservation } = turn;
         let server = lease.server;
+        server.circuit.prober.charge_to(&self.meter);
+
+        // The review test decides for the whole run, so it is taken only on a server that is known to work.
+        let is_review_test = pending.request.step == Some(TEST_STEP) && pending.check.is_some();
+        if is_review_test && !server.has_made_sense() {
+            return Ok(self.test_new_server(lease, pending).await?.unwrap_or(AfterTry::RetryAtOnce));
+        }
+
         let sent_at = Instant::now();
         let dialect = server.endpoint.dialect();
-
-        let result = self.send_unless_hung(&dialect, server, pending.request).await;
-        drop(reservation);
-        let Some(result) = result else {
-            return Ok(AfterTry::RetryAtOnce); // the server hangs
-        };
-
-        match result {
-            Ok(reply) => Ok(self.examine_reply(reply, lease, sent_at, pending).await),
-            Err(error) => {
-                if self.adapt_after_refusal(server, &error, &dialect, pending.deadline).await? {
-                    return Ok(AfterTry::RetryAtOnce);
-                }
-                self.examine_error(&error, server, sent_at, pending).await
-            }
+        match server.unless_hung(self.send_reserved(&dialect, &server.endpoint, pending.request, reservation)).await {
+            Some(Ok(reply)) => self.examine_reply(reply, lease, sent_at, pending).await,
+            Some(Err(error)) => self.examine_error(&error, server, &dialect, sent_at, pending).await,
+            None => Ok(AfterTry::RetryAtOnce),
         }
-    }
-
-    /// Sends a request once. Returns `None` if the server hangs while another one could answer the request.
-    async fn send_unless_hung(
-        &self,
-        dialect: &RequestDialect,
-        server: &PooledServer,
-        request: &Request,
-    ) -> Option<Result<Reply, RequestError>> {
-        let sent_at = Instant::now();
-        let hang = async {
-            while !server.circuit.with_breaker(|breaker| breaker.has_hung_since(sent_at)) {
-                sleep(timers::MAX_DOWNTIME.get() / 5).await;
-            }
-        };
-
-        server.circuit.prober.charge_to(&self.meter);
-        tokio::select! {
-            result = self.send_in_dialect(dialect, &server.endpoint, request) => Some(result),
-            () = hang => None,
-        }
-    }
-
-    /// Decides whether a reply goes to the caller, or the request is sent again.
-    async fn examine_reply<'a>(
-        &self,
-        reply: Reply,
-        lease: SlotLease<'a>,
-        sent_at: Instant,
-        pending: &mut PendingRequest<'a>,
-    ) -> AfterTry {
-        let PendingRequest { request, check, deadline, .. } = *pending;
-        let server = lease.server;
-
-        // An empty reply counts as the model's answer only if the server gives real answers to other requests.
-        if reply.is_empty(request) && !self.answers_others(server, request, sent_at, deadline).await {
-            pending.last_error = Some("the LLM server gives empty answers".into());
-            self.count_retry(server);
-            return AfterTry::RetryAfterPause;
-        }
-
-        server.record_answer(sent_at);
-        server.record_step_answer(request.step);
-        server.endpoint.traffic().end_streak(|| request.hash());
-
-        if let Some(problem) = self.detect_cut_prompt(&server.endpoint, request, &reply).await {
-            pending.give_up_on(server, CallError::Refused(problem));
-            return AfterTry::RetryAtOnce;
-        }
-
-        // The remaining checks may wait for a probe. Another request can use the server's slot meanwhile.
-        drop(lease);
-        let is_from_right_model = match &reply.model {
-            Some(name) => server.circuit.accepts_name(name).await,
-            None => true,
-        };
-        if is_from_right_model && self.can_trust_reply(server, &reply, check, sent_at, deadline).await {
-            self.record_model_name(request, &reply);
-            return AfterTry::Return(Box::new(reply));
-        }
-
-        self.count_retry(server);
-        AfterTry::RetryAtOnce
     }
 
     /// After a server has refused the body of a request, finds out which fields the server accepts. The client may not
@@ -319,14 +257,23 @@ impl Client {
     }
 
     /// Finds out who is to blame for an error, and decides how the request goes on.
-    async fn examine_error<'a>(
+    pub(super) async fn examine_error<'a>(
         &self,
         error: &RequestError,
         server: &'a PooledServer,
+        used_dialect: &RequestDialect,
         sent_at: Instant,
         pending: &mut PendingRequest<'a>,
     ) -> Result<AfterTry, CallError> {
         let PendingRequest { request, deadline, .. } = *pending;
+        if error.is_withheld {
+            self.give_up_after_filter(server, None, pending);
+            return Ok(AfterTry::RetryAtOnce);
+        }
+        if self.adapt_after_refusal(server, error, used_dialect, deadline).await? {
+            return Ok(AfterTry::RetryAtOnce);
+        }
+
         pending.last_error = Some(error.to_string());
         let earlier_failures = pending.count_failures_on(server);
 
@@ -347,19 +294,8 @@ impl Client {
         Ok(AfterTry::RetryAfterPause)
     }
 
-    fn count_retry(&self, server: &PooledServer) {
+    pub(super) fn count_retry(&self, server: &PooledServer) {
         self.record_usage(&server.endpoint, &Usage { retries: 1, ..Usage::default() });
-    }
-
-    /// Counts an answer under the name that the server has given its model. A request without a step only tests a
-    /// server, and is not counted.
-    fn record_model_name(&self, request: &Request, reply: &Reply) {
-        if let Some(name) = &reply.model
-            && request.step.is_some()
-        {
-            let answered_by = AnsweringModels::of_answer(&self.model, name);
-            self.budget.spend(&Usage { answered_by, ..Usage::default() });
-        }
     }
 }
 
@@ -376,7 +312,7 @@ impl<'a> PendingRequest<'a> {
         self.failures.iter().filter(|failed| std::ptr::eq(**failed, server)).count() as u32
     }
 
-    fn give_up_on(&mut self, server: &'a PooledServer, cause: CallError) {
+    pub fn give_up_on(&mut self, server: &'a PooledServer, cause: CallError) {
         self.given_up.push(server);
 
         // A timeout or a crash stays the cause even if another server refuses, because a later attempt may succeed.

@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{Client, Reply, Request};
-use crate::{budget::Usage, dialect::RequestDialect, error::RequestError, http::Endpoint};
+use crate::{budget::Usage, dialect::RequestDialect, error::RequestError, http::Endpoint, rate_limiter::Reservation};
 
 impl Client {
     /// Sends a request once, in the form that the server is known to accept.
@@ -21,13 +21,23 @@ impl Client {
         endpoint: &Endpoint,
         request: &Request,
     ) -> Result<Reply, RequestError> {
+        self.send_reserved(dialect, endpoint, request, endpoint.reserve(request).await).await
+    }
+
+    /// Like [`Self::send_in_dialect`], for a request that has waited for the rate limits already.
+    pub(super) async fn send_reserved(
+        &self,
+        dialect: &RequestDialect,
+        endpoint: &Endpoint,
+        request: &Request,
+        reservation: Reservation,
+    ) -> Result<Reply, RequestError> {
         let adapted = dialect.apply(request, &self.removed_fields);
-        endpoint.wait_out_pause().await;
 
         self.record_usage(endpoint, &Usage { calls: 1, ..Usage::default() });
         let _under_way = self.budget.begin_request();
         let sent_at = Instant::now();
-        let result = endpoint.send(&adapted, |timeout| self.with_time_to_think(request, timeout)).await;
+        let result = endpoint.send(&adapted, reservation, |timeout| self.with_time_to_think(request, timeout)).await;
         self.record_refusal(endpoint, result.as_ref().err());
 
         let (mut reply, time_to_first_byte) = result?;

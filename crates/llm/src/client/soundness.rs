@@ -1,28 +1,42 @@
 //! Finds out whether an unusable answer comes from the model, or from a server that answers with nonsense.
 //!
-//! The model is responsible if the same server afterwards gives a usable answer, or solves the [`EasyTask`]. If the
-//! server does neither, the request is sent again.
+//! An answer is unusable if it fails the check that the caller has passed with the request.
 //!
-//! This works only for a *proven* model, which has solved the easy task at least once. The first attempt to prove a
-//! model is called its *baseline*.
-//!
-//! An answer is *unusable* if it fails the check that the caller has passed with the request. Each server has a circuit
-//! *breaker*, which tracks the server's health and decides when to test it.
+//! - A server that has never given a usable answer decides nothing. It gets a few easy requests, and if it answers none
+//!   of them usably, the request goes elsewhere or waits.
+//! - On any other server, the model is responsible if that server afterwards gives a usable answer, or solves the
+//!   [`EasyTask`]. This works only for a proven model, which has solved that task before. So each process begins with
+//!   a baseline: it gives the task to all servers of the model.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use futures_util::future::join_all;
 use runtime::timers;
 use tokio::time::{timeout, timeout_at};
 
-use super::{Check, Client, Reply};
+use super::{Client, Reply, Request};
 use crate::{
-    health::{Breaker, EasyTask, ServedModel},
-    pool::PooledServer,
+    error::RequestError,
+    health::{Breaker, EasyTask, random_number},
+    pool::{PooledServer, SetbackCause, SlotLease},
 };
 
-/// The first requests wait at most this long for the baseline. After that, they are sent without it.
-const BASELINE_PATIENCE: Duration = Duration::from_secs(30);
+/// Each round sends two easy requests. The value says whether they have a JSON schema, which a very small model needs.
+const ROUNDS: [bool; 4] = [false, true, false, true];
+/// A server that has failed all rounds before gets only this many at each further try.
+const ROUNDS_AFTER_FAILURE: usize = 2;
+
+/// If a server's answers are cut off, an easy request gets this multiple of the token limit. The model may be thinking.
+const FACTOR_AFTER_CUT: u64 = 4;
+
+/// What the easy requests have shown about a server.
+pub(super) enum SenseFinding {
+    MakesSense,
+    /// The request must be sent again, to whichever server can take it.
+    Unproven,
+    /// The server has failed on an easy request.
+    Failed(RequestError),
+}
 
 impl Client {
     /// Sets the task with which servers are tested when their answers are unusable.
@@ -33,53 +47,111 @@ impl Client {
         self
     }
 
-    /// Records that the model has solved the easy task on a server of another process.
-    pub fn trust_model(&self) {
-        if let Some(model) = self.pool.model() {
-            model.mark_proven();
-        }
+    /// Returns the reason if the servers have never given a usable answer, and none of them may still be loading.
+    pub fn lack_of_usable_answers(&self) -> Option<String> {
+        if self.pool.members().any(PooledServer::gives_nothing_usable) { self.pool.lasting_outage() } else { None }
     }
 
-    /// Whether the model is known to solve the easy task.
-    pub fn is_model_proven(&self) -> bool {
-        self.pool.model().is_some_and(ServedModel::is_proven)
-    }
+    /// Unless the model is proven, the first call gives the easy task to all servers, and waits until one has solved it
+    /// or all have tried.
+    pub(super) async fn take_baseline(&self) {
+        let Some(model) = self.pool.model().filter(|model| !model.is_proven()) else { return };
 
-    /// Like [`Self::is_model_proven`], but if the model is not proven yet, the first call sends the easy task to all
-    /// servers and waits for the result.
-    pub async fn solves_easy_task(&self) -> bool {
-        let Some(model) = self.pool.model() else { return false };
-
-        if !model.is_proven() {
-            self.baseline.get_or_init(|| self.take_baseline(model)).await;
-        }
-        model.is_proven()
-    }
-
-    /// Gives the easy task to all servers, and waits until one has solved it or all have tried.
-    async fn take_baseline(&self, model: &ServedModel) {
         let ask = async |server: &PooledServer| {
             server.circuit.prober.charge_to(&self.meter);
             server.circuit.with_breaker(Breaker::ask_for_baseline);
             server.circuit.wait_until(|breaker| model.is_proven() || !breaker.awaits_baseline()).await;
         };
-        let _ = timeout(BASELINE_PATIENCE, join_all(self.pool.members().map(ask))).await;
+        let ask_all = async || _ = timeout(timers::CANARY_TIMEOUT.get(), join_all(self.pool.members().map(ask))).await;
+        self.baseline.get_or_init(ask_all).await;
     }
 
-    /// Whether a reply may go to the caller. Returns false if it is unusable and its server may be at fault.
-    pub(super) async fn can_trust_reply(
-        &self,
-        server: &PooledServer,
-        reply: &Reply,
-        check: Check<'_>,
-        sent_at: Instant,
-        deadline: Instant,
-    ) -> bool {
-        let Some(is_usable) = check else { return true };
-        if is_usable(reply) {
-            server.circuit.with_breaker(|breaker| breaker.record_usable(sent_at));
-            return true;
+    /// Tries to get a usable answer from a server that has not given one yet. If it gives none, this client pauses
+    /// there. `limit` is the token limit of the request that waits for the finding.
+    pub(super) async fn look_for_sense(&self, lease: SlotLease<'_>, limit: Option<u64>) -> SenseFinding {
+        let server = lease.server;
+        let asked_at = Instant::now();
+
+        // The requests that meet the same server meanwhile share one finding.
+        let mut last_failure = server.last_nonsense.lock().await;
+        let is_known = last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at);
+        if !is_known {
+            match self.send_easy_requests(server, limit).await {
+                Ok(problem) => *last_failure = Some((Instant::now(), problem)),
+                Err(finding) => return finding,
+            }
         }
+        let problem = last_failure.as_ref().map(|(_, problem)| problem.clone()).unwrap_or_default();
+        drop((last_failure, lease));
+
+        // Any usable answer counts, also one to a request that is still under way.
+        server.circuit.wait_until(|breaker| breaker.has_made_sense() || server.own_requests() == 0).await;
+        if server.has_made_sense() {
+            return SenseFinding::MakesSense;
+        }
+        server.set_back(problem, SetbackCause::NothingUsable);
+        SenseFinding::Unproven
+    }
+
+    /// Describes the problem if all answers are unusable. Otherwise returns what has ended the rounds.
+    async fn send_easy_requests(&self, server: &PooledServer, limit: Option<u64>) -> Result<String, SenseFinding> {
+        let Some(task) = server.circuit.model.easy_task.get() else { return Err(SenseFinding::MakesSense) };
+        let round_count = if server.gives_nothing_usable() { ROUNDS_AFTER_FAILURE } else { ROUNDS.len() };
+        let mut last_reply = Reply::default();
+
+        for has_schema in &ROUNDS[..round_count] {
+            if server.has_made_sense() {
+                return Err(SenseFinding::MakesSense);
+            }
+            if !self.budget.is_permitted() {
+                return Err(SenseFinding::Unproven);
+            }
+
+            let factor = if last_reply.has_reached_limit() { FACTOR_AFTER_CUT } else { 1 };
+            let requests = self.easy_requests(task, *has_schema, limit.map(|limit| limit.saturating_mul(factor)));
+            let sent_at = Instant::now();
+            let sending = join_all(requests.iter().map(|request| self.send(&server.endpoint, request)));
+            let results = server.unless_hung(sending).await.ok_or(SenseFinding::Unproven)?;
+
+            for result in results {
+                match result {
+                    Ok(reply) if (task.is_solved)(self.canary.api, &reply) => server.record_usable(sent_at),
+                    Ok(reply) => last_reply = reply,
+                    // Some servers take no schema, or have no room for a raised limit.
+                    Err(error) if *has_schema || factor > 1 && error.is_refusal() => {}
+                    Err(error) => return Err(SenseFinding::Failed(error)),
+                }
+            }
+        }
+
+        let advice = if last_reply.has_reached_limit() {
+            "It may be thinking: start a new run with a higher --max-tokens, or with less thinking (--extra-body)"
+        } else {
+            "Try it with `case2code doctor`"
+        };
+        Ok(format!(
+            "{}. It has given no usable answer yet. {advice}",
+            server.circuit.prober.describe_nonsense(&last_reply)
+        ))
+    }
+
+    /// Returns the easy task and the run's own easy request, both with the run's settings.
+    fn easy_requests(&self, task: &EasyTask, has_schema: bool, limit: Option<u64>) -> Vec<Request> {
+        let mut requests = vec![self.request(&(task.prompt)(self.canary.api, random_number()), 0)];
+        requests.extend(self.easy_request.clone());
+
+        for request in &mut requests {
+            request.body.insert("seed".into(), random_number().into());
+            request.change_limit(|usual| limit.unwrap_or(usual).max(usual));
+            if has_schema {
+                request.set_schema(&(task.schema)());
+            }
+        }
+        requests
+    }
+
+    /// Whether an unusable answer is the model's own. Returns false if its server may have turned to nonsense.
+    pub(super) async fn is_model_to_blame(&self, server: &PooledServer, sent_at: Instant, deadline: Instant) -> bool {
         if !server.circuit.model.is_proven() {
             return true; // a failed test would say nothing about the server
         }
@@ -93,15 +165,5 @@ impl Client {
         let test_deadline = deadline.max(received_at + timers::CANARY_TIMEOUT.get());
         let is_cleared = server.circuit.wait_for(|breaker| breaker.is_cleared(sent_at, received_at));
         timeout_at(test_deadline.into(), is_cleared).await.unwrap_or(false)
-    }
-
-    /// Whether a reply is unusable while no server is known to give usable ones. The client does not keep such a reply
-    /// in memory, because the servers may be repaired before the same request comes again.
-    pub(super) fn may_come_from_broken_server(&self, reply: &Reply, check: Check<'_>) -> bool {
-        let is_serving = |server: &PooledServer| server.circuit.with_breaker(|breaker| breaker.is_serving());
-        if self.sends_batches() || self.pool.members().any(is_serving) {
-            return false;
-        }
-        check.is_some_and(|is_usable| !is_usable(reply))
     }
 }

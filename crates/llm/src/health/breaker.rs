@@ -27,9 +27,6 @@ const MAX_TRIES: u32 = 8;
 /// these probes add up to 15 seconds (1 + 2 + 4 + 8).
 const ACCOUNT_FAILURES: u32 = 5;
 
-/// A baseline is repeated after this many usable answers, and again each time that their number has doubled.
-const ANSWERS_BEFORE_SECOND_BASELINE: u64 = 16;
-
 const HANGS: &str = "it hangs, and does not answer even a short request";
 
 /// The result of a ping. Each text describes the problem to the user.
@@ -159,6 +156,11 @@ impl Breaker {
     /// Whether the server has given usable answers, and does not fail now.
     pub fn is_serving(&self) -> bool {
         self.ejection.is_none() && self.cleared_at.is_some()
+    }
+
+    /// Whether the server has ever given a usable answer, to any request or test.
+    pub fn has_made_sense(&self) -> bool {
+        self.usable_answers > 0
     }
 
     /// Whether the server has ever answered a request or passed a test.
@@ -323,7 +325,7 @@ impl Breaker {
         self.usable_answers += 1;
 
         // The first baseline may have failed because of an outage or by chance. So it is repeated, ever more rarely.
-        if self.usable_answers >= ANSWERS_BEFORE_SECOND_BASELINE && self.usable_answers.is_power_of_two() {
+        if self.usable_answers.is_power_of_two() {
             self.wants_baseline = true;
         }
     }
@@ -361,6 +363,7 @@ impl Breaker {
     pub fn record_test(&mut self, sent_at: Instant, now: Instant, result: TestResult, is_proven: bool) {
         let was_only_baseline = self.awaits_baseline() && !self.is_under_suspicion();
         self.wants_baseline = false;
+        self.usable_answers += u64::from(result == TestResult::Passed);
 
         match result {
             TestResult::Postponed => {}

@@ -7,14 +7,15 @@
 //!
 //! - `breaker` is the circuit breaker, a state machine without I/O.
 //! - `probes` sends the probes.
+//! - `listing` checks that the server still lists the model.
 //!
-//! A [`Circuit`] connects the two. It sends the probes in the background, also while no client uses it.
+//! A [`Circuit`] connects them. It sends the probes in the background, also while no client uses it.
 
 mod breaker;
+mod listing;
 mod probes;
 
 use std::{
-    collections::BTreeSet,
     convert::Infallible,
     sync::{
         Arc, OnceLock,
@@ -25,19 +26,16 @@ use std::{
 
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use parking_lot::Mutex;
-use records::answering_models::MAX_NAMES;
 use runtime::timers;
 use tokio::time::{sleep, timeout};
 
-pub use self::probes::EasyTask;
+use self::breaker::{PingResult, TestResult};
 pub(crate) use self::{
     breaker::{Breaker, Ejection},
-    probes::Prober,
+    listing::ModelListing,
+    probes::{Prober, random_number},
 };
-use self::{
-    breaker::{PingResult, TestResult},
-    probes::ModelListing,
-};
+pub use self::{listing::is_same_model, probes::EasyTask};
 use crate::settings::Api;
 
 /// How often a circuit checks whether a probe is due, and how often a request checks whether its probe has ended.
@@ -64,7 +62,7 @@ impl ServedModel {
         self.has_solved_easy_task.load(Ordering::Relaxed)
     }
 
-    pub fn mark_proven(&self) {
+    fn mark_proven(&self) {
         self.has_solved_easy_task.store(true, Ordering::Relaxed);
     }
 }
@@ -75,8 +73,6 @@ pub(crate) struct Circuit {
     pub model: Arc<ServedModel>,
     pub prober: Prober,
     breaker: Mutex<Breaker>,
-    /// The names that the server has given the model in replies that were accepted.
-    known_names: Mutex<BTreeSet<String>>,
 }
 
 impl Circuit {
@@ -84,7 +80,7 @@ impl Circuit {
     /// watch for a server that hangs.
     pub fn new(model: Arc<ServedModel>, prober: Prober, has_alternative: bool) -> Self {
         let breaker = Mutex::new(Breaker::new(Instant::now(), has_alternative));
-        Self { model, prober, breaker, known_names: Mutex::default() }
+        Self { model, prober, breaker }
     }
 
     /// Reads or changes the breaker, and logs when the circuit opens or closes.
@@ -124,46 +120,17 @@ impl Circuit {
         self.wait_for(|breaker| condition(breaker).then_some(())).await;
     }
 
-    /// Whether to accept a reply that claims to come from the model `name`. A new name is accepted unless the server
-    /// has stopped listing our model.
-    pub async fn accepts_name(&self, name: &str) -> bool {
-        if self.needs_no_check(name) {
-            return true;
+    /// Returns what the server's list says about the model of a reply, which may have this `name`. If the server has
+    /// stopped listing our model, a ping confirms that first, and opens the circuit.
+    pub async fn listing_for_reply(&self, name: Option<&str>) -> ModelListing {
+        let asked_at = Instant::now();
+        let listing = self.prober.listing_for_reply(&self.model, name).await;
+
+        if matches!(listing, ModelListing::Replaced(_)) {
+            self.with_breaker(|breaker| breaker.doubt(asked_at));
+            self.wait_for(|breaker| breaker.has_answered_since(asked_at)).await;
         }
-
-        if name != self.model.name {
-            let asked_at = Instant::now();
-            match self.prober.listing_of(&self.model).await {
-                ModelListing::Unchanged => {}
-                // The name is not remembered, so the next reply with it is checked again.
-                ModelListing::Unknown => return true,
-                // Request a ping and wait for its result. The ping opens the circuit if it also finds that the model is
-                // no longer listed.
-                ModelListing::Replaced(_) => {
-                    self.with_breaker(|breaker| breaker.doubt(asked_at));
-                    self.wait_for(|breaker| breaker.has_answered_since(asked_at)).await;
-                    return false;
-                }
-            }
-        }
-
-        self.remember_name(name);
-        true
-    }
-
-    /// Whether the name was accepted before, or the list of names is full. Once the list is full, every name is
-    /// accepted.
-    fn needs_no_check(&self, name: &str) -> bool {
-        let names = self.known_names.lock();
-        names.contains(name) || names.len() >= MAX_NAMES
-    }
-
-    fn remember_name(&self, name: &str) {
-        let mut names = self.known_names.lock();
-        let is_new = names.insert(name.to_owned());
-        if is_new && names.len() > 1 {
-            tracing::warn!(endpoint = self.prober.url(), name, "the replies of an LLM server name another model now");
-        }
+        listing
     }
 
     /// Sends the probes that are due. Pings and tests run side by side, so that a slow test does not hold up the pings.
@@ -193,8 +160,9 @@ impl Circuit {
                 }
             }
 
+            let (request, reservation) = self.prober.prepare_ping(&self.model).await;
             let sent_at = Instant::now();
-            let mut ping = Box::pin(self.prober.ping(&self.model));
+            let mut ping = Box::pin(self.prober.ping(&self.model, request, reservation));
             let (result_in_time, tokens_before) =
                 tokio::join!(timeout(timers::PING_PATIENCE.get(), &mut ping), self.prober.written_tokens());
 

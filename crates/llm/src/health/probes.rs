@@ -7,7 +7,7 @@ use std::{
     hash::{BuildHasher as _, RandomState},
     sync::{
         Arc, Weak,
-        atomic::{AtomicBool, AtomicUsize, Ordering},
+        atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -19,6 +19,7 @@ use tokio::time::{sleep, timeout};
 use super::{
     ServedModel,
     breaker::{PingResult, TestResult},
+    listing::{ListingHistory, ModelListing},
 };
 use crate::{
     budget::Usage,
@@ -28,6 +29,7 @@ use crate::{
     meter::UsageMeter,
     metrics::Metrics,
     protocol::{Reply, Request},
+    rate_limiter::Reservation,
     settings::Api,
 };
 
@@ -37,8 +39,6 @@ const PING_TOKENS: u64 = 16;
 /// The possible token limits of a test. A model that thinks needs the highest, and a small context needs the lowest.
 const TEST_LIMITS: [u64; 3] = [128, 1_024, 4_096];
 const USUAL_LIMIT_INDEX: usize = 1;
-/// The pause after a test that has met a rate limit.
-const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(2);
 /// How much of a wrong answer appears in messages.
 const MAX_SHOWN_CHARS: usize = 40;
 
@@ -47,19 +47,10 @@ const MAX_SHOWN_CHARS: usize = 40;
 pub struct EasyTask {
     /// Makes a prompt with this number in it, so that no cache has the answer.
     pub prompt: fn(Api, u64) -> String,
+    /// The JSON schema of an answer.
+    pub schema: fn() -> serde_json::Value,
     /// Whether a reply makes sense.
     pub is_solved: fn(Api, &Reply) -> bool,
-}
-
-/// What a server's list of models says about our model.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum ModelListing {
-    /// The list has the model, or has never had it.
-    Unchanged,
-    /// The list had the model, and now has only the names in this text.
-    Replaced(String),
-    /// The list had the model, and cannot be read now.
-    Unknown,
 }
 
 /// Sends the probes for one model to one server.
@@ -68,8 +59,7 @@ pub(crate) struct Prober {
     endpoint: Endpoint,
     /// The position in [`TEST_LIMITS`] that the next test uses.
     limit_index: AtomicUsize,
-    /// Whether the server has ever listed the model. Some servers answer under names that they never list.
-    has_listed_model: AtomicBool,
+    listings: tokio::sync::Mutex<ListingHistory>,
     /// The meter of the client that has last needed a probe. That client's run pays for the probes.
     payer: Mutex<Weak<UsageMeter>>,
     /// Counts the probes that no run pays for.
@@ -81,7 +71,7 @@ impl Prober {
         Self {
             endpoint,
             limit_index: USUAL_LIMIT_INDEX.into(),
-            has_listed_model: false.into(),
+            listings: tokio::sync::Mutex::default(),
             payer: Mutex::default(),
             metrics,
         }
@@ -100,27 +90,26 @@ impl Prober {
         self.endpoint.written_tokens().await
     }
 
-    /// Finds out whether the server has stopped listing the model.
+    /// Reads the server's list of models.
     pub(super) async fn listing_of(&self, model: &ServedModel) -> ModelListing {
-        let listed_models = self.endpoint.models().await.ok().flatten().unwrap_or_default();
-        let names: Vec<String> = listed_models.into_iter().map(|listed| listed.name).collect();
-
-        let is_listed = names.contains(&model.name);
-        let was_ever_listed = self.has_listed_model.fetch_or(is_listed, Ordering::Relaxed);
-        if is_listed || !was_ever_listed {
-            ModelListing::Unchanged
-        } else if names.is_empty() {
-            ModelListing::Unknown
-        } else {
-            ModelListing::Replaced(self.endpoint.printable(&names.join(", ")))
-        }
+        self.listings.lock().await.read(&self.endpoint, &model.name).await
     }
 
-    pub(super) async fn ping(&self, model: &ServedModel) -> PingResult {
+    /// Returns what the server's list says about the model of a reply. `name` is the name in that reply.
+    pub(super) async fn listing_for_reply(&self, model: &ServedModel, name: Option<&str>) -> ModelListing {
+        self.listings.lock().await.for_reply(&self.endpoint, &model.name, name).await
+    }
+
+    /// Returns a ping once the rate limits allow it. That wait must not count as silence of the server.
+    pub(super) async fn prepare_ping(&self, model: &ServedModel) -> (Request, Reservation) {
         let request = Request::plain(model.api, &model.name, &format!("Say yes. ({})", random_number()), PING_TOKENS);
-        let Ok(result) =
-            timeout(timers::MAX_PING_TIME.get(), self.send(model, &request, timers::MAX_PING_TIME.get())).await
-        else {
+        let reservation = self.endpoint.reserve(&request).await;
+        (request, reservation)
+    }
+
+    pub(super) async fn ping(&self, model: &ServedModel, request: Request, reservation: Reservation) -> PingResult {
+        let max_time = timers::MAX_PING_TIME.get();
+        let Ok(result) = timeout(max_time, self.send(model, &request, reservation, max_time)).await else {
             return PingResult::Silent;
         };
 
@@ -155,13 +144,14 @@ impl Prober {
 
             let prompt = (task.prompt)(model.api, random_number());
             let request = Request::plain(model.api, &model.name, &prompt, TEST_LIMITS[index]);
-            let better_index = match self.send(model, &request, patience).await {
+            let reservation = self.endpoint.reserve(&request).await;
+            let better_index = match self.send(model, &request, reservation, patience).await {
                 Ok(reply) if (task.is_solved)(model.api, &reply) => return TestResult::Passed,
                 Ok(reply) if reply.has_only_thoughts() && can_raise_limit => index + 1,
                 Ok(reply) => return TestResult::Failed(self.describe_nonsense(&reply)),
                 Err(error) if error.is_too_long && can_lower_limit => index - 1,
                 Err(error) if error.is_rate_limit() => {
-                    sleep(RATE_LIMIT_PAUSE).await;
+                    sleep(2 * timers::FIRST_PROBE_PAUSE.get()).await;
                     return TestResult::Postponed;
                 }
                 Err(error) => return test_result_of_error(&error),
@@ -172,7 +162,7 @@ impl Prober {
         }
     }
 
-    fn describe_nonsense(&self, reply: &Reply) -> String {
+    pub fn describe_nonsense(&self, reply: &Reply) -> String {
         let start: String = self.endpoint.printable(&reply.text).chars().take(MAX_SHOWN_CHARS).collect();
         format!("it answers with nonsense, even for a very simple function: {start:?}")
     }
@@ -180,15 +170,22 @@ impl Prober {
     /// Sends a probe. If the server refuses it, sends it again with the token limit in a field of another name. The API
     /// has two names for that field, and some servers accept only one. The form of request that a server accepts is its
     /// *dialect*.
-    async fn send(&self, model: &ServedModel, request: &Request, patience: Duration) -> Result<Reply, RequestError> {
+    async fn send(
+        &self,
+        model: &ServedModel,
+        request: &Request,
+        reservation: Reservation,
+        patience: Duration,
+    ) -> Result<Reply, RequestError> {
         let dialect = self.endpoint.dialect();
-        let refusal = match self.send_in_dialect(&dialect, model, request, patience).await {
+        let refusal = match self.send_in_dialect(&dialect, model, request, reservation, patience).await {
             Err(error) if error.is_about_body() && !error.is_too_long => error,
             result => return result,
         };
 
         let other_dialect = RequestDialect { renames_limit: !dialect.renames_limit, ..dialect };
-        let Ok(reply) = self.send_in_dialect(&other_dialect, model, request, patience).await else {
+        let reservation = self.endpoint.reserve(request).await;
+        let Ok(reply) = self.send_in_dialect(&other_dialect, model, request, reservation, patience).await else {
             return Err(refusal);
         };
         self.endpoint.set_dialect(other_dialect);
@@ -200,10 +197,9 @@ impl Prober {
         dialect: &RequestDialect,
         model: &ServedModel,
         request: &Request,
+        reservation: Reservation,
         patience: Duration,
     ) -> Result<Reply, RequestError> {
-        self.endpoint.wait_out_pause().await;
-
         let payer = self.payer.lock().clone();
         let record_usage = |usage: &Usage| match payer.upgrade() {
             Some(meter) => meter.record(self.url(), usage),
@@ -211,7 +207,8 @@ impl Prober {
         };
 
         record_usage(&Usage { calls: 1, ..Usage::default() });
-        let (reply, _) = self.endpoint.send(&dialect.apply(request, &[]), |_usual_timeout| patience).await?;
+        let (reply, _) =
+            self.endpoint.send(&dialect.apply(request, &[]), reservation, |_usual_timeout| patience).await?;
         record_usage(&reply.usage(None, || request.estimated_tokens()));
         Ok(reply)
     }
@@ -244,6 +241,6 @@ fn test_result_of_error(error: &RequestError) -> TestResult {
 
 /// Each probe has a random number in its prompt. A gateway with a cache would answer a repeated prompt even while the
 /// server behind it fails.
-fn random_number() -> u64 {
+pub(crate) fn random_number() -> u64 {
     RandomState::new().hash_one(0) % 1_000_000
 }

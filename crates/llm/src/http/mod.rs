@@ -20,7 +20,7 @@ use std::{
 };
 
 use parking_lot::{Mutex, MutexGuard};
-use reqwest::{Method, RequestBuilder};
+use reqwest::{Method, RequestBuilder, header::HeaderMap};
 use runtime::timers;
 
 pub(crate) use self::info::ListedModel;
@@ -29,7 +29,7 @@ use crate::{
     dialect::RequestDialect,
     error::RequestError,
     protocol::{Reply, Request},
-    rate_limiter::RateLimiter,
+    rate_limiter::{RateLimiter, Reservation},
     traffic::Traffic,
 };
 
@@ -82,6 +82,17 @@ impl fmt::Debug for Endpoint {
 }
 
 impl Endpoint {
+    /// Waits until the server's pause is over, and the user's limits allow a request.
+    pub async fn reserve(&self, request: &Request) -> Reservation {
+        loop {
+            self.wait_out_pause().await;
+            let reservation = self.rate_limiter.reserve(request).await;
+            if self.pause_left().is_zero() {
+                return reservation;
+            }
+        }
+    }
+
     /// Sends a request once. Returns the reply, and the time until its first byte came.
     ///
     /// `adjust_timeout` is called with each configured timeout, and returns the timeout to use for this request. If the
@@ -89,6 +100,7 @@ impl Endpoint {
     pub async fn send(
         &self,
         request: &Request,
+        reservation: Reservation,
         adjust_timeout: impl Fn(Duration) -> Duration,
     ) -> Result<(Reply, Duration), RequestError> {
         let result = self.exchange(request, adjust_timeout).await;
@@ -96,11 +108,11 @@ impl Endpoint {
         match &result {
             Ok((reply, _)) => {
                 let used_tokens = || reply.usage(None, || request.estimated_tokens()).tokens();
-                self.rate_limiter.record(request, used_tokens);
+                self.rate_limiter.settle(reservation, request, used_tokens);
                 self.traffic().record_answer(Instant::now());
             }
             Err(error) => {
-                self.rate_limiter.record(request, || 0);
+                self.rate_limiter.settle(reservation, request, || 0);
                 self.traffic().record_error(Instant::now(), error);
             }
         }
@@ -148,6 +160,13 @@ impl Endpoint {
         }
     }
 
+    /// A hash of the URL and of all else that may choose the server behind it: the login, the query, the key and the headers.
+    pub fn identity(&self, headers: &HeaderMap) -> blake3::Hash {
+        let mut headers = Vec::from_iter(headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())));
+        headers.sort_unstable();
+        blake3::hash(format!("{:?}", (&self.url_with_login, &self.query, &self.api_key, headers)).as_bytes())
+    }
+
     /// Locks and returns the record of the requests that the server has recently answered and refused.
     pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
         self.traffic.lock()
@@ -193,7 +212,6 @@ impl Endpoint {
 #[cfg(test)]
 mod tests {
     use axum::{Router, http::StatusCode, routing::get};
-    use reqwest::header::HeaderMap;
 
     use super::{info::INFO_TIMEOUT, *};
 

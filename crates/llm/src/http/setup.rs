@@ -136,7 +136,9 @@ fn parse_base_url(base_url: &str, query: &str) -> Result<Url, Failure> {
 /// Whether a `/`, `?` or `#` in the password has caused the URL parser to mistake the login for the host and port. For
 /// example, `http://user:12/34@host` is read as the host `user` with the port 12.
 fn has_misread_login(url: &Url, query: &str) -> bool {
-    let has_at_sign = url.as_str().contains('@') || query.contains('@');
+    // An `@` in the value of a parameter, as in `?user=team@example.org`, ends no login.
+    let names = query.split('&').filter_map(|parameter| parameter.split('=').next());
+    let has_at_sign = names.chain([url.as_str()]).any(|text| text.contains('@'));
     has_at_sign && url.username().is_empty() && url.port().is_some()
 }
 

@@ -3,8 +3,8 @@
 //! A server gets no requests of the client in three cases:
 //!
 //! - Its *circuit is open*: it has failed a *probe*, a small request that checks its health, so all clients avoid it.
-//! - The client is *set back*: the server works, but not with this client's settings. The client pauses, and then tries
-//!   one request.
+//! - The client is *set back*: the server answers, but refuses its requests or gives nothing usable. The client pauses,
+//!   and then tries one request.
 //! - It is *excluded*: its context has no room for this client's `--max-tokens`.
 //!
 //! A server is *resting* while one of these cases keeps requests away from it. It is *paused* while the client waits
@@ -37,7 +37,7 @@ const MAX_REFUSALS: u32 = 3;
 /// A server is too slow for a *step*, which is a kind of request, once it has failed on this many of them in a row.
 const MAX_STEP_FAILURES: u32 = 2;
 
-const RATE_LIMITED: &str = "it limits the rate of requests";
+const RATE_LIMITED: &str = "it limits the rate of requests (HTTP 429)";
 const REFUSES_ALL: &str = "it has refused every request for two minutes";
 
 /// One server, as one client sees it.
@@ -53,6 +53,8 @@ pub(crate) struct PooledServer {
     /// canary has been tried. Then it holds `Some(error)` if the server refused the canary as too long too, and `None`
     /// otherwise.
     pub canary_too_long: OnceCell<Option<String>>,
+    /// When the server last answered all easy requests with nonsense, and a description. It is locked while they are sent.
+    pub last_nonsense: tokio::sync::Mutex<Option<(Instant, String)>>,
     /// Set if the server is excluded.
     exclusion: OnceLock<ServerProblem>,
 }
@@ -62,7 +64,8 @@ pub(crate) struct PooledServer {
 struct RequestHistory {
     /// When the latest request that the server has answered was sent.
     last_answered_sent_at: Option<Instant>,
-    has_answered_since_rate_limit: bool,
+    /// When the first rate limit after the last answer came.
+    rate_limited_since: Option<Instant>,
     setback: Option<Setback>,
     step_failures: HashMap<&'static str, StepFailures>,
 }
@@ -86,8 +89,20 @@ struct Setback {
     problem: ServerProblem,
     paused_until: Instant,
     failures: u32,
-    /// How many of the last failures were refusals by a server that answered a ping.
-    refusals: u32,
+    cause: SetbackCause,
+    /// How many of the last failures in a row had that cause.
+    repeats: u32,
+}
+
+/// Why a client pauses on a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SetbackCause {
+    /// The server fails on the client's requests, or limits their rate.
+    Failure,
+    /// The server answers a ping, and refuses the client's settings on purpose.
+    Refusal,
+    /// The server has never given a usable answer.
+    NothingUsable,
 }
 
 /// The right to send one request to a server. Dropping it frees the server's slot.
@@ -120,6 +135,7 @@ impl PooledServer {
             claim: shared.add_client(waiters),
             history: Mutex::default(),
             canary_too_long: OnceCell::new(),
+            last_nonsense: tokio::sync::Mutex::default(),
             exclusion: OnceLock::new(),
         }
     }
@@ -129,7 +145,7 @@ impl PooledServer {
     pub(super) fn poll_load(&self) -> Option<f64> {
         // A client that is set back sends only one request at a time.
         let awaits_trial = self.own_requests() > 0 && self.history.lock().setback.is_some();
-        let may_send = !self.is_resting() && !self.is_paused() && !awaits_trial;
+        let may_send = self.takes_requests() && !awaits_trial;
         self.claim.may_send.store(may_send, Ordering::SeqCst);
 
         self.shared.with_slots(|slots| {
@@ -151,13 +167,28 @@ impl PooledServer {
     }
 
     /// Waits until the limits that the user has set allow a request.
-    pub async fn wait_for_rate_limiter(&self, request: &Request) -> Reservation<'_> {
+    pub async fn wait_for_rate_limiter(&self, request: &Request) -> Reservation {
         let _throttled = CountGuard::new(&self.shared.throttled);
         self.endpoint.rate_limiter.reserve(request).await
     }
 
+    /// Waits for the answers to some requests. Returns `None` if the server hangs while another one could answer them.
+    pub async fn unless_hung<T>(&self, sending: impl Future<Output = T>) -> Option<T> {
+        let sent_at = Instant::now();
+        let hang = async {
+            while !self.circuit.with_breaker(|breaker| breaker.has_hung_since(sent_at)) {
+                tokio::time::sleep(timers::MAX_DOWNTIME.get() / 5).await;
+            }
+        };
+
+        tokio::select! {
+            answers = sending => Some(answers),
+            () = hang => None,
+        }
+    }
+
     /// The number of slots that this client has on the server.
-    fn own_requests(&self) -> usize {
+    pub fn own_requests(&self) -> usize {
         self.claim.in_flight.load(Ordering::SeqCst)
     }
 }
@@ -171,9 +202,22 @@ impl PooledServer {
 
         let mut history = self.history.lock();
         history.last_answered_sent_at = history.last_answered_sent_at.max(Some(sent_at));
-        history.has_answered_since_rate_limit = true;
-        if history.setback.is_some() {
-            history.setback = None;
+        history.rate_limited_since = None;
+        drop(history);
+
+        if self.has_made_sense() || !self.gives_nothing_usable() {
+            self.end_setback();
+        }
+    }
+
+    /// Records that an answer has made sense.
+    pub fn record_usable(&self, sent_at: Instant) {
+        self.circuit.with_breaker(|breaker| breaker.record_usable(sent_at));
+        self.end_setback();
+    }
+
+    fn end_setback(&self) {
+        if self.history.lock().setback.take().is_some() {
             self.claim.may_send.store(true, Ordering::SeqCst);
         }
     }
@@ -197,8 +241,10 @@ impl PooledServer {
     /// Records that the server gets too many requests. All clients then send fewer, and wait for as long as the server
     /// has asked.
     pub fn record_rate_limit(&self) {
-        // Reads the flag and resets it for the next rate limit.
-        let has_had_answer = std::mem::take(&mut self.history.lock().has_answered_since_rate_limit);
+        let mut history = self.history.lock();
+        let has_had_answer = history.rate_limited_since.is_none() && history.last_answered_sent_at.is_some();
+        history.rate_limited_since.get_or_insert_with(Instant::now);
+        drop(history);
 
         self.shared.with_slots(|slots| {
             // A client that gets nothing but rate limits may be causing them with its own oversized requests. So the
@@ -217,9 +263,8 @@ impl PooledServer {
         self.shared.with_slots(|slots| slots.limit.is_too_high = true);
     }
 
-    /// Makes this client pause, because the server fails on requests with the client's settings. `is_refusal` says that
-    /// the server has deliberately refused these settings.
-    pub fn set_back(&self, error: String, is_refusal: bool) {
+    /// Makes this client pause, because the server is of no use to it now.
+    pub fn set_back(&self, error: String, cause: SetbackCause) {
         let now = Instant::now();
         let mut history = self.history.lock();
         if history.setback.is_none() {
@@ -231,7 +276,8 @@ impl PooledServer {
             problem: ServerProblem { since: now, description: String::new() },
             paused_until: now,
             failures: 0,
-            refusals: 0,
+            cause,
+            repeats: 0,
         });
         setback.problem.description = error;
 
@@ -243,7 +289,8 @@ impl PooledServer {
                 .min(timers::MAX_SETBACK_PAUSE.get());
             setback.paused_until = now + pause;
             setback.failures += 1;
-            setback.refusals = if is_refusal { setback.refusals + 1 } else { 0 };
+            setback.repeats = if cause == setback.cause { setback.repeats + 1 } else { 1 };
+            setback.cause = cause;
         }
     }
 
@@ -284,6 +331,32 @@ impl PooledServer {
         self.problem().is_none()
     }
 
+    pub fn has_made_sense(&self) -> bool {
+        self.circuit.with_breaker(|breaker| breaker.has_made_sense())
+    }
+
+    /// Whether the client pauses because the server has never given a usable answer.
+    pub fn gives_nothing_usable(&self) -> bool {
+        self.history.lock().setback.as_ref().is_some_and(|setback| setback.cause == SetbackCause::NothingUsable)
+    }
+
+    /// Whether the last response to this client was a rate limit.
+    pub(super) fn is_refusing(&self) -> bool {
+        self.history.lock().rate_limited_since.is_some()
+    }
+
+    /// Whether the rate limit lets nothing through for long, counting the pause that the server has asked for.
+    pub fn refuses_for_long(&self) -> bool {
+        let Some(since) = self.history.lock().rate_limited_since else { return false };
+        // Each answer to another request ends the refusal. So while there are such requests, nothing is known.
+        self.own_requests() <= 1 && since.elapsed() + self.endpoint.pause_left() > timers::MAX_RATE_LIMIT_WAIT.get()
+    }
+
+    /// Whether a request may be sent now.
+    pub fn takes_requests(&self) -> bool {
+        !self.is_resting() && !self.is_paused()
+    }
+
     pub fn is_excluded(&self) -> bool {
         self.exclusion.get().is_some()
     }
@@ -319,16 +392,16 @@ impl PooledServer {
         let needs_new_account =
             self.circuit.with_breaker(|breaker| breaker.ejection().is_some_and(Ejection::needs_new_account));
         let refuses_everything = self.endpoint.traffic().lasting_refusal().is_some();
-        let refuses_settings =
-            self.history.lock().setback.as_ref().is_some_and(|setback| setback.refusals >= MAX_REFUSALS);
+        let is_lasting = |setback: &Setback| setback.cause == SetbackCause::Refusal && setback.repeats >= MAX_REFUSALS;
+        let refuses_settings = self.history.lock().setback.as_ref().is_some_and(is_lasting);
 
-        needs_new_account || self.is_excluded() || refuses_everything || refuses_settings
+        needs_new_account || self.is_excluded() || refuses_everything || refuses_settings || self.gives_nothing_usable()
     }
 
     /// How long the server has been failing. `None` if it works, or may be tried again.
     pub(super) fn downtime(&self) -> Option<Duration> {
         let problem = self.problem()?;
-        if !self.is_resting() {
+        if self.takes_requests() {
             return None;
         }
         Some(problem.since.elapsed())
@@ -359,6 +432,10 @@ impl PooledServer {
     /// How many requests the server can take at once. A failing server counts as taking one.
     pub(super) fn limit(&self) -> usize {
         if self.works() { self.shared.with_slots(|slots| slots.limit.current) } else { 1 }
+    }
+
+    pub(super) fn requests_under_way(&self) -> usize {
+        self.shared.requests_under_way()
     }
 
     pub(super) fn load_for_status(&self) -> ServerLoad {

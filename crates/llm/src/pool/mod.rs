@@ -10,7 +10,7 @@ use std::{sync::Arc, time::Duration};
 
 use records::fleet::ServerLoad;
 
-pub(crate) use self::member::{PooledServer, SlotLease};
+pub(crate) use self::member::{PooledServer, SetbackCause, SlotLease};
 use crate::{
     count_guard::CountGuard,
     health::{Circuit, ServedModel},
@@ -63,7 +63,9 @@ impl ServerPool {
     }
 
     /// Returns the allowed server with the smallest share of its slots in use, or `None` if none can take a request
-    /// now. Servers that are too slow for the step are skipped, unless all others are *resting*, which means that they
+    /// now. A server that refuses requests comes last, because its quick refusals leave it with the lowest load.
+    ///
+    /// Servers that are too slow for the step are skipped, unless all others are *resting*, which means that they
     /// get no requests because they have failed.
     fn least_loaded(&self, step: Option<&str>, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
         let is_quick = |server: &PooledServer| !server.is_too_slow_for(step);
@@ -71,7 +73,8 @@ impl ServerPool {
         let has_quick_server = allowed().any(|server| is_quick(server) && !server.is_resting());
 
         let candidates = allowed().filter(|server| is_quick(server) || !has_quick_server);
-        let with_loads = candidates.filter_map(|server| Some((server, server.poll_load()?)));
+        let penalty = |server: &PooledServer| if server.is_refusing() { 1.0 } else { 0.0 };
+        let with_loads = candidates.filter_map(|server| Some((server, server.poll_load()? + penalty(server))));
         let (server, _) = with_loads.min_by(|(_, load), (_, other_load)| load.total_cmp(other_load))?;
         Some(server)
     }
@@ -94,6 +97,13 @@ impl ServerPool {
     /// How many requests all servers together can take at once.
     pub fn limit(&self) -> usize {
         self.members().map(PooledServer::limit).sum()
+    }
+
+    /// How many requests are under way, or can soon begin under the user's rate limits, which all servers share.
+    pub fn requests_within_rate(&self) -> usize {
+        let under_way: usize = self.members().map(PooledServer::requests_under_way).sum();
+        let soon = self.endpoints().next().map_or(usize::MAX, |endpoint| endpoint.rate_limiter.requests_soon());
+        soon.saturating_add(under_way)
     }
 
     pub fn loads(&self) -> Vec<ServerLoad> {

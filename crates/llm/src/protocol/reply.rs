@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::request::Request;
 use crate::{
     budget::{StepUsage, Usage, estimated_tokens},
+    content_filter::FILTER_REASONS,
     settings::Api,
 };
 
@@ -51,6 +52,10 @@ pub struct Reply {
     /// The tools that the first answer calls, as the server has sent them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tool_calls: Vec<Value>,
+    /// Whether the reply is unusable, although its server is known to work. Releases before 0.11.0 have also stored the
+    /// nonsense of broken servers, so an unusable reply without this mark is requested again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_models_fault: bool,
     /// The name that the server has given its model in this reply, if any.
     #[serde(skip)]
     pub model: Option<String>,
@@ -101,7 +106,14 @@ impl Reply {
         COMPLETE_REASONS.iter().any(|reason| self.finish_reason.eq_ignore_ascii_case(reason))
     }
 
-    fn has_reached_limit(&self) -> bool {
+    /// Whether a content filter has withheld the answer. An unknown finish reason counts as a filter's if it leaves
+    /// nothing usable.
+    pub(crate) fn is_withheld(&self, is_usable: impl FnOnce() -> bool) -> bool {
+        let has_ended_early = !self.is_complete() && !self.has_reached_limit();
+        has_ended_early && (FILTER_REASONS.contains(&self.finish_reason.to_ascii_lowercase().as_str()) || !is_usable())
+    }
+
+    pub(crate) fn has_reached_limit(&self) -> bool {
         self.finish_reason == "length"
     }
 

@@ -1,10 +1,10 @@
 //! Reads a [`Reply`] from the JSON that a server has sent. Servers differ in where they put the answers, the token
 //! counts, and the *thoughts*, which are the model's reasoning before an answer.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::reply::{Choice, Reply};
-use crate::budget::estimated_tokens;
+use crate::{budget::estimated_tokens, content_filter};
 
 /// The name of a model is cut to this length.
 const MAX_NAME_CHARS: usize = 200;
@@ -13,12 +13,19 @@ impl Reply {
     /// Reads the body of a response. Returns `None` if it has no answer, or if it reports an error. Some servers report
     /// errors with HTTP status 200.
     pub(crate) fn read(body: &Value) -> Option<Self> {
-        if !body["error"].is_null() {
+        let withheld_choice = json!({ "finish_reason": content_filter::FINISH_REASON });
+        let mut choices: Vec<&Value> = body["choices"].as_array().into_iter().flatten().collect();
+        if choices.is_empty() && content_filter::has_stopped_prompt(body) {
+            choices.push(&withheld_choice);
+        } else if !body["error"].is_null() {
             return None;
         }
 
-        let mut choices: Vec<&Value> = body["choices"].as_array()?.iter().collect();
         choices.sort_by_key(|choice| choice["index"].as_u64());
+        // If a filter has let some of the answers pass, the others count as missing.
+        if !choices.iter().all(|choice| content_filter::has_stopped(choice)) {
+            choices.retain(|choice| !content_filter::has_stopped(choice));
+        }
         let first_message = &choices.first()?["message"];
 
         let thoughts: Vec<String> = choices.iter().map(|choice| thoughts_of(&choice["message"])).collect();
@@ -87,6 +94,9 @@ fn count_at(body: &Value, pointer: &str) -> u64 {
 
 /// Reads one entry of `choices`. Returns `None` if it is no answer.
 fn read_choice(choice: &Value) -> Option<Choice> {
+    if content_filter::has_stopped(choice) {
+        return Some(Choice { text: text_of(&choice["message"]), finish_reason: content_filter::FINISH_REASON.into() });
+    }
     if !choice["error"].is_null() {
         return None;
     }

@@ -145,6 +145,9 @@ impl ModelDescription {
         loop {
             match self.client.ask(request, None, self.client.deadline()).await {
                 Ok(reply) => return Ok(Some(answer_of(reply))),
+                Err(CallError::Withheld(reply)) => {
+                    return Ok(Some(reply.map_or_else(refused_answer, |reply| answer_of(*reply))));
+                }
                 Err(CallError::Failed { .. }) if attempt < MAX_ATTEMPTS => attempt += 1,
                 Err(CallError::Failed { reason, .. }) => {
                     tracing::warn!(reason, "got no answer from the model; it counts as unanswered");

@@ -2,25 +2,27 @@
 
 use tokio_util::sync::CancellationToken;
 
-/// The two ways in which a loop is ended. After either, it takes no further message.
+/// The steps in which a loop is ended. Cancelling one must cancel those before it too.
 #[derive(Clone)]
 pub struct Ending {
-    /// When this is cancelled, the records that have started are finished, however long their requests take.
+    /// The loop takes no further message. The records that have started are finished, however long their requests take.
     pub finish: CancellationToken,
-    /// When this is cancelled, the records that have started get a short time to finish, and are then requeued.
-    /// Cancelling it must cancel `finish` too.
+    /// The records that have started get a short time to finish, and are then requeued.
     pub hurry: CancellationToken,
+    /// Results no longer wait for a broker that is down.
+    pub abandon: CancellationToken,
 }
 
 impl Ending {
-    /// Creates an ending in which `stop` cancels both `finish` and `hurry`.
+    /// Creates an ending in which `stop` takes all steps at once.
     pub fn at(stop: CancellationToken) -> Self {
-        Self { finish: stop.clone(), hurry: stop }
+        Self { finish: stop.clone(), hurry: stop.clone(), abandon: stop }
     }
 
-    /// Creates an ending in which `finish` can be cancelled before `hurry`.
+    /// Creates an ending whose steps can be taken one by one.
     pub fn separate() -> Self {
-        let hurry = CancellationToken::new();
-        Self { finish: hurry.child_token(), hurry }
+        let abandon = CancellationToken::new();
+        let hurry = abandon.child_token();
+        Self { finish: hurry.child_token(), hurry, abandon }
     }
 }

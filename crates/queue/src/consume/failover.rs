@@ -6,7 +6,7 @@
 use records::{fleet::MAX_TRIED_GROUPS, message::RetryHistory};
 use runtime::attempt::MAX_ATTEMPTS;
 
-use crate::stage::ServerChoice;
+use crate::stage::{ServerChoice, StageError};
 
 /// A record is rejected after this many timeouts or server errors, even if some servers have not been tried. Each
 /// timeout takes minutes, and later output files (shards) wait for the record.
@@ -24,14 +24,21 @@ pub(super) fn passes_on(history: &RetryHistory, servers: &ServerChoice) -> bool 
     is_unpromising_here && servers.has_others(&history.failed_on)
 }
 
+/// Returns the refusal of a record that has waited in vain for other servers. Asking the same ones again is useless.
+pub(super) fn final_refusal(history: &RetryHistory, servers: &ServerChoice) -> Option<StageError> {
+    let refusal = history.refusal.clone()?;
+    history.failed_on.contains(&servers.own).then_some(StageError::Refused(refusal))
+}
+
 /// Updates the history of a record after this worker's servers have failed on that record. Returns the new history, or
 /// `None` if the record gets no further attempt.
 pub(super) fn after_failure(
     history: &RetryHistory,
     servers: Option<&ServerChoice>,
-    is_refusal: bool,
+    error: &StageError,
 ) -> Option<RetryHistory> {
-    let mut history = history.clone();
+    let is_refusal = matches!(error, StageError::Refused(_));
+    let mut history = RetryHistory { refusal: is_refusal.then(|| error.to_string()), ..history.clone() };
     if let Some(servers) = servers {
         history.failed_on.insert(servers.own.clone());
     }
@@ -101,7 +108,8 @@ mod tests {
         ];
         for case @ (ids, fleet, server_failures, is_refusal, expected) in cases {
             let history = RetryHistory { server_failures, ..failed_on(ids) };
-            let next = after_failure(&history, Some(&servers(fleet, false)), is_refusal);
+            let error = if is_refusal { StageError::Refused } else { StageError::Unanswered };
+            let next = after_failure(&history, Some(&servers(fleet, false)), &error(String::new()));
             assert_eq!(next.is_some_and(|next| next.failed_on.contains("a")), expected, "{case:?}");
         }
     }

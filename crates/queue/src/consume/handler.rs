@@ -1,9 +1,6 @@
 //! Takes one message from its delivery to its acknowledgement: passes its record to the processor, publishes the
 //! result, and acknowledges the message. If a message comes again after its result was published, the work is not
 //! repeated.
-//!
-//! A *loop* takes the messages of one run from the queues of a stage. A *suspect* is a record that may have crashed
-//! workers. Suspects wait in a separate queue, the *isolated* queue.
 
 use std::{
     collections::HashMap,
@@ -12,7 +9,7 @@ use std::{
     time::Instant,
 };
 
-use records::message::{Message, RetryHistory};
+use records::message::Message;
 use runtime::{log_throttle::LogThrottle, timers};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
@@ -20,14 +17,17 @@ use tokio_util::sync::CancellationToken;
 use super::{
     ending::Ending,
     metrics::StageMetrics,
-    processor::{CrashHistory, Outgoing, RecordProcessor},
+    processor::{Outgoing, RecordProcessor},
     route::Route,
-    suspects::crashes_of,
 };
 use crate::{Delivery, Queue, Receipt, stage::Stage};
 
 /// When the result of a message was published. `None` if the message has no result yet.
 type PublishedAt = Option<Instant>;
+
+fn is_recent(published_at: PublishedAt) -> bool {
+    published_at.is_some_and(|time| time.elapsed() < timers::REDELIVERY_WINDOW.get())
+}
 
 /// Handles the messages of one loop. All tasks of that loop share it.
 pub(super) struct MessageHandler<S, Q> {
@@ -71,42 +71,50 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         }
     }
 
-    /// Processes a message, publishes what follows from it, and then acknowledges it. `is_suspect` says that the
-    /// message came from the isolated queue, because it may crash workers.
-    pub async fn handle(&self, delivery: Delivery, is_suspect: bool) {
-        let crash_history = CrashHistory::of(&delivery, is_suspect);
-        let Delivery { message, delivery_count, published, receipt, .. } = delivery;
-        let _in_flight = self.metrics.count_received(S::NAME, published);
-
+    /// Processes a message, publishes what follows from it, and then acknowledges it.
+    pub async fn handle(&self, delivery: Delivery) {
+        let Delivery { message, delivery_count, published, receipt } = delivery;
         let message_hash = self.hasher.hash_one(&message);
+        if receipt.is_lost() {
+            return;
+        }
+
+        let _in_flight = self.metrics.count_received(S::NAME, published);
         let mut result_published_at = self.lock_message(message_hash).await;
-        let has_recent_result =
-            result_published_at.is_some_and(|time| time.elapsed() < timers::REDELIVERY_WINDOW.get());
         // Only a redelivery may skip the work. A known message with a delivery count of 0 is a new copy, which somebody
         // has published because the result got lost, so it is processed again.
-        let only_needs_acknowledgement = has_recent_result && delivery_count > 0;
+        let only_needs_acknowledgement = is_recent(*result_published_at) && delivery_count > 0;
 
         if !only_needs_acknowledgement {
-            let outgoing = self.process_or_requeue(&message, crash_history).await;
-            if !self.try_publish(&outgoing).await {
+            let outgoing = self.process_or_requeue(&message, delivery_count).await;
+            let is_result = !self.is_requeued(&message, &outgoing);
+
+            // The queue has requeued a lost message already, and a copy would be paid for as well.
+            if !is_result && receipt.is_lost() || !self.try_publish(&outgoing, is_result).await {
                 return;
             }
             // A requeued record has no result yet, so it must be processed when it comes again.
-            *result_published_at = if self.is_requeued(&message, &outgoing) { None } else { Some(Instant::now()) };
+            *result_published_at = is_result.then(Instant::now);
         }
 
         self.acknowledge(receipt, message_hash).await;
     }
 
-    /// Leaves a suspect to other workers. The new message remembers how many workers have died with it.
-    pub async fn requeue_suspect(&self, delivery: Delivery) {
-        let history = RetryHistory { crashes: crashes_of(&delivery), ..delivery.message.history };
-        let message = Message { history, ..delivery.message };
+    /// Returns how many messages have a recent result, but could not be acknowledged.
+    pub async fn unacknowledged_results(&self) -> usize {
+        let entries = self.unacknowledged.lock().await;
+        entries.values().filter(|entry| entry.try_lock().is_ok_and(|published_at| is_recent(*published_at))).count()
+    }
 
-        if self.queue.publish_with_retry(self.route.isolated, &message, &self.ending.finish).await.is_ok() {
-            // If the acknowledgement fails, the record is processed twice, which changes no result.
-            let _ = delivery.receipt.ack().await;
+    /// Acknowledges a message if its result is published already. Otherwise returns the delivery.
+    pub async fn acknowledge_if_done(&self, delivery: Delivery) -> Option<Delivery> {
+        let message_hash = self.hasher.hash_one(&delivery.message);
+        if delivery.delivery_count == 0 || !is_recent(*self.lock_message(message_hash).await) {
+            return Some(delivery);
         }
+
+        self.acknowledge(delivery.receipt, message_hash).await;
+        None
     }
 
     /// Interrupts all running calls of [`Self::handle`]. Each call then requeues its record.
@@ -120,17 +128,18 @@ impl<S: Stage, Q: Queue> MessageHandler<S, Q> {
         entry.lock_owned().await
     }
 
-    async fn process_or_requeue(&self, message: &Message, crash_history: CrashHistory) -> Outgoing {
+    async fn process_or_requeue(&self, message: &Message, lost_deliveries: u64) -> Outgoing {
         tokio::select! {
-            outgoing = self.processor.process_with_retries(message, crash_history) => outgoing,
+            outgoing = self.processor.process_with_retries(message, lost_deliveries) => outgoing,
             () = self.requeue_unfinished.cancelled() => Outgoing { to: self.route.retry, message: message.clone() },
         }
     }
 
-    /// Tries to publish until it succeeds or `ending.hurry` is cancelled, which asks the loop to shut down quickly.
-    /// Returns whether the message was published.
-    async fn try_publish(&self, outgoing: &Outgoing) -> bool {
-        let published = self.queue.publish_with_retry(outgoing.to, &outgoing.message, &self.ending.hurry).await;
+    /// Tries to publish until it succeeds or the loop must end. A result may be paid for, so it waits longer than a
+    /// requeued record. Returns whether the message was published.
+    async fn try_publish(&self, outgoing: &Outgoing, is_result: bool) -> bool {
+        let give_up = if is_result { &self.ending.abandon } else { &self.ending.hurry };
+        let published = self.queue.publish_with_retry(outgoing.to, &outgoing.message, give_up).await;
         if let Err(error) = &published
             && self.log_throttle.allows("publish")
         {

@@ -1,30 +1,19 @@
 //! The loop that takes messages from the queues of a stage, and starts a task for each of them.
-//!
-//! A *suspect* is a record that may crash workers. The module `suspects` explains how such records are treated.
-//!
-//! A loop can be told to end in two ways. After `ending.finish`, it takes no more messages and waits for the records
-//! that have started. After `ending.hurry`, it waits for those records only for a grace period. A worker may run
-//! several loops, and one loop can *reserve* the worker to process a suspect alone.
+//! [`Ending`] says how the loop ends.
 
 use std::{ops::ControlFlow, pin::pin, sync::Arc, time::Duration};
 
+use futures_util::future::join_all;
 use runtime::timers;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::TaskTracker;
 
 use super::{
-    ending::Ending,
-    handler::MessageHandler,
-    intake::{Intake, ReceivedMessage},
-    metrics::StageMetrics,
-    route::Route,
-    share::{Share, WorkPermit},
-    suspects,
+    ending::Ending, handler::MessageHandler, intake::Intake, metrics::StageMetrics, route::Route, share::Share,
 };
-use crate::{Delivery, Queue, stage::Stage};
+use crate::{Queue, stage::Stage};
 
-/// The longest time that the loop waits for a message or for a free slot, before it looks at the stage again. If a loop
-/// is accepting only suspects and none has come for this long, the loop starts to accept ordinary records too.
+/// The longest time that the loop waits for a message or for a free slot, before it looks at the stage again.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// The loop for one run, or for one part of a run.
@@ -61,13 +50,12 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
     /// Takes messages until the loop is told to end, or until one of its queues is closed and empty.
     pub async fn take_messages_until_end(&mut self) {
         while !self.ending.finish.is_cancelled() {
-            let must_pause = self.stage.is_down() || self.share.is_worker_reserved();
-            if must_pause && self.pause().await.is_break() {
+            if self.stage.is_down() && self.pause().await.is_break() {
                 break;
             }
 
             let capacity = self.current_capacity();
-            self.intake.resize(capacity, self.concurrency, self.share.worker_uptime()).await;
+            self.intake.resize(capacity, self.concurrency).await;
 
             if self.share.records_in_work() >= capacity.into() {
                 self.wait_for_free_slot().await;
@@ -94,14 +82,31 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         }
     }
 
-    /// Leaves all messages to other workers, until no suspect has reserved the worker and the stage is up. Returns
-    /// `Break` if the loop is told to end meanwhile.
+    /// After an outage of the broker, a stopping worker has published results whose messages it could not acknowledge.
+    /// This takes those messages once more, so that the next worker does not pay for them again.
+    pub async fn acknowledge_redelivered_results(&mut self) {
+        let count = u16::try_from(self.handler.unacknowledged_results().await).unwrap_or(u16::MAX);
+        if count == 0 || !self.ending.hurry.is_cancelled() || self.ending.abandon.is_cancelled() {
+            return;
+        }
+
+        self.intake.resize(count, count).await;
+        let mut others = Vec::new();
+        while self.handler.unacknowledged_results().await > 0
+            && let Ok(Some(delivery)) = timeout(timers::RETRY_DELAY.get(), self.intake.next()).await
+        {
+            others.extend(self.handler.acknowledge_if_done(delivery).await);
+        }
+
+        self.intake.retire_all().await;
+        join_all(others.into_iter().map(|delivery| delivery.receipt.requeue())).await;
+    }
+
+    /// Leaves all messages to other workers until the stage is up. Returns `Break` if the loop is told to end meanwhile.
     async fn pause(&mut self) -> ControlFlow<()> {
         self.intake.retire_all().await;
 
-        let finish = &self.ending.finish;
-        finish.run_until_cancelled(self.share.wait_while_worker_is_reserved()).await;
-        match finish.run_until_cancelled(wait_until_up(&*self.stage)).await {
+        match self.ending.finish.run_until_cancelled(wait_until_up(&*self.stage)).await {
             Some(()) => ControlFlow::Continue(()),
             None => ControlFlow::Break(()),
         }
@@ -116,98 +121,29 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         self.share.limit(worker_capacity) as u16
     }
 
-    /// Waits a moment for a free slot. A suspect that comes meanwhile does not wait for one. Otherwise a worker could
-    /// hold a suspect that it has not been running long enough for, and its crash would count against that suspect.
+    /// Waits a moment for a free slot.
     async fn wait_for_free_slot(&mut self) {
-        tokio::select! {
-            () = self.share.wait_for_finished_record() => {}
-            () = sleep(POLL_INTERVAL) => {}
-            () = self.ending.finish.cancelled() => {}
-            Some(suspect) = self.intake.next_suspect() => self.start_record(suspect).await,
-        }
+        let waiting = timeout(POLL_INTERVAL, self.share.wait_for_finished_record());
+        self.ending.finish.run_until_cancelled(waiting).await;
     }
 
     /// Waits a moment for a message, and starts its record. Returns `Break` if the loop must end.
     async fn take_next_message(&mut self) -> ControlFlow<()> {
         let waiting = timeout(POLL_INTERVAL, self.intake.next());
-        let Some(waited) = self.ending.finish.run_until_cancelled(waiting).await else {
-            return ControlFlow::Break(());
+        let delivery = match self.ending.finish.run_until_cancelled(waiting).await {
+            Some(Ok(Some(delivery))) => delivery,
+            Some(Err(_timeout)) => return ControlFlow::Continue(()),
+            // A queue is closed and empty, or the loop is told to end.
+            Some(Ok(None)) | None => return ControlFlow::Break(()),
         };
 
-        match waited {
-            Ok(Some(received)) => self.start_record(received).await,
-            // A queue is closed and empty.
-            Ok(None) => return ControlFlow::Break(()),
-            // No message has come, so no suspect is waiting, and ordinary records need not be held back any longer.
-            Err(_timeout) => self.intake.take_all_records(),
-        }
-        ControlFlow::Continue(())
-    }
-
-    async fn start_record(&mut self, received: ReceivedMessage) {
-        if !received.is_suspect {
-            return self.start_beside_others(received).await;
-        }
-
-        let min_uptime = suspects::min_uptime_for(&received.delivery);
-        if self.share.worker_uptime() < min_uptime {
-            self.intake.postpone_suspects(min_uptime).await;
-            return self.handler.requeue_suspect(received.delivery).await;
-        }
-
-        if suspects::crashes_of(&received.delivery) > 0 {
-            self.process_alone(received.delivery).await;
-        } else {
-            // No worker has died with this suspect since it was isolated. The record probably did not cause the earlier
-            // crashes, because a crash is counted against all records that the worker holds. So the suspect is
-            // processed together with other records.
-            self.intake.take_all_records();
-            self.start_beside_others(received).await;
-        }
-    }
-
-    /// Starts a record that may run together with other records. Requeues it if the loop is told to end first.
-    async fn start_beside_others(&mut self, received: ReceivedMessage) {
-        match self.ending.finish.run_until_cancelled(self.share.begin_record()).await {
-            Some(permit) => self.spawn_handler(received, permit),
-            // A suspect is published anew, with its count of crashes. If its delivery were just dropped, some versions
-            // of RabbitMQ would count one more delivery, which for a suspect means one more crash.
-            None if received.is_suspect => self.handler.requeue_suspect(received.delivery).await,
-            None => _ = received.delivery.receipt.requeue().await,
-        }
-    }
-
-    /// Processes a suspect while the worker processes nothing else, so that a crash shows that the suspect caused it.
-    async fn process_alone(&mut self, delivery: Delivery) {
-        let Some(permit) = self.reserve_worker().await else {
-            return self.handler.requeue_suspect(delivery).await;
-        };
-
-        // If the suspect crashed this process, all messages that the process holds would count as delivered once more.
-        // So the waiting ones are requeued first.
-        self.intake.take_only_suspects().await;
-        if self.share.has_other_loops() {
-            // The other loops notice the reservation during this time, and requeue their waiting messages too.
-            sleep(2 * POLL_INTERVAL).await;
-        }
-
-        self.spawn_handler(ReceivedMessage { delivery, is_suspect: true }, permit);
-        self.ending.finish.run_until_cancelled(self.share.wait_while_worker_is_reserved()).await;
-    }
-
-    /// Waits until no loop of the worker processes a record. Returns `None` if another loop has reserved the worker, or
-    /// if this loop is told to end first.
-    async fn reserve_worker(&mut self) -> Option<WorkPermit> {
-        let reservation = self.share.try_reserve_worker()?;
-        self.ending.finish.run_until_cancelled(self.share.begin_record_alone(reservation)).await
-    }
-
-    fn spawn_handler(&self, received: ReceivedMessage, permit: WorkPermit) {
+        let permit = self.share.begin_record();
         let handler = Arc::clone(&self.handler);
         self.tasks.spawn(async move {
-            handler.handle(received.delivery, received.is_suspect).await;
+            handler.handle(delivery).await;
             drop(permit);
         });
+        ControlFlow::Continue(())
     }
 }
 

@@ -8,11 +8,11 @@
 //! - `handler`: takes one message from its delivery to its acknowledgement
 //! - `processor`: processes the record of a message, and decides which message follows
 //! - `attempt`: runs the stage once
-//! - `suspects`: the rules for records that may crash workers
+//! - `set_aside`: delays records whose deliveries get lost again and again
 //! - `failover`: sends a record to other workers if the LLM servers of this worker cannot answer it
 //! - `share`: divides the capacity of a worker among its loops
 //! - `route`: the queues of each stage
-//! - `ending`: the two ways to end a loop
+//! - `ending`: the steps that end a loop
 //! - `metrics`: counts and times the records
 //!
 //! During an outage of the broker, a worker keeps its results until it can publish them. If the broker then delivers
@@ -31,8 +31,8 @@ mod main_loop;
 mod metrics;
 mod processor;
 mod route;
+mod set_aside;
 mod share;
-mod suspects;
 
 use std::sync::Arc;
 
@@ -44,6 +44,7 @@ pub use self::{
     ending::Ending,
     metrics::StageMetrics,
     route::Route,
+    set_aside::MAX_TIMES_SET_ASIDE,
     share::{Share, Shares},
 };
 use crate::{Queue, stage::Stage};
@@ -77,7 +78,16 @@ pub async fn consume_share<S: Stage, Q: Queue>(
 ) {
     metrics.initialize(S::NAME, S::OUTCOMES);
 
+    // A closed queue ends the loop without any signal, so the returning of records has a signal of its own.
+    let stop_returning = ending.finish.child_token();
+    let returning = set_aside::keep_returning(queue.clone(), route, stop_returning.clone());
+
     let mut main_loop = MainLoop::new(stage, queue, route, concurrency, metrics, share, ending);
-    main_loop.take_messages_until_end().await;
-    main_loop.finish_or_requeue_started_records().await;
+    let working = async {
+        main_loop.take_messages_until_end().await;
+        stop_returning.cancel();
+        main_loop.finish_or_requeue_started_records().await;
+        main_loop.acknowledge_redelivered_results().await;
+    };
+    tokio::join!(working, returning);
 }

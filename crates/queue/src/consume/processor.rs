@@ -1,10 +1,7 @@
 //! Processes the record of one message, and decides which message follows from it and where that message goes.
 //!
 //! The next message is a result, a rejection, or the same record for another attempt. Nothing is published here.
-//!
-//! A record with which several workers have died becomes a *suspect*, and is moved to the *isolated* queue. A record
-//! that cannot be read or keeps failing is rejected as *poison*. The *route* lists the queues that the stage reads and
-//! writes, and the *sink* is the process that writes the output of the run.
+//! A record that cannot be read or keeps failing is rejected as `poison`.
 
 use std::{
     sync::Arc,
@@ -21,10 +18,10 @@ use super::{
     failover,
     metrics::StageMetrics,
     route::Route,
-    suspects::crashes_of,
+    set_aside::{self, MAX_TIMES_SET_ASIDE},
 };
 use crate::{
-    Delivery, QueueName,
+    QueueName,
     stage::{Input, Output, Stage, StageDecision, StageError},
 };
 
@@ -38,22 +35,6 @@ impl Outgoing {
     /// Creates the message that tells the sink that the record of `received` is rejected.
     fn rejection(received: &Message, rejection: &Rejection) -> Self {
         Self { to: QueueName::Outcomes, message: Message::new(received.address.clone(), rejection) }
-    }
-}
-
-/// What is known about the workers that have died with a record.
-#[derive(Clone, Copy)]
-pub(super) struct CrashHistory {
-    /// Whether the record came from the isolated queue, because it may crash workers.
-    is_suspect: bool,
-    /// How many workers have died with the record. For a suspect, the count began when it was isolated.
-    crashes: u64,
-}
-
-impl CrashHistory {
-    pub fn of(delivery: &Delivery, is_suspect: bool) -> Self {
-        let crashes = if is_suspect { crashes_of(delivery).into() } else { delivery.crashes };
-        Self { is_suspect, crashes }
     }
 }
 
@@ -73,10 +54,14 @@ pub(super) struct RecordProcessor<S> {
 impl<S: Stage> RecordProcessor<S> {
     /// Processes a record. If the route asks for it, failed attempts are repeated here, and not through a queue. These
     /// attempts share one deadline, because the broker waits for the acknowledgement.
-    pub async fn process_with_retries(&self, message: &Message, crash_history: CrashHistory) -> Outgoing {
+    pub async fn process_with_retries(&self, message: &Message, lost_deliveries: u64) -> Outgoing {
+        if set_aside::is_due(&message.history, lost_deliveries) {
+            return self.set_aside(message);
+        }
+
         let deadline = tokio::time::Instant::now() + timers::ATTEMPT_DEADLINE.get();
         let mut earlier_failures = message.attempt;
-        let mut outgoing = self.process(message, crash_history).await;
+        let mut outgoing = self.process(message).await;
 
         while self.route.retries_in_worker() && !self.finish.is_cancelled() {
             // A record also goes to `retry` without a failed attempt, for example during an outage. Then its count of
@@ -87,7 +72,7 @@ impl<S: Stage> RecordProcessor<S> {
             }
             earlier_failures = outgoing.message.attempt;
 
-            let retried = timeout_at(deadline, self.process(&outgoing.message, crash_history)).await;
+            let retried = timeout_at(deadline, self.process(&outgoing.message)).await;
             match retried {
                 Ok(next) => outgoing = next,
                 Err(_deadline_passed) => break,
@@ -96,19 +81,8 @@ impl<S: Stage> RecordProcessor<S> {
         outgoing
     }
 
-    /// Makes one attempt at a record, unless the record must be isolated, rejected, or left to another worker.
-    async fn process(&self, message: &Message, crash_history: CrashHistory) -> Outgoing {
-        let CrashHistory { is_suspect, crashes } = crash_history;
-        // Too many workers have died with this record. For an ordinary record, another record in the same workers might
-        // have caused the crashes, so it is only isolated. A suspect was isolated already, so it is rejected.
-        if crashes >= u64::from(MAX_ATTEMPTS) {
-            if !is_suspect {
-                return self.isolate(message);
-            }
-            tracing::warn!(stage = S::NAME.as_str(), index = message.address.index, "a record keeps crashing workers");
-            return self.reject_as_poison(message);
-        }
-
+    /// Makes one attempt at a record, unless the record must be rejected, or left to another worker.
+    async fn process(&self, message: &Message) -> Outgoing {
         let input = match S::Input::read(message) {
             Ok(input) => input,
             Err(error) => {
@@ -119,10 +93,15 @@ impl<S: Stage> RecordProcessor<S> {
         };
 
         if let Some(other_queue) = self.stage.belongs_in(&input) {
-            return self.forward(message, other_queue, is_suspect);
+            return Outgoing { to: other_queue, message: message.clone() };
         }
-        if self.stage.servers_for(&input).is_some_and(|servers| failover::passes_on(&message.history, &servers)) {
-            return self.pass_on_to_other_servers(message.clone()).await;
+        if let Some(servers) = self.stage.servers_for(&input) {
+            if failover::passes_on(&message.history, &servers) {
+                return self.pass_on_to_other_servers(message.clone()).await;
+            }
+            if let Some(refusal) = failover::final_refusal(&message.history, &servers) {
+                return self.reject_as_unanswered(message, &input, &refusal);
+            }
         }
 
         match self.run_stage(message, input).await {
@@ -198,30 +177,28 @@ impl<S: Stage> RecordProcessor<S> {
 
         // The stage is asked again too, because workers may have come and gone during the attempt.
         let servers = self.stage.servers_for(&input);
-        let is_refusal = matches!(error, StageError::Refused(_));
-        if let Some(history) = failover::after_failure(&message.history, servers.as_ref(), is_refusal) {
-            return Outgoing { to: self.route.retry, message: Message { history, ..message.clone() } };
+        match failover::after_failure(&message.history, servers.as_ref(), error) {
+            Some(history) => Outgoing { to: self.route.retry, message: Message { history, ..message.clone() } },
+            None => self.reject_as_unanswered(message, &input, error),
         }
+    }
 
+    fn reject_as_unanswered(&self, message: &Message, input: &S::Input, error: &StageError) -> Outgoing {
         let rejection = unanswered_rejection(input.function(), error);
         self.metrics.count_done(S::NAME, rejection.reason.as_str());
         Outgoing::rejection(message, &rejection)
     }
 
-    /// Makes a suspect of a record with which several workers have died.
-    fn isolate(&self, message: &Message) -> Outgoing {
-        Outgoing { to: self.route.isolated, message: message.clone() }
-    }
+    /// Moves a record whose deliveries were lost to the isolated queue. Rejects it if that has happened too often.
+    fn set_aside(&self, message: &Message) -> Outgoing {
+        let mut message = message.clone();
+        message.history.times_set_aside = message.history.times_set_aside.saturating_add(1);
 
-    /// Moves a record that this worker must not process to the queue in which it belongs.
-    fn forward(&self, message: &Message, to: QueueName, is_suspect: bool) -> Outgoing {
-        // Forwarding a suspect counts as a failed attempt. Otherwise the suspect could crash the workers of the other
-        // queue, be isolated again, and go back and forth for ever.
-        let failed_attempts = if is_suspect { message.attempt + 1 } else { message.attempt };
-        if failed_attempts >= MAX_ATTEMPTS {
-            return self.reject_as_poison(message);
+        if message.history.times_set_aside >= MAX_TIMES_SET_ASIDE {
+            tracing::warn!(stage = S::NAME.as_str(), index = message.address.index, "a record keeps crashing workers");
+            return self.reject_as_poison(&message);
         }
-        Outgoing { to, message: Message { attempt: failed_attempts, ..message.clone() } }
+        Outgoing { to: self.route.isolated, message }
     }
 
     /// Requeues a record without trying it, so that a worker with other LLM servers takes it.

@@ -5,9 +5,9 @@ use crate::QueueName;
 /// The queues that a stage reads from and writes to.
 #[derive(Clone, Copy, Debug)]
 pub struct Route {
-    /// The queue for records that may crash the worker. They are taken one at a time, and before all other records.
+    /// The queue for records that are set aside. They come back through `retry`.
     pub isolated: QueueName,
-    /// The queues that ordinary records come from, the most urgent first.
+    /// The queues that records come from, the most urgent first.
     pub from: &'static [QueueName],
     /// The queue for the results.
     pub to: QueueName,

@@ -1,8 +1,5 @@
 //! Divides the capacity of a worker among its loops. A worker has one loop for each run, or part of a run, that it
 //! serves.
-//!
-//! A loop can also *reserve* the whole worker, in order to process one record while nothing else runs. That is done for
-//! a record that might crash the process.
 
 use std::{
     collections::BTreeSet,
@@ -10,25 +7,16 @@ use std::{
         Arc, Weak,
         atomic::{AtomicUsize, Ordering},
     },
-    time::Duration,
 };
 
 use parking_lot::Mutex;
-use tokio::{
-    sync::{Mutex as AsyncMutex, Notify, OwnedMutexGuard, RwLock},
-    time::Instant,
-};
+use tokio::sync::Notify;
 
 /// The state that all loops of a worker have in common. Clones share it.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Shares {
-    worker_started: Instant,
     /// The load of each loop. An entry is dead once its loop has ended.
     loads: Arc<Mutex<Vec<Weak<LoopLoad>>>>,
-    /// Locked by the loop that has reserved the worker.
-    reservation: Arc<AsyncMutex<()>>,
-    /// Each record in work holds a read lock. A record that is processed alone holds the write lock instead.
-    work_lock: Arc<RwLock<()>>,
 }
 
 /// How busy one loop is.
@@ -51,13 +39,9 @@ pub struct Share {
     load: Arc<LoopLoad>,
 }
 
-/// The right to process a record alone. Only one loop of a worker has it at a time.
-pub(super) type WorkerReservation = OwnedMutexGuard<()>;
-
 /// A guard. Its record counts as *in work* (being processed) until the guard is dropped.
 pub(super) struct WorkPermit {
     load: Arc<LoopLoad>,
-    _lock_guards: Box<dyn Send>,
 }
 
 impl Drop for WorkPermit {
@@ -67,18 +51,7 @@ impl Drop for WorkPermit {
     }
 }
 
-impl Default for Shares {
-    fn default() -> Self {
-        Self::started_at(Instant::now())
-    }
-}
-
 impl Shares {
-    /// Creates the shares of a worker that has been running since this time.
-    pub fn started_at(worker_started: Instant) -> Self {
-        Self { worker_started, loads: Arc::default(), reservation: Arc::default(), work_lock: Arc::default() }
-    }
-
     /// Adds a loop, and returns its share. The parts of one `run` together get as much as any other run.
     pub fn add(&self, run: &str) -> Share {
         let new_load = Arc::new(LoopLoad {
@@ -118,14 +91,6 @@ impl Share {
         loads.iter().filter_map(Weak::upgrade).filter(|load| !Arc::ptr_eq(load, &self.load)).collect()
     }
 
-    pub(super) fn has_other_loops(&self) -> bool {
-        !self.other_loops().is_empty()
-    }
-
-    pub(super) fn worker_uptime(&self) -> Duration {
-        self.worker.worker_started.elapsed()
-    }
-
     /// Returns how many records this loop is working on.
     pub(super) fn records_in_work(&self) -> usize {
         self.load.records_in_work()
@@ -136,37 +101,10 @@ impl Share {
         self.load.record_finished.notified().await;
     }
 
-    /// Returns `None` if a loop has reserved the worker already.
-    pub(super) fn try_reserve_worker(&self) -> Option<WorkerReservation> {
-        Arc::clone(&self.worker.reservation).try_lock_owned().ok()
-    }
-
-    /// Whether a record is being processed alone, or is waiting for the other records to end so that it can be
-    /// processed alone.
-    pub(super) fn is_worker_reserved(&self) -> bool {
-        self.worker.work_lock.try_read().is_err()
-    }
-
-    pub(super) async fn wait_while_worker_is_reserved(&self) {
-        drop(self.worker.work_lock.read().await);
-    }
-
-    /// Waits while the worker is reserved, and then counts a record as in work.
-    pub(super) async fn begin_record(&self) -> WorkPermit {
-        let shared_guard = Arc::clone(&self.worker.work_lock).read_owned().await;
-        self.count_record(Box::new(shared_guard))
-    }
-
-    /// Waits until no loop works on a record, and then counts a record as in work. No other record begins until the
-    /// permit is dropped.
-    pub(super) async fn begin_record_alone(&self, reservation: WorkerReservation) -> WorkPermit {
-        let exclusive_guard = Arc::clone(&self.worker.work_lock).write_owned().await;
-        self.count_record(Box::new((reservation, exclusive_guard)))
-    }
-
-    fn count_record(&self, lock_guards: Box<dyn Send>) -> WorkPermit {
+    /// Counts a record as in work.
+    pub(super) fn begin_record(&self) -> WorkPermit {
         self.load.records_in_work.fetch_add(1, Ordering::Relaxed);
-        WorkPermit { load: Arc::clone(&self.load), _lock_guards: lock_guards }
+        WorkPermit { load: Arc::clone(&self.load) }
     }
 }
 

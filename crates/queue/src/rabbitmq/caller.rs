@@ -37,6 +37,7 @@ use super::{
     RabbitQueue,
     connection::{abandon, with_timeout},
     inspect::Depth,
+    processes::ProcessStatus,
     wire,
 };
 use crate::{Queue, QueueError, QueueName};
@@ -79,11 +80,12 @@ impl Caller {
         self.reader_task.abort();
     }
 
-    /// Publishes a request and waits for the reply, without a timeout.
+    /// Publishes a request and waits for the reply, without a timeout. Dropping the future forgets the request.
     pub async fn call<T: MessageBody>(&self, request: &T) -> Result<Message, QueueError> {
         let number = self.next_request_number.fetch_add(1, Ordering::Relaxed);
         let (reply_sender, mut reply) = oneshot::channel();
         self.pending.lock().insert(number, reply_sender);
+        let _pending = PendingRequest { all: &self.pending, number };
 
         let mut reply_queue = self.reply_queue.clone();
         loop {
@@ -104,6 +106,18 @@ impl Caller {
                 () = tokio::time::sleep(timers::CONSUMER_TIMEOUT.get()) => {}
             }
         }
+    }
+}
+
+/// Removes a request from the pending ones when its call ends, with or without a reply.
+struct PendingRequest<'a> {
+    all: &'a PendingRequests,
+    number: u64,
+}
+
+impl Drop for PendingRequest<'_> {
+    fn drop(&mut self) {
+        self.all.lock().remove(&self.number);
     }
 }
 
@@ -233,19 +247,20 @@ impl ReplyReader {
             tracing::warn!(queue = %self.request_queue, waiting = ready, "no worker takes requests of this run; waiting for one");
         }
 
-        // A request that may have crashed a worker waits in the isolated queue until a worker has run for a while. It
-        // must not count as lost meanwhile. It would be published again as an ordinary request, and that copy would
-        // crash each new worker before it has run long enough to take the isolated one.
-        if self.request_queue == QueueName::Inputs && self.queue.depth(QueueName::InputsIsolated).await?.ready > 0 {
-            *silent_since = Instant::now();
-        }
-
-        if has_pending_requests && ready == 0 && silent_since.elapsed() >= timers::CALL_SILENCE.get() {
+        let is_silent = has_pending_requests && ready == 0 && silent_since.elapsed() >= timers::CALL_SILENCE.get();
+        if is_silent && !self.has_requests_set_aside().await? {
             tracing::info!("publishing requests without a reply again");
             self.publish_pending_requests(reply_queue);
             *silent_since = Instant::now();
         }
         Ok(())
+    }
+
+    /// A request that is set aside is not lost. If it kills workers, each copy of it would kill as many again.
+    async fn has_requests_set_aside(&self) -> Result<bool, QueueError> {
+        let isolated = QueueName::InputsIsolated;
+        let is_held = |process: &ProcessStatus| process.unacknowledged.contains_key(isolated.as_str());
+        Ok(self.queue.depth(isolated).await?.ready > 0 || self.queue.processes().await?.iter().any(is_held))
     }
 }
 

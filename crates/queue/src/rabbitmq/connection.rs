@@ -1,13 +1,12 @@
 //! A connection to the broker that is opened when it is first needed and opened again after it breaks.
 
 use std::{
-    collections::VecDeque,
     io,
     sync::{
         Arc, LazyLock,
         atomic::{AtomicUsize, Ordering},
     },
-    time::{Duration, SystemTime},
+    time::Duration,
 };
 
 use lapin::{Connection, ConnectionProperties, options::QueueDeclareOptions, types::FieldTable, uri::AMQPUri};
@@ -33,9 +32,6 @@ const REACH_TIMEOUT: Duration = Duration::from_secs(5);
 /// at least once.
 const TRIES_BEHIND_BALANCER: usize = 8;
 
-/// A connection remembers this many of its latest reconnections. Each can hide one crash, so the number is small.
-const REMEMBERED_RECONNECTIONS: usize = 6;
-
 /// The index of the node that this process has last reached. A new connection tries that node first, so a lost node
 /// costs no further timeouts.
 static LAST_REACHED_NODE: AtomicUsize = AtomicUsize::new(0);
@@ -54,8 +50,6 @@ pub struct BrokerConnection {
     lock: Option<String>,
     /// The connection that was opened last, which may have broken since. `None` at first, and after [`Self::close`].
     current: Mutex<Option<Arc<Connection>>>,
-    /// When a broken connection was replaced, the earliest time first.
-    reconnected_at: parking_lot::Mutex<VecDeque<SystemTime>>,
 }
 
 impl BrokerConnection {
@@ -63,15 +57,7 @@ impl BrokerConnection {
     pub fn new(urls: &str, name: String, topology: Option<Topology>, lock: Option<String>) -> Result<Self, Failure> {
         let nodes = parse_urls(urls)?;
         let next_node = AtomicUsize::new(LAST_REACHED_NODE.load(Ordering::Relaxed));
-        Ok(Self {
-            nodes,
-            next_node,
-            name,
-            topology,
-            lock,
-            current: Mutex::default(),
-            reconnected_at: Default::default(),
-        })
+        Ok(Self { nodes, next_node, name, topology, lock, current: Mutex::default() })
     }
 
     /// Returns the open connection. If there is none, tries once to connect to the next node of the cluster and to
@@ -97,24 +83,10 @@ impl BrokerConnection {
 
             if is_reconnecting {
                 tracing::info!(connection = self.name, "connected to the broker again");
-                self.note_reconnection();
             }
             *current = Some(Arc::clone(&connection));
             Ok(connection)
         })
-    }
-
-    fn note_reconnection(&self) {
-        let mut times = self.reconnected_at.lock();
-        if times.len() == REMEMBERED_RECONNECTIONS {
-            times.pop_front();
-        }
-        times.push_back(SystemTime::now());
-    }
-
-    /// Returns how often a broken connection was replaced after `start`.
-    pub fn reconnections_since(&self, start: SystemTime) -> u64 {
-        self.reconnected_at.lock().iter().filter(|time| **time > start).count() as u64
     }
 
     /// Like [`Self::get`], but tries each node once.

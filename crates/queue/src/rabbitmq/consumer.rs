@@ -1,6 +1,6 @@
 //! Receives messages from a queue of the broker. After an outage it starts to consume again.
 
-use std::{ops::ControlFlow, sync::Arc};
+use std::{ops::ControlFlow, sync::Arc, time::Instant};
 
 use futures_util::{FutureExt, StreamExt, future::join_all};
 use lapin::{
@@ -26,32 +26,50 @@ use crate::{Consumer, Delivery, QueueError, QueueName, Receipt};
 
 /// Receives messages from one queue.
 pub struct RabbitConsumer {
-    deliveries: mpsc::Receiver<Delivery>,
-    /// Talks to the broker and fills `deliveries`. It is a task of its own, so that cancelling `next` does not
+    arrivals: mpsc::Receiver<Arrival>,
+    /// The message that was first in `arrivals`, once somebody has asked for its time.
+    first: Option<Arrival>,
+    /// Talks to the broker and fills `arrivals`. It is a task of its own, so that cancelling `next` does not
     /// interrupt a call to the broker.
     task: JoinHandle<()>,
+}
+
+struct Arrival {
+    delivery: Delivery,
+    time: Instant,
 }
 
 impl RabbitConsumer {
     /// Starts to receive messages. At most `prefetch` of them are unacknowledged at a time.
     pub fn new(queue: RabbitQueue, from: QueueName, prefetch: u16) -> Self {
         let prefetch = prefetch.max(1);
-        let (sender, deliveries) = mpsc::channel(prefetch.into());
-        Self { deliveries, task: tokio::spawn(keep_receiving(queue, from, prefetch, sender)) }
+        let (sender, arrivals) = mpsc::channel(prefetch.into());
+        Self { arrivals, first: None, task: tokio::spawn(keep_receiving(queue, from, prefetch, sender)) }
     }
 }
 
 impl Consumer for RabbitConsumer {
     async fn next(&mut self) -> Option<Delivery> {
-        self.deliveries.recv().await
+        let arrival = match self.first.take() {
+            Some(first) => first,
+            None => self.arrivals.recv().await?,
+        };
+        Some(arrival.delivery)
+    }
+
+    fn waiting_since(&mut self) -> Option<Instant> {
+        if self.first.is_none() {
+            self.first = self.arrivals.try_recv().ok();
+        }
+        self.first.as_ref().map(|arrival| arrival.time)
     }
 
     async fn retire(mut self) {
         // Closing the receiver tells the task to end.
-        self.deliveries.close();
+        self.arrivals.close();
 
         let mut requeueing = Vec::new();
-        while let Some(delivery) = self.deliveries.recv().await {
+        while let Some(delivery) = self.next().await {
             requeueing.push(requeue(delivery.receipt));
         }
         join_all(requeueing).await;
@@ -62,7 +80,7 @@ impl Consumer for RabbitConsumer {
 
 /// Forwards the messages of a queue to `sender` until the consumer is retired. Subscribes again whenever a subscription
 /// has ended.
-async fn keep_receiving(queue: RabbitQueue, from: QueueName, prefetch: u16, sender: mpsc::Sender<Delivery>) {
+async fn keep_receiving(queue: RabbitQueue, from: QueueName, prefetch: u16, sender: mpsc::Sender<Arrival>) {
     while !sender.is_closed() {
         // Connecting takes long during an outage. Unlike subscribing, it is safe to interrupt.
         let connected = tokio::select! {
@@ -127,7 +145,7 @@ impl<'a> Subscription<'a> {
     }
 
     /// Forwards messages until the subscription ends or the consumer is retired.
-    async fn forward_all(mut self, sender: &mpsc::Sender<Delivery>) {
+    async fn forward_all(mut self, sender: &mpsc::Sender<Arrival>) {
         loop {
             let waited = tokio::select! {
                 waited = tokio::time::timeout(timers::CONSUMER_IDLE_TIMEOUT.get(), self.stream.next()) => waited,
@@ -157,7 +175,7 @@ impl<'a> Subscription<'a> {
     }
 
     /// Forwards one message, or moves it to the dead letters if it cannot be used.
-    async fn forward(&self, delivery: RabbitDelivery, sender: &mpsc::Sender<Delivery>) {
+    async fn forward(&self, delivery: RabbitDelivery, sender: &mpsc::Sender<Arrival>) {
         let receipt = self.receipt_for(delivery);
         let message = match self.read(&receipt.delivery) {
             Ok(message) => message,
@@ -166,14 +184,10 @@ impl<'a> Subscription<'a> {
 
         let delivery_count = wire::delivery_count(&receipt.delivery);
         let published = wire::published(&receipt.delivery.properties);
-        // The broker also counts a delivery that has ended with a lost connection. An outage that this process has
-        // survived has probably hit the earlier receivers too, so it is not taken for a crash.
-        let outages = published.map_or(0, |time| self.queue.shared.consume_connection.reconnections_since(time));
-        let crashes = delivery_count.saturating_sub(outages);
 
-        let delivery = Delivery { message, delivery_count, crashes, published, receipt };
-        if let Err(SendError(unsent)) = sender.send(delivery).await {
-            requeue(unsent.receipt).await;
+        let delivery = Delivery { message, delivery_count, published, receipt };
+        if let Err(SendError(unsent)) = sender.send(Arrival { delivery, time: Instant::now() }).await {
+            requeue(unsent.delivery.receipt).await;
         }
     }
 

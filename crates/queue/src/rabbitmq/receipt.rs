@@ -18,7 +18,7 @@ pub(super) struct RabbitReceipt {
     from: QueueName,
     pub delivery: RabbitDelivery,
     /// The consumer closes its channel only when no receipt refers to it any more.
-    _channel: Arc<Channel>,
+    channel: Arc<Channel>,
 }
 
 impl RabbitReceipt {
@@ -26,7 +26,7 @@ impl RabbitReceipt {
         queue.metrics().unacknowledged.with_label_values(&[from.as_str()]).inc();
         queue.shared.unacknowledged[&from].fetch_add(1, Ordering::Relaxed);
 
-        Self { queue, from, delivery, _channel: channel }
+        Self { queue, from, delivery, channel }
     }
 }
 
@@ -45,6 +45,10 @@ impl Drop for RabbitReceipt {
 }
 
 impl Receipt for RabbitReceipt {
+    fn is_lost(&self) -> bool {
+        !self.channel.status().connected()
+    }
+
     fn ack(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>> {
         Box::pin(async move {
             failpoint::pass("ack.before");
@@ -56,9 +60,13 @@ impl Receipt for RabbitReceipt {
     }
 
     /// Publishes the message again and acknowledges the old one. Some versions of RabbitMQ count a negative
-    /// acknowledgement as a delivery, and a record with many deliveries is suspected of crashing workers.
+    /// acknowledgement as a delivery, and a record with many deliveries is set aside.
     fn requeue(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>> {
         Box::pin(async move {
+            if self.is_lost() {
+                return Ok(());
+            }
+
             let properties = wire::copy_properties(&self.delivery.properties, None);
             self.queue.publish_bytes(self.from, &self.delivery.data, properties).await?;
             self.ack().await

@@ -251,7 +251,8 @@ mod tests {
 
     fn with_body(bytes: usize, reply_to: Option<String>) -> Message {
         let address = Address { run_id: RunId("r".into()), seed: 1, shard: 2, index: 3, reply_to, workers: Vec::new() };
-        let history = RetryHistory { failed_on: ["a1".into()].into(), server_failures: 1, passes: 2, crashes: 3 };
+        let history =
+            RetryHistory { failed_on: ["a1".into()].into(), server_failures: 1, passes: 2, ..RetryHistory::default() };
         Message { record_type: RecordType::ReviewRequest, address, attempt: 0, history, body: vec![b'a'; bytes] }
     }
 

@@ -56,8 +56,8 @@ impl Assignment {
             self.ending.finish.cancel();
         } else {
             // Work without a plan has no paid requests that are worth waiting for, and its queues may be deleted at
-            // once. So it must hurry.
-            self.ending.hurry.cancel();
+            // once. So nothing waits.
+            self.ending.abandon.cancel();
         }
     }
 

@@ -53,6 +53,11 @@ pub trait Resources: Send + Sync + 'static {
         false
     }
 
+    /// Whether the assignment has paid for any answer.
+    fn has_paid(_account: &Self::Account) -> bool {
+        false
+    }
+
     /// Completes a report with the fields that only this kind of worker knows.
     fn complete(_account: &Self::Account, _stage: Option<&Self::Stage>, _report: &mut Report) {}
 }

@@ -6,9 +6,12 @@
 //! A *standing* worker serves every run on its broker. The *coordinator* is the process that drives a run, and the
 //! *plan* has the run's settings. A *report* is a worker's periodic message to the coordinator.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicU64, Ordering},
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Instant,
 };
 
 use records::{
@@ -86,7 +89,7 @@ impl RunQueue {
     }
 
     /// Returns once the broker has a report with all the usage up to this call.
-    async fn report_usage(&self, stop: &CancellationToken) -> Result<(), QueueError> {
+    pub async fn report_usage(&self, stop: &CancellationToken) -> Result<(), QueueError> {
         let begun_before_this_call = self.begun_reports.load(Ordering::SeqCst);
         let mut confirmed = self.confirmed_report.lock().await;
         if confirmed.number > begun_before_this_call {
@@ -97,7 +100,7 @@ impl RunQueue {
 
         let number = self.begun_reports.fetch_add(1, Ordering::SeqCst) + 1;
         let report = self.current_report();
-        if report.usage != confirmed.usage {
+        if self.plan_id.is_some() && report.usage != confirmed.usage {
             self.queue.publish_with_retry(QueueName::Reports, &report.message(self.report_type), stop).await?;
         }
 
@@ -164,6 +167,10 @@ impl Consumer for PlanConsumer {
             }
             tokio::spawn(self.run_queue.clone().skip(delivery));
         }
+    }
+
+    fn waiting_since(&mut self) -> Option<Instant> {
+        self.unfiltered.waiting_since()
     }
 
     async fn retire(self) {

@@ -6,7 +6,10 @@
 
 use std::{
     convert::Infallible,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use records::fleet::{Report, WorkerState};
@@ -27,6 +30,8 @@ pub(super) struct AssignmentStatus<R: Resources> {
     report_template: Report,
     /// Each change of the state is reported at once.
     pub state: watch::Sender<WorkerState>,
+    /// Whether the worker refuses the run only because one of its services is down.
+    pub awaits_service: AtomicBool,
     /// The stage that was built for the run's plan, with its concurrency. Empty until the worker has built that stage.
     pub follower: OnceLock<Follower<R::Stage>>,
     pub metrics: Arc<RunMetrics<R::Metrics>>,
@@ -46,6 +51,7 @@ impl<R: Resources> AssignmentStatus<R> {
         Self {
             report_template,
             state: watch::Sender::default(),
+            awaits_service: false.into(),
             follower: OnceLock::new(),
             metrics,
             account: R::Account::default(),
@@ -54,7 +60,11 @@ impl<R: Resources> AssignmentStatus<R> {
 
     /// Creates a report for the coordinator.
     pub fn report(&self) -> Report {
-        let mut report = Report { state: self.state.borrow().clone(), ..self.report_template.clone() };
+        let mut report = Report {
+            state: self.state.borrow().clone(),
+            awaits_service: self.awaits_service.load(Ordering::SeqCst),
+            ..self.report_template.clone()
+        };
 
         if let Some(Follower { stage, concurrency, .. }) = self.follower.get() {
             report.capacity = stage.capacity().min(*concurrency);
@@ -78,9 +88,8 @@ impl<R: Resources> AssignmentStatus<R> {
         loop {
             let queues_are_deleted = matches!(queue.publish_report().await, Err(QueueError::Unknown(_)));
             if queues_are_deleted && ending.finish.is_cancelled() {
-                // The run is finished or given up, so nobody needs the results that are left. Cancelling `hurry` tells
-                // the work to stop waiting for them.
-                ending.hurry.cancel();
+                // The run is finished or given up, so nobody needs the results that are left.
+                ending.abandon.cancel();
             }
 
             let _ = timeout(timers::REPORT_INTERVAL.get(), state_changes.changed()).await;
@@ -96,7 +105,7 @@ impl<R: Resources> AssignmentStatus<R> {
     }
 
     pub fn failing_servers(&self) -> Vec<String> {
-        self.stage().map(Stage::failing_servers).unwrap_or_default()
+        self.report().failing_servers
     }
 
     pub fn resources(&self) -> WorkerResources {

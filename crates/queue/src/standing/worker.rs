@@ -7,11 +7,15 @@
 //! *plan* has the run's settings. Workers first make *offers* for what the plan leaves open, such as the model. The
 //! plan is *fixed* when the coordinator has made its choice.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{
+    convert::Infallible,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use records::fleet::WorkerState;
 use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken, timers};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{
     assignment::Assignment,
@@ -58,12 +62,18 @@ impl<R: Resources> StandingWorker<R> {
             || status.resources(),
         );
 
+        let work = async {
+            self.work(&assignment, &status, &run_queue).await;
+            // The usage may include answers that have led to no result. If the broker stays away, it is lost.
+            let _ = run_queue.report_usage(&ending.abandon).await;
+        };
+
         // Only the first of these futures can complete. The other three run until it does.
         tokio::select! {
-            () = self.work(&assignment, &status, &run_queue) => {}
+            () = work => {}
             never = status.keep_reporting(&run_queue, ending) => match never {},
             never = publishing_process_status => match never {},
-            never = self.hurry_after_stop(&assignment, &status.account) => match never {},
+            never = self.end_after_stop(&assignment, &status.account) => match never {},
         }
 
         self.sign_off(&status, &run_queue, &broker).await;
@@ -106,6 +116,7 @@ impl<R: Resources> StandingWorker<R> {
         let Some(follower) = follower else { return };
 
         let Follower { stage, route, concurrency, offer } = status.follower.get_or_init(|| follower);
+        status.awaits_service.store(false, Ordering::SeqCst);
         status.state.send_replace(WorkerState::Offers(offer.clone()));
 
         let only_collects_offers = run.plan.is_some() && !run.is_fixed;
@@ -146,25 +157,31 @@ impl<R: Resources> StandingWorker<R> {
             if log_throttle.allows(&reason) {
                 tracing::info!(run = order.run.name, reason, "this worker cannot serve a run");
             }
+            let is_plan_unsuitable = matches!(failure, Failure::Usage(_));
+            status.awaits_service.store(!is_plan_unsuitable, Ordering::SeqCst);
             status.state.send_replace(WorkerState::Refuses(reason));
 
-            let is_plan_unsuitable = matches!(failure, Failure::Usage(_));
             sleep(if is_plan_unsuitable { timers::PLAN_REFUSAL_PAUSE.get() } else { outage_pause }).await;
             outage_pause = (2 * outage_pause).min(timers::REPORT_INTERVAL.get());
         }
     }
 
-    /// Ends the assignment when the process is told to stop. Once all paid requests are answered, it tells the work to
-    /// hurry, which leaves the unfinished records only a short time.
-    async fn hurry_after_stop(&self, assignment: &Assignment, account: &R::Account) -> Infallible {
+    /// Ends the assignment when the process is told to stop. Once all paid requests are answered, the unfinished records
+    /// have only a short time. Paid results wait for the broker as long as the worker would wait for an answer.
+    async fn end_after_stop(&self, assignment: &Assignment, account: &R::Account) -> Infallible {
         self.stop.cancelled().await;
+        let deadline = Instant::now() + timers::LONGEST_REQUEST.get();
         assignment.end();
 
         while R::has_paid_requests(account) {
             sleep(DRAIN_INTERVAL).await;
         }
-
         assignment.ending.hurry.cancel();
+
+        if R::has_paid(account) {
+            sleep_until(deadline).await;
+        }
+        assignment.ending.abandon.cancel();
         std::future::pending().await
     }
 

@@ -3,10 +3,10 @@
 #![allow(clippy::expect_used, missing_docs, reason = "a test fails by panicking")]
 
 mod consume;
-mod isolation;
 mod permissions;
 mod rabbitmq;
 mod repairs;
+mod set_aside;
 mod settings;
 
 use testing::broker;

@@ -89,7 +89,9 @@ impl LocalBackend {
             .env_clear()
             .envs(self.variables.clone())
             .stdin(Stdio::piped())
-            .stdout(Stdio::piped());
+            .stdout(Stdio::piped())
+            // Ctrl-C in a terminal goes to a whole process group. Only this process should get it.
+            .process_group(0);
 
         let mut scratch_folder = None;
         if self.isolation == Isolation::Namespaces {
@@ -97,10 +99,9 @@ impl LocalBackend {
             command.current_dir("/").kill_on_drop(true);
         } else {
             // Without namespaces, `sandbox-init` removes this folder when the connection closes. So `sandbox-init`
-            // must outlive this process, and gets a process group of its own as protection from Ctrl-C in the
-            // terminal.
+            // must outlive this process.
             let folder = tempfile::Builder::new().prefix("case2code-").tempdir()?;
-            command.current_dir(folder.path()).process_group(0);
+            command.current_dir(folder.path());
             scratch_folder = Some(folder);
         }
 

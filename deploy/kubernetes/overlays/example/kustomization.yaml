@@ -9,9 +9,9 @@ components:
   - ../../../grafana # dashboards for the sidecar of the Grafana chart
   # - ../../parts # several submits and sinks, for more than a few thousand functions a second
 images: # your registry
-  - {name: case2code/coordinator, newName: registry.example.org/case2code/coordinator, newTag: 0.10.0}
-  - {name: case2code/worker-llm, newName: registry.example.org/case2code/worker-llm, newTag: 0.10.0}
-  - {name: case2code/worker-exec, newName: registry.example.org/case2code/worker-exec, newTag: 0.10.0}
+  - {name: case2code/coordinator, newName: registry.example.org/case2code/coordinator, newTag: 0.11.0}
+  - {name: case2code/worker-llm, newName: registry.example.org/case2code/worker-llm, newTag: 0.11.0}
+  - {name: case2code/worker-exec, newName: registry.example.org/case2code/worker-exec, newTag: 0.11.0}
 configMapGenerator:
   - name: case2code
     namespace: case2code

@@ -48,6 +48,7 @@ pub struct FleetLink<'a> {
     amqp_url: String,
     /// How long a run waits for workers at its start.
     startup_wait: Duration,
+    started_at: Instant,
 
     /// The stream on the broker from which all workers read announcements.
     stream: Announcements,
@@ -96,6 +97,7 @@ impl<'a> FleetLink<'a> {
             destination,
             amqp_url: broker.amqp_url.clone(),
             startup_wait: Duration::from_secs(broker.startup_wait),
+            started_at: Instant::now(),
             stream: Announcements::new(&broker.amqp_url, "run")?,
             announcement: watch::Sender::new(announcement),
             announced_at: Cell::new(Instant::now()),

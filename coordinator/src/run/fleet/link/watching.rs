@@ -40,6 +40,14 @@ impl FleetLink<'_> {
         if may_still_come { None } else { Some(missing) }
     }
 
+    /// Whether a worker may still join the planning. One that is starting has as long as it needs, and one that cannot
+    /// reach its servers has `--startup-wait`.
+    pub fn expects_more_workers(&self) -> bool {
+        let roster = self.roster();
+        let may_reach_servers = roster.has_worker_without_servers() && self.started_at.elapsed() < self.startup_wait;
+        roster.has_starting_worker() || may_reach_servers
+    }
+
     /// Watches the workers, and returns only when the run must end. That happens if workers are missing at the start,
     /// or have *halted*, which means that they have given up on their LLM servers. If workers go missing after the run
     /// has had all that it needs, the run waits for them without a time limit.
