@@ -74,6 +74,15 @@ impl Stage for LlmWorker {
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
     async fn process(&self, task: LlmTask, seed: u64) -> Result<StageDecision<LlmResult>, StageError> {
+        if task.may_be_reviewed() && self.must_postpone_test().await {
+            // A model that fails on the easy task is likely to fail the test too.
+            let as_if_reviewed = false;
+            let unreviewed = self.carry_out(task.clone(), seed, as_if_reviewed).await?;
+            if !self.reviews_are_on().await? {
+                return Ok(unreviewed);
+            }
+        }
+
         let is_reviewed = if task.may_be_reviewed() { self.reviews_are_on().await } else { Ok(false) };
 
         let test_waits_for_batch = matches!(is_reviewed, Err(StageError::Deferred));
@@ -92,7 +101,8 @@ impl Stage for LlmWorker {
     /// attempt at a task may.
     async fn prepare(&self, task: &LlmTask) -> Result<(), StageError> {
         // With batches, `process` takes the test instead, so that the task's own request can join the same batch.
-        if task.may_be_reviewed() && !self.writer.clients().any(Client::sends_batches) {
+        let has_batches = self.writer.clients().any(Client::sends_batches);
+        if task.may_be_reviewed() && !has_batches && !self.must_postpone_test().await {
             self.reviews_are_on().await?;
         }
         Ok(())

@@ -38,6 +38,19 @@ impl LlmWorker {
         Ok(are_on)
     }
 
+    /// Whether the test is due, but no server has made sense yet. A real function may still get a usable answer.
+    pub(super) async fn must_postpone_test(&self) -> bool {
+        let is_due = self.writer.settings.output.review == ReviewMode::Auto && !self.grade.initialized();
+        let (Some(writer), Some(reviewer)) = (self.writer.model(Role::Writer), self.writer.model(Role::Reviewer))
+        else {
+            return false;
+        };
+
+        let client = reviewer.client();
+        let writes_too = std::ptr::eq(writer.client(), client);
+        is_due && writes_too && !client.sends_batches() && !client.has_sensible_server().await
+    }
+
     /// Takes the test, and saves and logs the grade.
     async fn take_test(&self, reviewer: &ModelWriter) -> Result<Grade, StageError> {
         self.has_begun_test.store(true, Ordering::Relaxed);

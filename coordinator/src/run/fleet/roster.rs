@@ -210,7 +210,7 @@ impl Roster {
         let recent_servers = self.servers();
         let has_servers =
             |role: &Role| recent_servers.contains_key(role.name()) || self.has_unhalted_worker_for(role.name());
-        if self.has_starting_worker() || self.has_worker_without_servers() || roles.iter().all(has_servers) {
+        if self.has_starting_worker() || roles.iter().all(has_servers) {
             return None;
         }
 

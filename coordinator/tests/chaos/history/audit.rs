@@ -17,6 +17,8 @@ const REPORTING_S: u64 = 20;
 /// A busy machine may delay a request by this many of the fleet's seconds, and so move it into the next minute.
 const JITTER_S: u64 = 3;
 
+const REVIEW_TEST: &str = "exam";
+
 pub fn check(stage: &Stage) -> Result<(), String> {
     check_bill(stage)?;
     check_rate_limit(stage)?;
@@ -41,7 +43,8 @@ fn check_bill(stage: &Stage) -> Result<(), String> {
         return Err(format!("the run has counted {} tokens, but the bill has only {billed}", tokens_in(usage)));
     }
 
-    let counted: u64 = usage["steps"].as_object().expect("steps").values().map(tokens_in).sum();
+    let steps = usage["steps"].as_object().expect("steps").iter();
+    let counted: u64 = steps.filter(|(step, _)| *step != REVIEW_TEST).map(|(_, usage)| tokens_in(usage)).sum();
     let received = tokens_that_workers_could_report(stage);
     if counted < received {
         return Err(format!("the run has counted {counted} of the {received} tokens that its workers have received"));

@@ -8,7 +8,6 @@ use records::answering_models::AnsweringModels;
 use super::{
     CallError, Client, Reply, Request, passes,
     retries::{AfterTry, PendingRequest},
-    soundness::SenseFinding,
 };
 use crate::{
     budget::Usage,
@@ -29,8 +28,10 @@ impl Client {
         let PendingRequest { request, check, deadline, .. } = *pending;
         let server = lease.server;
         let is_usable = passes(check, &reply);
+        let is_trusted = check.is_none() || server.is_trusted();
 
-        if reply.is_withheld(|| is_usable && !reply.is_empty(request)) {
+        // A broken server may also give an unknown finish reason, so that means a filter only on one that has made sense.
+        if reply.is_withheld(|| !is_trusted || (is_usable && !reply.is_empty(request))) {
             server.record_answer(sent_at);
             self.give_up_after_filter(server, Some(reply), pending);
             return Ok(AfterTry::RetryAtOnce);
@@ -54,14 +55,13 @@ impl Client {
         if is_usable && check.is_some() {
             server.record_usable(sent_at);
         }
-        // A reply that thinking has cut off decides nothing. Its request is repeated with a higher limit.
-        if is_usable || server.has_made_sense() || reply.is_cut_by_thinking(request) {
-            // The remaining checks may wait for a probe. Another request can use the server's slot meanwhile.
-            drop(lease);
-        } else if let Some(after_try) = self.test_new_server(lease, pending).await? {
+        // The request of a reply that thinking has cut off is repeated with a higher limit.
+        if !is_usable && !is_trusted && !reply.is_cut_by_thinking(request) {
             self.count_retry(server);
-            return Ok(after_try);
+            return self.test_new_server(lease, pending).await;
         }
+        // The remaining checks may wait for a probe. Another request can use the server's slot meanwhile.
+        drop(lease);
 
         let listing = server.circuit.listing_for_reply(reply.model.as_deref()).await;
         let has_other_model = matches!(listing, ModelListing::Replaced(_));
@@ -74,24 +74,21 @@ impl Client {
         Ok(AfterTry::Return(Box::new(reply)))
     }
 
-    /// Tests a server that has not given a usable answer yet. Returns `None` if it gives one now, and otherwise how the
-    /// pending request goes on.
-    pub(super) async fn test_new_server<'a>(
+    /// Tests a server that has not given a usable answer yet. The pending request is sent again in any case, because the
+    /// server may have recovered since its reply.
+    async fn test_new_server<'a>(
         &self,
         lease: SlotLease<'a>,
         pending: &mut PendingRequest<'a>,
-    ) -> Result<Option<AfterTry>, CallError> {
+    ) -> Result<AfterTry, CallError> {
         let server = lease.server;
         let sent_at = Instant::now();
         let dialect = server.endpoint.dialect();
 
         // The box keeps this rare work out of the future of every request.
         match Box::pin(self.look_for_sense(lease, pending.request.limit())).await {
-            SenseFinding::MakesSense => Ok(None),
-            SenseFinding::Unproven => Ok(Some(AfterTry::RetryAtOnce)),
-            SenseFinding::Failed(error) => {
-                Box::pin(self.examine_error(&error, server, &dialect, sent_at, pending)).await.map(Some)
-            }
+            Ok(()) => Ok(AfterTry::RetryAtOnce),
+            Err(error) => Box::pin(self.examine_error(&error, server, &dialect, sent_at, pending)).await,
         }
     }
 

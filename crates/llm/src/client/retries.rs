@@ -18,7 +18,6 @@ use super::{
     passes, pauses, unavailable,
 };
 use crate::{
-    batch::TEST_STEP,
     budget::Usage,
     dialect::RequestDialect,
     error::RequestError,
@@ -175,7 +174,7 @@ impl Client {
 
     /// Halts the run if no server works and waiting for one is useless.
     ///
-    /// A worker of a fleet never halts, because its servers may get a new key or model, and other workers may continue
+    /// A worker of a fleet keeps its budget open, because its servers may get a new key or model, and other workers may continue
     /// the run.
     fn halt_run_after_lasting_outage(&self) {
         if let Some(outage) = self.pool.lasting_outage()
@@ -210,12 +209,6 @@ impl Client {
         let SendingTurn { lease, reservation } = turn;
         let server = lease.server;
         server.circuit.prober.charge_to(&self.meter);
-
-        // The review test decides for the whole run, so it is taken only on a server that is known to work.
-        let is_review_test = pending.request.step == Some(TEST_STEP) && pending.check.is_some();
-        if is_review_test && !server.has_made_sense() {
-            return Ok(self.test_new_server(lease, pending).await?.unwrap_or(AfterTry::RetryAtOnce));
-        }
 
         let sent_at = Instant::now();
         let dialect = server.endpoint.dialect();

@@ -29,15 +29,6 @@ const ROUNDS_AFTER_FAILURE: usize = 2;
 /// If a server's answers are cut off, an easy request gets this multiple of the token limit. The model may be thinking.
 const FACTOR_AFTER_CUT: u64 = 4;
 
-/// What the easy requests have shown about a server.
-pub(super) enum SenseFinding {
-    MakesSense,
-    /// The request must be sent again, to whichever server can take it.
-    Unproven,
-    /// The server has failed on an easy request.
-    Failed(RequestError),
-}
-
 impl Client {
     /// Sets the task with which servers are tested when their answers are unusable.
     pub fn with_easy_task(self, task: EasyTask) -> Self {
@@ -50,6 +41,12 @@ impl Client {
     /// Returns the reason if the servers have never given a usable answer, and none of them may still be loading.
     pub fn lack_of_usable_answers(&self) -> Option<String> {
         if self.pool.members().any(PooledServer::gives_nothing_usable) { self.pool.lasting_outage() } else { None }
+    }
+
+    /// Whether some server has given a usable answer, if only to the easy task.
+    pub async fn has_sensible_server(&self) -> bool {
+        self.take_baseline().await;
+        self.pool.members().any(PooledServer::is_trusted)
     }
 
     /// Unless the model is proven, the first call gives the easy task to all servers, and waits until one has solved it
@@ -68,7 +65,7 @@ impl Client {
 
     /// Tries to get a usable answer from a server that has not given one yet. If it gives none, this client pauses
     /// there. `limit` is the token limit of the request that waits for the finding.
-    pub(super) async fn look_for_sense(&self, lease: SlotLease<'_>, limit: Option<u64>) -> SenseFinding {
+    pub(super) async fn look_for_sense(&self, lease: SlotLease<'_>, limit: Option<u64>) -> Result<(), RequestError> {
         let server = lease.server;
         let asked_at = Instant::now();
 
@@ -76,50 +73,48 @@ impl Client {
         let mut last_failure = server.last_nonsense.lock().await;
         let is_known = last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at);
         if !is_known {
-            match self.send_easy_requests(server, limit).await {
-                Ok(problem) => *last_failure = Some((Instant::now(), problem)),
-                Err(finding) => return finding,
-            }
+            let Some(problem) = self.send_easy_requests(server, limit).await? else { return Ok(()) };
+            *last_failure = Some((Instant::now(), problem));
         }
         let problem = last_failure.as_ref().map(|(_, problem)| problem.clone()).unwrap_or_default();
         drop((last_failure, lease));
 
         // Any usable answer counts, also one to a request that is still under way.
         server.circuit.wait_until(|breaker| breaker.has_made_sense() || server.own_requests() == 0).await;
-        if server.has_made_sense() {
-            return SenseFinding::MakesSense;
+        if !server.has_made_sense() {
+            server.set_back(problem, SetbackCause::NothingUsable);
         }
-        server.set_back(problem, SetbackCause::NothingUsable);
-        SenseFinding::Unproven
+        Ok(())
     }
 
-    /// Describes the problem if all answers are unusable. Otherwise returns what has ended the rounds.
-    async fn send_easy_requests(&self, server: &PooledServer, limit: Option<u64>) -> Result<String, SenseFinding> {
-        let Some(task) = server.circuit.model.easy_task.get() else { return Err(SenseFinding::MakesSense) };
+    /// Describes the problem if all rounds were sent, and all answers are unusable.
+    async fn send_easy_requests(
+        &self,
+        server: &PooledServer,
+        limit: Option<u64>,
+    ) -> Result<Option<String>, RequestError> {
+        let Some(task) = server.circuit.model.easy_task.get() else { return Ok(None) };
         let round_count = if server.gives_nothing_usable() { ROUNDS_AFTER_FAILURE } else { ROUNDS.len() };
         let mut last_reply = Reply::default();
 
         for has_schema in &ROUNDS[..round_count] {
-            if server.has_made_sense() {
-                return Err(SenseFinding::MakesSense);
-            }
-            if !self.budget.is_permitted() {
-                return Err(SenseFinding::Unproven);
+            if server.has_made_sense() || !self.budget.is_permitted() {
+                return Ok(None);
             }
 
             let factor = if last_reply.has_reached_limit() { FACTOR_AFTER_CUT } else { 1 };
             let requests = self.easy_requests(task, *has_schema, limit.map(|limit| limit.saturating_mul(factor)));
             let sent_at = Instant::now();
             let sending = join_all(requests.iter().map(|request| self.send(&server.endpoint, request)));
-            let results = server.unless_hung(sending).await.ok_or(SenseFinding::Unproven)?;
+            let Some(results) = server.unless_hung(sending).await else { return Ok(None) };
 
             for result in results {
                 match result {
                     Ok(reply) if (task.is_solved)(self.canary.api, &reply) => server.record_usable(sent_at),
                     Ok(reply) => last_reply = reply,
                     // Some servers take no schema, or have no room for a raised limit.
-                    Err(error) if *has_schema || factor > 1 && error.is_refusal() => {}
-                    Err(error) => return Err(SenseFinding::Failed(error)),
+                    Err(error) if (*has_schema || factor > 1) && (error.is_refusal() || error.is_about_body()) => {}
+                    Err(error) => return Err(error),
                 }
             }
         }
@@ -129,10 +124,10 @@ impl Client {
         } else {
             "Try it with `case2code doctor`"
         };
-        Ok(format!(
+        Ok(Some(format!(
             "{}. It has given no usable answer yet. {advice}",
             server.circuit.prober.describe_nonsense(&last_reply)
-        ))
+        )))
     }
 
     /// Returns the easy task and the run's own easy request, both with the run's settings.

@@ -49,7 +49,11 @@ impl ListingHistory {
             self.has_listed_model = true;
             ModelListing::Listed
         } else if names.is_empty() {
-            ModelListing::Unknown
+            // A list that cannot be read now has not gained the model.
+            match &self.latest {
+                Some((_, known @ ModelListing::OnlyOthers(_))) => known.clone(),
+                _ => ModelListing::Unknown,
+            }
         } else if self.has_listed_model {
             ModelListing::Replaced(shown_names())
         } else {

@@ -195,7 +195,7 @@ impl PooledServer {
 
 /// Recording how requests went.
 impl PooledServer {
-    /// Records an answer. It shows that the server works for this client, and so ends a setback.
+    /// Records an answer. It ends a setback, unless the server still owes its first usable answer.
     pub fn record_answer(&self, sent_at: Instant) {
         self.shared.with_slots(|slots| slots.limit.record_answer(sent_at.elapsed()));
         self.circuit.with_breaker(|breaker| breaker.record_answer(Instant::now(), sent_at.elapsed()));
@@ -329,6 +329,11 @@ impl PooledServer {
 
     pub(super) fn works(&self) -> bool {
         self.problem().is_none()
+    }
+
+    /// Whether an unusable answer of the server can count. Without an easy task, no server can be tested.
+    pub fn is_trusted(&self) -> bool {
+        self.has_made_sense() || self.circuit.model.easy_task.get().is_none()
     }
 
     pub fn has_made_sense(&self) -> bool {

@@ -20,21 +20,22 @@ pub(super) struct Intake<Q: Queue> {
 }
 
 impl<Q: Queue> Intake<Q> {
-    /// Creates an intake without consumers. [`Self::resize`] starts them.
+    /// Creates an intake without consumers. [`Self::grow`] starts them.
     pub fn new(queue: Q, route: Route) -> Self {
         Self { queue, route, consumers: Vec::new(), prefetch_per_queue: 0 }
     }
 
-    /// Starts and retires (cancels) consumers, so that they hold about `capacity` messages of each queue, and never
-    /// more than `concurrency`. `capacity` is how many records the loop may process now, and `concurrency` is the fixed
-    /// upper limit of that number.
-    pub async fn resize(&mut self, capacity: u16, concurrency: u16) {
-        // A prefetch cannot be lowered. So to shrink, all consumers are retired, and smaller ones are added below.
+    /// Retires (cancels) all consumers if they hold messages that the loop cannot begin soon. A prefetch cannot be lowered.
+    /// `capacity` is how many records the loop may process now.
+    pub async fn shrink(&mut self, capacity: u16) {
         let holds_far_too_many = capacity <= self.prefetch_per_queue / 3;
         if holds_far_too_many || self.has_overdue_message() {
             self.retire_all().await;
         }
+    }
 
+    /// Starts consumers, so that they hold about `capacity` messages of each queue, and never more than `concurrency`.
+    pub fn grow(&mut self, capacity: u16, concurrency: u16) {
         if capacity > self.prefetch_per_queue {
             let missing = capacity - self.prefetch_per_queue;
             // Each step adds consumers, so small steps would lead to very many of them.
@@ -61,7 +62,7 @@ impl<Q: Queue> Intake<Q> {
         self.prefetch_per_queue += prefetch;
     }
 
-    /// Requeues all waiting messages, and takes none until the next [`Self::resize`].
+    /// Requeues all waiting messages, and takes none until the next [`Self::grow`].
     pub async fn retire_all(&mut self) {
         join_all(self.consumers.drain(..).map(Consumer::retire)).await;
         self.prefetch_per_queue = 0;

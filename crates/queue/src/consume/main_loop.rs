@@ -55,11 +55,14 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
             }
 
             let capacity = self.current_capacity();
-            self.intake.resize(capacity, self.concurrency).await;
-
+            self.intake.shrink(capacity).await;
             if self.share.records_in_work() >= capacity.into() {
                 self.wait_for_free_slot().await;
-            } else if self.take_next_message().await.is_break() {
+                continue;
+            }
+
+            self.intake.grow(capacity, self.concurrency);
+            if self.take_next_message().await.is_break() {
                 break;
             }
         }
@@ -82,15 +85,15 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         }
     }
 
-    /// After an outage of the broker, a stopping worker has published results whose messages it could not acknowledge.
+    /// After an outage of the broker, an ending loop may have published results whose messages it could not acknowledge.
     /// This takes those messages once more, so that the next worker does not pay for them again.
     pub async fn acknowledge_redelivered_results(&mut self) {
         let count = u16::try_from(self.handler.unacknowledged_results().await).unwrap_or(u16::MAX);
-        if count == 0 || !self.ending.hurry.is_cancelled() || self.ending.abandon.is_cancelled() {
+        if count == 0 || self.ending.abandon.is_cancelled() {
             return;
         }
 
-        self.intake.resize(count, count).await;
+        self.intake.grow(count, count);
         let mut others = Vec::new();
         while self.handler.unacknowledged_results().await > 0
             && let Ok(Some(delivery)) = timeout(timers::RETRY_DELAY.get(), self.intake.next()).await

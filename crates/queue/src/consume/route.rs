@@ -15,7 +15,7 @@ pub struct Route {
     /// its own queues here.
     pub back: QueueName,
     /// The queue for records that need another attempt. If this is the same queue as `back`, the records wait in the
-    /// worker before they are published, and are then taken before new work.
+    /// worker before they are published.
     pub retry: QueueName,
 }
 

@@ -7,7 +7,8 @@
 //! 2. Any worker holds it there without reading it, and returns it after a random delay. So the records that were lost
 //!    together do not come back together. Lost deliveries of the isolated queue do not count.
 //! 3. A record that would be set aside for the 20th time fails as `poison`. An innocent record escapes a killer, or a
-//!    worker in a crash loop, about every second time.
+//!    worker in a crash loop, about every second time. That fails only if the killer needs longer than the delay to
+//!    kill, and the innocent record longer still to finish.
 
 use std::{
     hash::{BuildHasher as _, RandomState},

@@ -19,8 +19,9 @@ use records::{
     fleet::{Announcement, Report},
     message::{Message, RunId},
 };
+use runtime::timers;
 use serde_json::Value;
-use tokio::sync::Mutex;
+use tokio::{sync::Mutex, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -91,6 +92,19 @@ impl RunQueue {
     /// Returns once the broker has a report with all the usage up to this call.
     pub async fn report_usage(&self, stop: &CancellationToken) -> Result<(), QueueError> {
         let begun_before_this_call = self.begun_reports.load(Ordering::SeqCst);
+        loop {
+            match self.try_to_report_usage(begun_before_this_call).await {
+                // The lock is free meanwhile, so the regular reports can notice that the queues are deleted.
+                Err(error) if !stop.is_cancelled() => {
+                    tracing::debug!(%error, "the broker takes no report");
+                    stop.run_until_cancelled(sleep(timers::RETRY_PAUSE.get())).await;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    async fn try_to_report_usage(&self, begun_before_this_call: u64) -> Result<(), QueueError> {
         let mut confirmed = self.confirmed_report.lock().await;
         if confirmed.number > begun_before_this_call {
             // While this call waited for the lock, another call made a report. The number of that report shows that the
@@ -101,7 +115,7 @@ impl RunQueue {
         let number = self.begun_reports.fetch_add(1, Ordering::SeqCst) + 1;
         let report = self.current_report();
         if self.plan_id.is_some() && report.usage != confirmed.usage {
-            self.queue.publish_with_retry(QueueName::Reports, &report.message(self.report_type), stop).await?;
+            self.queue.publish(QueueName::Reports, &report.message(self.report_type)).await?;
         }
 
         *confirmed = ConfirmedReport { number, usage: report.usage };
