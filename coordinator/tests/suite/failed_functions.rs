@@ -18,7 +18,7 @@ use crate::{
     chat,
     failover::{Fault, faulty},
     healing::scene_with,
-    process::{counts, expect_exit},
+    process::{counts, expect_exit, use_fast_timers},
     review::Scene,
     standing::{Fleet, ONE_REQUEST_EACH},
 };
@@ -122,6 +122,7 @@ fn a_function_without_a_verdict_has_failed_unless_the_user_keeps_it() {
 
 #[test]
 fn a_request_that_always_meets_a_rate_limit_fails_while_others_are_answered() {
+    use_fast_timers();
     let scene = scene_with(3);
     let url = failing_from(&scene, 3, Fault::RateLimit, &Arc::default());
     let said =
@@ -132,6 +133,7 @@ fn a_request_that_always_meets_a_rate_limit_fails_while_others_are_answered() {
 
 #[test]
 fn a_server_that_refuses_everything_ends_the_run_in_its_own_words() {
+    use_fast_timers();
     let run_until_refused = |status: StatusCode| {
         let scene = scene_with(4);
         let (complete, asked) = (Arc::clone(&scene.complete), Arc::new(AtomicUsize::new(0)));

@@ -17,7 +17,7 @@ use crate::{
     chat,
     failover::{Fault, faulty},
     healing::scene_with,
-    process::{counts, expect_exit, use_fast_timers},
+    process::{counts, expect_exit},
     review::Scene,
     standing::{Fleet, ONE_REQUEST_EACH, json},
 };
@@ -111,7 +111,6 @@ fn answers_count_under_the_model_that_the_server_lists() {
 
 #[test]
 fn a_header_makes_another_server_behind_the_same_url() {
-    use_fast_timers();
     let fleet = Fleet::new(scene_with(6));
     let complete = Arc::clone(&fleet.scene.complete);
     let url = chat::serve(async move |headers: HeaderMap, body: String| {

@@ -15,7 +15,7 @@ use testing::script::{self, Course, Subject};
 
 use crate::{
     chat,
-    process::{Running, command, counts, expect_exit, parts, wait_until},
+    process::{Running, command, counts, expect_exit, parts, use_fast_timers, wait_until},
     review::Scene,
 };
 
@@ -116,6 +116,7 @@ fn one_slip_in_the_review_test_leaves_reviews_on() {
 
 #[test]
 fn an_expired_key_or_a_refused_setting_ends_the_run_in_the_servers_words() {
+    use_fast_timers();
     // The first refuses every request, and the second only those with a certain field.
     let faults = [("", StatusCode::UNAUTHORIZED, "OPENAI_API_KEY"), ("top_k", StatusCode::BAD_REQUEST, "--extra-body")];
     for (refused, status, setting) in faults {

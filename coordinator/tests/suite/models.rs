@@ -77,7 +77,7 @@ fn a_model_that_gives_nothing_usable_stops_the_run() {
         said("I am a teapot.", "stop")
     });
     let log = expect_exit(3, scene.path(), &scene.line("out", "--review off --concurrency 1"));
-    assert!(log.contains("the model gives no usable inputs") && log.contains("I am a teapot."), "{log}");
+    assert!(log.contains("no usable answer") && log.contains("I am a teapot."), "{log}");
     assert!(*requests.lock().expect("no panic") < 200);
 }
 

@@ -14,7 +14,7 @@ use crate::{
     batches,
     broker::Broker,
     chat, histories,
-    process::{Running, command, counts, expect_exit, parts, wait_until},
+    process::{Running, command, counts, expect_exit, parts, use_fast_timers, wait_until},
     review::Scene,
 };
 
@@ -198,6 +198,7 @@ fn a_killed_coordinator_pays_for_nothing_twice() {
 /// The servers work until their first function. Then one hangs, and one fails.
 #[test]
 fn workers_without_a_healthy_server_give_their_work_back() {
+    use_fast_timers();
     let fleet = Fleet::with_functions(12);
     let urls = [true, false].map(|hangs| {
         let has_failed = Arc::new(OnceLock::new());

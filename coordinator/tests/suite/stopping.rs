@@ -56,7 +56,7 @@ fn a_stopping_worker_keeps_its_answers_until_the_broker_is_back() {
 fn groups_of_children(pid: u32) -> Vec<String> {
     let group_of_child = |stat: String| {
         let fields = Vec::from_iter(stat.rsplit_once(") ")?.1.split(' '));
-        (fields[1] == pid.to_string() && stat.contains("python")).then(|| fields[2].to_owned())
+        (fields[1] == pid.to_string()).then(|| fields[2].to_owned())
     };
     let processes = fs::read_dir("/proc").expect("Linux").flatten();
     processes.filter_map(|entry| group_of_child(fs::read_to_string(entry.path().join("stat")).ok()?)).collect()

@@ -7,16 +7,18 @@ use std::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
+    time::Instant,
 };
 
-use axum::http::StatusCode;
+use axum::{http::StatusCode, routing::get};
 use serde_json::Value;
 
 use crate::{
     chat,
     healing::scene_with,
     process::{Running, command, counts, expect_exit, use_fast_timers, wait_until},
-    standing::{DEADLINE, ONE_REQUEST_EACH},
+    review::Scene,
+    standing::{DEADLINE, Fleet, ONE_REQUEST_EACH},
 };
 
 const NONSENSE: &str = "!!!!!!!!";
@@ -44,30 +46,59 @@ fn a_run_stops_if_no_server_makes_sense_and_keeps_none_of_the_answers() {
     assert_eq!(counts(&scene.path().join("out"))["review"]["reviewed"], 3);
 }
 
+/// A server that answers 503 until it `has_loaded`.
+fn loading(scene: &Scene, has_loaded: &Arc<AtomicBool>) -> String {
+    let (complete, has_loaded) = (Arc::clone(&scene.complete), Arc::clone(has_loaded));
+    let is_ready =
+        move || if has_loaded.load(Ordering::SeqCst) { Ok(()) } else { Err(StatusCode::SERVICE_UNAVAILABLE) };
+
+    let is_ready_to_list = is_ready.clone();
+    let list = async move || is_ready_to_list().map(|()| r#"{"data": [{"id": "any"}]}"#);
+    let answer = async move |body: String| is_ready().map(|()| complete(body));
+    chat::serve_app(chat::routes(answer).route("/v1/models", get(list))) + "/v1"
+}
+
 #[test]
 fn the_review_test_waits_for_a_server_that_loads_beside_a_broken_one() {
     use_fast_timers();
     let scene = scene_with(3);
     let (nonsense_count, has_loaded) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
-
     let counted = Arc::clone(&nonsense_count);
     let broken = chat::saying(move |_| {
         counted.fetch_add(1, Ordering::SeqCst);
         NONSENSE.into()
     });
-    let (complete, is_ready) = (Arc::clone(&scene.complete), Arc::clone(&has_loaded));
-    let loading = chat::serve(async move |body: String| match is_ready.load(Ordering::SeqCst) {
-        true => Ok(complete(body)),
-        false => Err((StatusCode::SERVICE_UNAVAILABLE, "Loading model")),
-    });
 
-    let line = format!("run corpus --out out --model any --llm-url {broken},{loading} --mutants 0");
+    let line =
+        format!("run corpus --out out --model any --llm-url {broken},{} --mutants 0", loading(&scene, &has_loaded));
     let mut run = Running(command(scene.path(), &line).spawn().expect("it starts"));
     wait_until("the broken server has had its chances", DEADLINE, || nonsense_count.load(Ordering::SeqCst) > 25);
     has_loaded.store(true, Ordering::SeqCst);
 
     assert_eq!(run.wait(DEADLINE), Some(0));
     assert_eq!(counts(&scene.path().join("out"))["review"]["reviewed"], 3);
+}
+
+#[test]
+fn a_fleet_waits_for_a_server_that_loads_for_longer_than_the_startup_wait() {
+    let fleet = Fleet::new(scene_with(3));
+    let has_loaded = Arc::default();
+    let urls = [chat::saying(|_| NONSENSE.into()), loading(&fleet.scene, &has_loaded)];
+    let _workers = urls.each_ref().map(|url| fleet.worker("worker-llm", &format!("--model any --llm-url {url}")));
+    let _exec = fleet.worker("worker-exec", "");
+    fleet.wait_for_llm_workers(2);
+
+    let log = fleet.scene.path().join("log");
+    let mut run =
+        command(fleet.scene.path(), &fleet.line("run corpus --fleet --out out --mutants 0 --startup-wait 10"));
+    let begun = Instant::now();
+    let mut run = Running(run.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts"));
+    fleet.wait_for_status("", &format!("an LLM server fails: {}", urls[1]));
+    wait_until("the startup wait is over", DEADLINE, || begun.elapsed().as_secs() > 15);
+    has_loaded.store(true, Ordering::SeqCst);
+
+    assert_eq!(run.wait(DEADLINE), Some(0), "{}", fs::read_to_string(&log).unwrap_or_default());
+    assert_eq!(counts(&fleet.scene.path().join("out"))["review"]["reviewed"], 3);
 }
 
 /// Makes each entry below a folder look as if an older release had cached it.

@@ -187,11 +187,12 @@ async fn try_review_test(
     draft: &mut RunPlan,
     failed_tests: &mut FailedTests,
 ) -> Result<(), Failure> {
-    let Some(examiner) = choose_examiner(link, draft, failed_tests) else {
-        if link.expects_more_workers() {
-            return Ok(());
+    let examiner = loop {
+        match choose_examiner(link, draft, failed_tests) {
+            Some(examiner) => break examiner,
+            None if link.expects_more_workers() => sleep(CHECK_INTERVAL).await,
+            None => return accept_failed_tests(draft, failed_tests),
         }
-        return accept_failed_tests(draft, failed_tests);
     };
 
     announce(link, draft, PlanStage::Draft { examiner: Some(examiner.worker.clone()) });

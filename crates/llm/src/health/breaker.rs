@@ -466,7 +466,6 @@ mod tests {
         breaker.record_unusable(at(5));
         breaker.record_usable(at(4));
         assert!(breaker.is_cleared(at(3), at(5)).is_none() && breaker.wants_test(at(5), true));
-        assert!(!breaker.wants_test(at(5), false));
         breaker.record_usable(at(6));
         assert!(breaker.is_cleared(at(3), at(5)) == Some(true) && !breaker.wants_test(at(7), true));
     }

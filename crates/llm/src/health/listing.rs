@@ -85,7 +85,7 @@ impl ListingHistory {
         if !is_first_reply {
             tracing::warn!(endpoint, name, "the replies of an LLM server name another model now");
         } else if let ModelListing::OnlyOthers(listed) = &listing {
-            tracing::warn!(endpoint, listed, "an LLM server answers for the model {model}, but lists only others");
+            tracing::warn!(endpoint, "an LLM server lists only {listed}, but answers requests for the model {model}");
         }
         listing
     }

@@ -269,7 +269,11 @@ impl PooledServer {
         let mut history = self.history.lock();
         if history.setback.is_none() {
             let endpoint = &self.endpoint.url;
-            tracing::warn!(endpoint, error, "an LLM server fails on the requests of a run; that run waits");
+            tracing::warn!(
+                endpoint,
+                error,
+                "an LLM server fails on the requests of a run; it gets none of them for a while"
+            );
         }
 
         let setback = history.setback.get_or_insert_with(|| Setback {

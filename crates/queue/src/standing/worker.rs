@@ -73,7 +73,7 @@ impl<R: Resources> StandingWorker<R> {
             () = work => {}
             never = status.keep_reporting(&run_queue, ending) => match never {},
             never = publishing_process_status => match never {},
-            never = self.end_after_stop(&assignment, &status.account) => match never {},
+            never = self.end_after_stop(&assignment, &status.account, &broker) => match never {},
         }
 
         self.sign_off(&status, &run_queue, &broker).await;
@@ -168,7 +168,7 @@ impl<R: Resources> StandingWorker<R> {
 
     /// Ends the assignment when the process is told to stop. Once all paid requests are answered, the unfinished records
     /// have only a short time. Paid results wait for the broker as long as the worker would wait for an answer.
-    async fn end_after_stop(&self, assignment: &Assignment, account: &R::Account) -> Infallible {
+    async fn end_after_stop(&self, assignment: &Assignment, account: &R::Account, broker: &RabbitQueue) -> Infallible {
         self.stop.cancelled().await;
         let deadline = Instant::now() + timers::LONGEST_REQUEST.get();
         assignment.end();
@@ -179,6 +179,9 @@ impl<R: Resources> StandingWorker<R> {
         assignment.ending.hurry.cancel();
 
         if R::has_paid(account) {
+            if !broker.is_connected() {
+                tracing::warn!("waiting for the broker, to hand over paid answers; a second signal loses them");
+            }
             sleep_until(deadline).await;
         }
         assignment.ending.abandon.cancel();

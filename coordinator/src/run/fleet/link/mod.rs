@@ -49,6 +49,8 @@ pub struct FleetLink<'a> {
     /// How long a run waits for workers at its start.
     startup_wait: Duration,
     started_at: Instant,
+    /// When a starting worker last had a failing server, which may have been loading its model.
+    last_loading: Cell<Option<Instant>>,
 
     /// The stream on the broker from which all workers read announcements.
     stream: Announcements,
@@ -98,6 +100,7 @@ impl<'a> FleetLink<'a> {
             amqp_url: broker.amqp_url.clone(),
             startup_wait: Duration::from_secs(broker.startup_wait),
             started_at: Instant::now(),
+            last_loading: Cell::default(),
             stream: Announcements::new(&broker.amqp_url, "run")?,
             announcement: watch::Sender::new(announcement),
             announced_at: Cell::new(Instant::now()),

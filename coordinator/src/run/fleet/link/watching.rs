@@ -40,12 +40,18 @@ impl FleetLink<'_> {
         if may_still_come { None } else { Some(missing) }
     }
 
-    /// Whether a worker may still join the run. One that is starting has as long as it needs, and one that cannot
-    /// reach its servers has `--startup-wait`.
+    /// Whether a worker may still join the run. One that is starting has as long as it needs, and one that cannot reach
+    /// its servers has `--startup-wait`.
     pub fn expects_more_workers(&self) -> bool {
         let roster = self.roster();
+        if roster.has_starting_worker() && !roster.failing_servers().is_empty() {
+            self.last_loading.set(Some(Instant::now()));
+        }
+
+        // A server that has loaded its model needs a moment to pass its health check.
+        let has_just_loaded = self.last_loading.get().is_some_and(|seen| seen.elapsed() < timers::MAX_TEST_PAUSE.get());
         let may_reach_servers = roster.has_worker_without_servers() && self.started_at.elapsed() < self.startup_wait;
-        roster.has_starting_worker() || may_reach_servers
+        roster.has_starting_worker() || has_just_loaded || may_reach_servers
     }
 
     /// Watches the workers, and returns only when the run must end. That happens if workers are missing at the start,
@@ -54,7 +60,6 @@ impl FleetLink<'_> {
     pub(super) async fn watch_workers(&self) -> Failure {
         let log_throttle = LogThrottle::default();
         let mut was_served = false;
-        let mut last_loading: Option<Instant> = None;
         let mut failing_servers = BTreeSet::new();
         let mut next_replica_check = Instant::now();
 
@@ -62,9 +67,7 @@ impl FleetLink<'_> {
             sleep(CHECK_INTERVAL).await;
             failing_servers = self.log_failing_servers(&failing_servers);
 
-            if self.roster().has_starting_worker() && !self.roster().failing_servers().is_empty() {
-                last_loading = Some(Instant::now());
-            }
+            let expects_more_workers = self.expects_more_workers();
 
             let Some(missing) = self.missing_workers() else {
                 self.last_served.set(Instant::now());
@@ -78,9 +81,7 @@ impl FleetLink<'_> {
             if may_still_answer {
                 continue;
             }
-            if !self.expects_more_workers()
-                && let Some(reason) = self.roster().reason_to_halt(&self.roles.borrow())
-            {
+            if !expects_more_workers && let Some(reason) = self.roster().reason_to_halt(&self.roles.borrow()) {
                 return Failure::Unavailable(reason);
             }
 
@@ -91,10 +92,7 @@ impl FleetLink<'_> {
                 continue;
             }
 
-            // A server may take longer to load than `--startup-wait`, and then needs a moment to pass its health check.
-            let has_just_loaded = last_loading.is_some_and(|seen| seen.elapsed() < timers::MAX_TEST_PAUSE.get());
-            let has_waited_enough = unserved_for > self.startup_wait && !self.roster().has_starting_worker();
-            if !was_served && has_waited_enough && !has_just_loaded {
+            if !was_served && unserved_for > self.startup_wait && !expects_more_workers {
                 return Failure::Unavailable(format!("{missing}. To wait longer, raise --startup-wait"));
             }
             if log_throttle.allows(&missing) {
