@@ -297,7 +297,6 @@ fn a_worker_that_starts_on_a_broken_server_neither_takes_the_review_test_nor_cos
     assert!(counts["accepted"] == 2 && counts["review"]["accepted_unreviewed"] == 0, "{counts}");
 }
 
-/// The model has never solved anything, so the run takes it for unfit.
 #[test]
 fn a_worker_keeps_no_nonsense_of_a_server_that_was_broken_from_the_start() {
     let fleet = Fleet::new(scene_with(12));
@@ -305,11 +304,11 @@ fn a_worker_keeps_no_nonsense_of_a_server_that_was_broken_from_the_start() {
     let flags = format!("--model any --llm-url {}", breaking_after(&fleet.scene, 0, &is_mended));
     let _workers = [fleet.worker("worker-llm", &flags), fleet.worker("worker-exec", "")];
     let line = format!("run corpus --fleet --out out {ONE_REQUEST_EACH}");
-    assert!(fleet.expect_exit(3, &line).contains("no usable inputs"));
+    assert!(fleet.expect_exit(3, &line).contains("no usable answer"));
     fleet.wait_until_left();
     is_mended.store(true, Ordering::SeqCst);
     fleet.expect_exit(0, &line);
-    assert!(counts(&fleet.scene.path().join("out"))["accepted"].as_u64() >= Some(10));
+    assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 12);
 }
 
 #[test]
