@@ -70,7 +70,8 @@ fn serve_connection(stream: TcpStream, completions: &AtomicUsize) -> Option<()> 
 fn complete(request: &Value) -> Value {
     let prompt = request["messages"][0]["content"].as_str().unwrap_or_default();
     let signature = prompt.rsplit_once("def f").and_then(|(_, rest)| rest.split_once('(')?.1.split_once(')'));
-    let names = signature.map_or("", |(names, _)| names).split(", ");
+    // `x` solves the easy task. A model that fails on it is tested again and again, so the usage would vary.
+    let names = signature.map_or("x", |(names, _)| names).split(", ");
     let value = |name: &str, k: usize| match name {
         "text" => format!("'t{k}'"),
         "items" => format!("[{k}, 2]"),
