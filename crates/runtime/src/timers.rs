@@ -80,7 +80,7 @@ pub const CONSUMER_IDLE_TIMEOUT: Timer = seconds(60);
 pub const SIGN_OF_LIFE_TTL: Timer = seconds(15);
 /// How often `eval`, `solve` and `serve` check that none of their requests to workers is lost.
 pub const CALL_CHECK_INTERVAL: Timer = seconds(10);
-/// Those requests seem to be lost if none of them waits, and no reply has arrived for this long.
+/// Requests to workers seem to be lost if their queue is empty, and no reply has arrived for this long.
 pub const CALL_SILENCE: Timer = seconds(20);
 
 // Coordinators and standing workers.

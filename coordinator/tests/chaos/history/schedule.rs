@@ -138,7 +138,7 @@ impl Schedule {
         schedule
     }
 
-    /// When the last of the faults ends that end at all. From then on, a sound server can be reached.
+    /// When the last temporary fault ends. From then on, a sound server can be reached.
     pub fn end(&self) -> Duration {
         self.faults.iter().filter(|fault| fault.end_s < NEVER_S).map(Fault::end).max().unwrap_or_default()
     }
