@@ -59,6 +59,8 @@ pub struct PromptVariables<'a> {
     pub answer: Option<&'a str>,
     /// For a repair: what was wrong with that answer or those inputs.
     pub problem: Option<&'a str>,
+    /// For a repair: whether all inputs have failed, so that the model may blame the function.
+    pub has_crashed: bool,
     /// Whether the model has to answer in JSON.
     pub structured: bool,
     /// Whether the model may say that the function is of no use. Only a model that reviews may do so. Such a model is
@@ -164,6 +166,7 @@ impl PromptTemplate {
         let code = function.code.trim();
         let context = function.context.trim();
         let program = if context.is_empty() { code.to_owned() } else { format!("{context}\n\n{code}") };
+        let notes = function.extraction.as_ref().map_or("", |extraction| &extraction.notes);
 
         self.template_of(variables.release)?.render(context! {
             count => variables.input_count(),
@@ -171,10 +174,11 @@ impl PromptTemplate {
             parameters => &function.parameters,
             context,
             code,
-            program,
+            program => &program,
             so_far => variables.so_far,
             answer => variables.answer,
             problem => variables.problem,
+            has_crashed => variables.has_crashed,
             structured => variables.structured,
             calls => known_calls::entries(function),
             modules => variables.listed_modules(),
@@ -185,7 +189,8 @@ impl PromptTemplate {
             intent => variables.intent,
             may_mend => variables.may_mend,
             hint => variables.hint,
-            notes => function.extraction.as_ref().map_or("", |extraction| &extraction.notes),
+            notes,
+            takes_records => !notes.is_empty() && inputs::takes_records(&program, &function.name),
             inputs => variables.inputs,
             variadic => python::Variadic::of(code, &function.name).map(|variadic| variadic.name),
             packages => variables.packages.to_vec(),
@@ -223,7 +228,8 @@ impl PromptVariables<'_> {
     /// How many inputs the question asks for.
     fn input_count(&self) -> u32 {
         // The wordings before release 0.8.0 always asked for the full number.
-        let has_recent_wording = self.release.is_none_or(|release| release == releases::V0_8);
+        let has_recent_wording =
+            self.release.is_none_or(|release| [releases::V0_8, releases::V0_10].contains(&release));
         if self.may_decline && has_recent_wording { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION }
     }
 
@@ -237,8 +243,8 @@ impl PromptVariables<'_> {
 
     /// Keeps only the variables that many functions have in common.
     fn without_texts_of_function(self) -> Self {
-        let Self { structured, may_decline, release, python, level, may_mend, packages, .. } = self;
-        Self { structured, may_decline, release, python, level, may_mend, packages, ..Self::default() }
+        let Self { structured, has_crashed, may_decline, release, python, level, may_mend, packages, .. } = self;
+        Self { structured, has_crashed, may_decline, release, python, level, may_mend, packages, ..Self::default() }
     }
 }
 

@@ -61,6 +61,7 @@ mod serve;
 mod shared_fleet;
 mod sizes;
 mod solve;
+mod sources;
 mod spending;
 mod stages;
 mod standing;

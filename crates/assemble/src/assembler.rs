@@ -13,8 +13,9 @@ use super::{
 };
 
 /// `--skip-filters` accepts these reasons in addition to those in the module `rules`.
-const FURTHER_SKIPPABLE_REASONS: [Reason; 8] = [
+const FURTHER_SKIPPABLE_REASONS: [Reason; 9] = [
     Reason::Buggy,
+    Reason::FailsOwnTest,
     Reason::NeedsObjects,
     Reason::Undetermined,
     Reason::NotInferable,

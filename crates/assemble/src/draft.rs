@@ -117,8 +117,12 @@ impl DesignDraft<'_> {
 
     /// Fails if the prompt shows a kind of result, such as `None` or a `ValueError`, that no test has.
     fn untested_kind_of_result(&self) -> Option<String> {
+        if self.selection.lacks_tests_of_refusals(self.candidate.examples) {
+            return Some("many shown calls raise, but no fair test does".into());
+        }
+
         for example in self.shown() {
-            // The tests of a reviewed function come from its generator, which makes only valid calls. So the shown
+            // The tests of a reviewed function come from its generator, which makes only valid calls. So a few shown
             // examples may be the only ones that raise.
             let raises_after_review = !example.returns() && self.candidate.is_reviewed();
             if raises_after_review || self.candidate.is_sole_refusal(example) {

@@ -50,6 +50,7 @@ mod listing;
 mod masking;
 mod not_inferable;
 mod notation;
+mod own_tests;
 mod program;
 mod program_samples;
 mod provenance;

@@ -7,7 +7,8 @@ use python::presentation::for_reviewer;
 use records::{ExecutedFunction, Execution, Origin, review::Listing};
 
 use super::{
-    assembler::Assembler, examples::useful_examples, executed_example::ExecutedExample, readable::make_readable,
+    assembler::Assembler, examples::useful_examples, executed_example::ExecutedExample, own_tests::unmet_expectation,
+    readable::make_readable,
 };
 
 /// A listing has at most this many useful calls that do not come from the search.
@@ -56,7 +57,11 @@ pub fn listing(executed: &ExecutedFunction, is_wanted: impl Fn(usize) -> bool, a
             groups.long_calls.push(shortened_line(&in_use.function.name, &example));
         } else {
             let is_useful = useful.iter().any(|useful_example| useful_example.index == position);
-            let call = ListedCall { index, execution, line: line(&in_use.function.name, &example) };
+            let mut line = line(&in_use.function.name, &example);
+            if let Some(expected) = unmet_expectation(&in_use.function, execution) {
+                line += &format!(", but a test of its project expects {expected}");
+            }
+            let call = ListedCall { index, execution, line };
             groups.add(call, &example, is_useful);
         }
     }

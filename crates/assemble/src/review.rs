@@ -25,7 +25,12 @@ use super::{
     samples::assemble_calls,
     settings::Task,
 };
-pub use super::{executed_example::returns_input, listing::listing, readable::imports_of_model};
+pub use super::{
+    executed_example::returns_input,
+    listing::listing,
+    own_tests::{failed_own_test, test_of},
+    readable::imports_of_model,
+};
 
 /// A function that breaks one of these rules may still pass with the calls that a reviewer adds.
 const CURABLE_BY_OTHER_CALLS: [Reason; 4] =

@@ -12,7 +12,10 @@ use python::{
 };
 use records::{Outcome, reason::Reason};
 
-use super::{candidate::SampleCandidate, program::PreparedProgram, settings::MIN_EXAMPLES, side_effects::side_effects};
+use super::{
+    candidate::SampleCandidate, executed_example::ExecutedExample, program::PreparedProgram, settings::MIN_EXAMPLES,
+    side_effects::side_effects,
+};
 
 pub(crate) struct RejectionRule {
     /// The reason of the rejection. It is also the rule's name in `--skip-filters`.
@@ -28,11 +31,12 @@ pub(crate) struct FailedCheck {
 }
 
 /// The rules of the strict profile, without those that depend on what a prompt shows.
-const STRICT: [RejectionRule; 12] = [
+const STRICT: [RejectionRule; 13] = [
     RejectionRule { reason: Reason::NothingReturned, check: nothing_returned },
     RejectionRule { reason: Reason::UndefinedName, check: undefined_name },
     RejectionRule { reason: Reason::GlobalState, check: global_state },
     RejectionRule { reason: Reason::Unstable, check: unstable },
+    RejectionRule { reason: Reason::HiddenFields, check: hidden_fields },
     RejectionRule { reason: Reason::TooFewExamples, check: too_few_examples },
     RejectionRule { reason: Reason::ConstantOutput, check: constant_output },
     RejectionRule { reason: Reason::OnlyNone, check: only_none },
@@ -101,6 +105,13 @@ fn unstable(candidate: &SampleCandidate<'_>) -> Option<String> {
 
     let detail = interpreter_detail(&candidate.program.source)?;
     Some(format!("`{detail}` depends on the interpreter"))
+}
+
+/// Results are compared by their `repr`, so an answer could put anything into such a field.
+fn hidden_fields(candidate: &SampleCandidate<'_>) -> Option<String> {
+    let hides_fields = |example: &&ExecutedExample| candidate.executed.executions[example.index].effects.hides_fields;
+    let example = candidate.examples.iter().find(hides_fields)?;
+    Some(format!("the result {:.200} does not show all its fields", example.outcome_key))
 }
 
 /// An exception counts as an example only if the function raises it itself.

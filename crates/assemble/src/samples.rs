@@ -13,6 +13,7 @@ use super::{
     assembler::Assembler,
     compat,
     finish::with_imports_of_results,
+    own_tests::failed_own_test,
     program::mask_name,
     program_samples::{AssembledSample, samples_of},
     readable::make_readable,
@@ -30,6 +31,7 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
         return assemble_mended(executed, *original, assembler);
     }
 
+    reject_if_own_test_fails(&executed, assembler)?;
     reject_if_own_answer_failed(&executed, assembler)?;
     let samples = assemble_calls(executed.in_use(), assembler)?;
     Ok(samples.into_iter().map(|assembled| assembled.sample).collect())
@@ -98,6 +100,17 @@ fn assemble_mended(
     }
 
     assemble(original, assembler)
+}
+
+/// A reviewer's verdict goes first, because it says more.
+fn reject_if_own_test_fails(executed: &ExecutedFunction, assembler: &Assembler) -> Result<(), Box<Rejection>> {
+    let fault = executed.review.as_ref().and_then(|review| review.fault.as_ref());
+    if fault.is_none_or(|fault| assembler.skips(fault.reason))
+        && let Some(detail) = failed_own_test(executed, assembler)
+    {
+        return Err(Box::new(Rejection::of(executed, Reason::FailsOwnTest, detail)));
+    }
+    Ok(())
 }
 
 /// Rejects the function if the last step of the review found that the sample's own answer fails its examples.

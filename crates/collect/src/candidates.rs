@@ -23,6 +23,7 @@ use super::{
     columns::repository_and_path,
     entry::LocatedCode,
     extractor::Extractor,
+    home::HomeModule,
     parsed::{Candidate, EnclosingSource, ParsedFunction},
     repository::RepositoryPath,
     repository_folder::project_of,
@@ -83,7 +84,10 @@ fn candidates_of_module(
     let header_lines = u32::try_from(header.matches('\n').count()).unwrap_or(u32::MAX);
     let text = header + &python::normalize(&raw.content);
 
-    let allowed_imports = settings.allowed_imports();
+    let allowed_imports = match repository {
+        Some(file) => file.repository.allowed_imports_of(&file.path),
+        None => settings.allowed_imports(),
+    };
     let parsed = python::with_module_for(&text, &allowed_imports, |module| {
         // A run of 0.7.0 or older keeps rejecting newer syntax, so that its items do not change.
         if settings.is_older()
@@ -91,7 +95,8 @@ fn candidates_of_module(
         {
             return reject_all(Reason::SyntaxError, location.syntax_error_detail(error, header_lines));
         }
-        let checker = FunctionChecker { benchmarks, settings, module, bindings: None, header_lines, repository };
+        let home = &HomeModule::new(module, &allowed_imports, header_lines, repository);
+        let checker = FunctionChecker { benchmarks, settings, module, bindings: None, home };
         check_module(checker, &allowed_imports, source)
     });
 
@@ -132,7 +137,8 @@ fn check_module<'m>(
     allowed_imports: &'m AllowedImports,
     source: &Arc<EnclosingSource>,
 ) -> Result<Vec<Candidate>, Failure> {
-    let FunctionChecker { settings, module, header_lines, repository, .. } = checker;
+    let FunctionChecker { settings, module, home, .. } = checker;
+    let HomeModule { header_lines, repository, .. } = *home;
     let mut definitions = definitions_in(module, settings);
     definitions.retain(|definition| definition.line > header_lines);
 
@@ -162,10 +168,14 @@ fn check_functions(
     definitions: &[Definition],
     source: &Arc<EnclosingSource>,
 ) -> Result<Vec<Candidate>, Failure> {
-    let FunctionChecker { settings, module, header_lines, .. } = *checker;
+    let FunctionChecker { settings, module, home, .. } = *checker;
+    let header_lines = home.header_lines;
     let raw = &source.raw;
     let mut outline = Outline::of(module);
     outline.follows_constructors = !settings.is_older();
+    if settings.copies_exactly() {
+        outline.changes_on_import = Box::new(|attribute| home.names().may_change_attribute(attribute));
+    }
     let extractor = Extractor::new(checker, &outline);
 
     // In a file that belongs to no repository, somebody may have put similar functions together on purpose. So they
@@ -247,7 +257,8 @@ fn candidate_of_record(
 
     let check = |module: &Module| {
         let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
-        let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
+        let home = &HomeModule::new(module, &allowed_imports, 0, None);
+        let checker = FunctionChecker { benchmarks, settings, module, bindings, home };
         // The last function must be in the record's `code`, and not be a helper in the context before it.
         match definitions_in(module, settings).pop() {
             Some(definition) if definition.line as usize > context_lines => checker.check_copy(&definition),
@@ -311,10 +322,10 @@ fn offset_for_imports(context: &str) -> usize {
 /// If the module belongs to a project, its calls are handed to that project, and the parser's second pass gives each
 /// function its calls from all files. Otherwise each function gets the calls in its own module now.
 fn find_calls(checker: &FunctionChecker, secrets: &[String], candidates: &mut [Candidate]) {
-    if let Some(file) = checker.repository
+    if let Some(file) = checker.home.repository
         && let Some(project) = project_of(file)
     {
-        if checker.header_lines == 0 {
+        if checker.home.header_lines == 0 {
             project.add_calls(checker.module, &file.path, secrets);
         }
         for parsed in candidates.iter_mut().flatten() {
@@ -328,7 +339,7 @@ fn find_calls(checker: &FunctionChecker, secrets: &[String], candidates: &mut [C
         let threads = 1;
         let index = CallIndex::new(vec![FileCalls::of(checker.module, "", is_test_file, secrets)], threads);
         for parsed in candidates.iter_mut().flatten() {
-            parsed.add_calls(index.calls_of(&parsed.function, "", parsed.line + checker.header_lines));
+            parsed.add_calls(index.calls_of(&parsed.function, "", parsed.line + checker.home.header_lines));
         }
     }
 }

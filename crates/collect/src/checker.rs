@@ -3,15 +3,15 @@
 //! A *plain copy* is the unchanged text of the function. It comes with its *context*: copies of the statements that it
 //! needs, such as imports, constants and helpers.
 
-use python::{Bindings, Definition, Dependencies, Module};
+use python::{Bindings, Definition, Dependencies, Module, Obstacle};
 use records::{Function, Rejection, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
     CollectProfile, CollectSettings,
     benchmarks::Benchmarks,
+    home::HomeModule,
     parsed::{Hashes, Problem},
-    repository::RepositoryPath,
 };
 
 /// The search for a context gives up after this many statements. Among 57,000 functions of real modules, the longest
@@ -34,10 +34,7 @@ pub(super) struct FunctionChecker<'m, 'a> {
     pub module: &'m Module<'a>,
     /// The names that the module defines. `None` with `--collect reference`, which accepts undefined names.
     pub bindings: Option<Bindings<'m, 'a>>,
-    /// How many lines at the start of the module are imports from the column `import_code`.
-    pub header_lines: u32,
-    /// The module's place in its repository. `None` unless functions may use code from other files.
-    pub repository: Option<&'m RepositoryPath>,
+    pub home: &'m HomeModule<'m, 'a>,
 }
 
 /// Returns the top-level functions of a module. The `reasons` of each are the basic requirements that it fails.
@@ -55,19 +52,53 @@ impl FunctionChecker<'_, '_> {
     /// # Errors
     /// Another file of the repository cannot be read.
     pub fn check_copy(&self, definition: &Definition) -> Result<CheckResult, Failure> {
-        let in_module = self.check(definition);
-        if !lacks_names(&in_module) {
-            return Ok(in_module);
+        let checked = match self.check(definition) {
+            Err((Reason::UndefinedGlobal, message)) => self.check_in_repository(definition, message)?,
+            in_module => in_module,
+        };
+        self.unless_in_doubt(checked)
+    }
+
+    /// Checks a function that lacks names in its module, as `message` says.
+    fn check_in_repository(&self, definition: &Definition, message: String) -> Result<CheckResult, Failure> {
+        let Self { home, settings, .. } = *self;
+        // Without a repository, the search only finds out why a name is missing.
+        let can_explain = settings.copies_exactly() && settings.collect != CollectProfile::SelfContained;
+        if home.repository.is_none() && !can_explain {
+            return Ok(Err((Reason::UndefinedGlobal, message)));
         }
 
-        let Some(file) = self.repository else { return Ok(in_module) };
-        let Some(context) = file.context_of(self.module, definition)? else { return Ok(in_module) };
-        let Some(in_repository) = self.check_program(&(context + &definition.code)) else { return Ok(in_module) };
-        if lacks_names(&in_repository) {
-            return Ok(in_module);
-        }
+        let context = match self.module.context_from_repository(definition, home.path(), &|path| home.load(path))? {
+            Ok(context) => context,
+            Err(obstacle) => return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle)))),
+        };
+        Ok(match context.and_then(|context| self.check_program(&(context + &definition.code))) {
+            None | Some(Err((Reason::UndefinedGlobal, _))) => Err((Reason::UndefinedGlobal, message)),
+            Some(checked) => {
+                checked.map(|(function, hashes)| (Function { code: definition.code.clone(), ..function }, hashes))
+            }
+        })
+    }
 
-        Ok(in_repository.map(|(function, hashes)| (Function { code: definition.code.clone(), ..function }, hashes)))
+    /// Adds the cause to a message that lists missing names. A hint at a flag says enough.
+    pub fn explained(&self, message: String, Obstacle(cause): &Obstacle) -> String {
+        let is_clear = message.contains(Rejection::FLAG_HINT) || !self.settings.copies_exactly();
+        if is_clear { message } else { format!("{message}: {cause}") }
+    }
+
+    /// Rejects a function whose copy may not behave as the original does.
+    ///
+    /// # Errors
+    /// Another file of the repository cannot be read.
+    pub fn unless_in_doubt(&self, checked: CheckResult) -> Result<CheckResult, Failure> {
+        if let Ok((function, _)) = &checked
+            && self.settings.copies_exactly()
+            && let Some((reason, message)) = self.home.doubt_about(&function.program())?
+            && self.settings.is_enabled(reason)
+        {
+            return Ok(Err((reason, message)));
+        }
+        Ok(checked)
     }
 
     /// Checks the last function of a program. Returns `None` if the program does not parse, or has no function.
@@ -77,7 +108,8 @@ impl FunctionChecker<'_, '_> {
 
         let check_last_function = |module: &Module| {
             let bindings = Some(module.bindings(&allowed_imports));
-            let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
+            let home = &HomeModule::new(module, &allowed_imports, 0, None);
+            let checker = FunctionChecker { benchmarks, settings, module, bindings, home };
             let last_function = definitions_in(module, settings).pop()?;
             Some(checker.check(&last_function))
         };
@@ -138,7 +170,7 @@ impl FunctionChecker<'_, '_> {
     pub fn flag_hint(&self, flag: Option<String>) -> String {
         let Some(flag) = flag else { return String::new() };
 
-        let is_module_of_corpus = |name| self.repository.is_some_and(|file| file.is_near_module(name));
+        let is_module_of_corpus = |name| self.home.repository.is_some_and(|file| file.is_near_module(name));
         if flag.split([' ', ',']).any(is_module_of_corpus) {
             return String::new();
         }
@@ -168,7 +200,7 @@ impl FunctionChecker<'_, '_> {
         }
 
         if let Some(line) = dependencies.circular_lines.first() {
-            let line = line.saturating_sub(self.header_lines);
+            let line = line.saturating_sub(self.home.header_lines);
             let message = format!("needs line {line}, which uses the function before it is defined");
             return Err((Reason::UndefinedGlobal, message));
         }
@@ -215,9 +247,4 @@ impl FunctionChecker<'_, '_> {
         }
         Ok(())
     }
-}
-
-/// Whether a function was rejected because it reads names that are not defined.
-fn lacks_names(checked: &CheckResult) -> bool {
-    matches!(checked, Err((Reason::UndefinedGlobal, _)))
 }

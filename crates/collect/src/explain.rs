@@ -95,7 +95,10 @@ fn decisions_in(
     for definition in module.definitions() {
         let dependencies = bindings.needs(&definition, usize::MAX);
         let is_found_in_repository = match repository {
-            Some(file) if !dependencies.missing.is_empty() => file.context_of(module, &definition)?.is_some(),
+            Some(file) if !dependencies.missing.is_empty() => {
+                let context = module.context_from_repository(&definition, &file.path, &|path| file.load(path))?;
+                context.is_ok_and(|context| context.is_some())
+            }
             _ => false,
         };
         decisions.push(FunctionDecision { definition, dependencies, is_found_in_repository });
@@ -162,7 +165,7 @@ fn decision_on_method(
             code: &written.source,
             annotations: None,
         };
-        is_found_in_repository = search.context(&written.reads, &|path| file.load(path))?.is_some();
+        is_found_in_repository = search.context(&written.reads, &|path| file.load(path))?.is_ok();
     }
     Ok(Some(FunctionDecision { definition, dependencies, is_found_in_repository }))
 }

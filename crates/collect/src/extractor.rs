@@ -4,10 +4,10 @@
 //! Such a function is *extracted*: it is written anew at the top level, without its class and without the code that it
 //! does not need. The result is a program of its own, and must pass the same checks as a plain copy.
 
-use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use python::{
-    Annotations, ContextSearch, RepositoryFile,
+    Annotations, ContextSearch, Obstacle, RepositoryFile,
     extract::{Extract, FoundFunction, Outline},
 };
 use records::{Extraction, Function, KnownCall, reason::Reason};
@@ -27,8 +27,6 @@ const REASONS_OF_CONTEXT: [Reason; 5] =
 pub(super) struct Extractor<'m, 'a> {
     checker: &'m FunctionChecker<'m, 'a>,
     outline: &'m Outline<'m, 'a>,
-    /// The names that the module defines. They are found when they are first needed.
-    file: OnceCell<Arc<RepositoryFile>>,
 }
 
 /// Why a function is extracted.
@@ -42,7 +40,7 @@ enum ExtractionCause {
 
 impl<'m, 'a> Extractor<'m, 'a> {
     pub fn new(checker: &'m FunctionChecker<'m, 'a>, outline: &'m Outline<'m, 'a>) -> Self {
-        Self { checker, outline, file: OnceCell::new() }
+        Self { checker, outline }
     }
 
     /// Returns the final result for a function. `checked_copy` is the result for a plain copy, if it can have one.
@@ -154,14 +152,15 @@ impl<'m, 'a> Extractor<'m, 'a> {
     ) -> Result<CheckResult, Failure> {
         let written = extract.write(self.file(), annotations);
         let search = ContextSearch {
-            path: self.own_path(),
+            path: self.checker.home.path(),
             function: &written.names[0],
             own_names: &written.names,
             code: &written.source,
             annotations: Some(annotations),
         };
-        let Some(context) = search.context(&written.reads, &|path| self.load(path))? else {
-            return Ok(Err(self.undefined_names(&written.reads)));
+        let context = match search.context(&written.reads, &|path| self.checker.home.load(path))? {
+            Ok(context) => context,
+            Err(obstacle) => return Ok(Err(self.undefined_names(&written.reads, &obstacle))),
         };
 
         let (mut function, hashes) = match self.checker.check_program(&(context + &written.source)) {
@@ -178,7 +177,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
         if !hinted_arguments.is_empty() {
             function.calls.push(KnownCall::hint(hinted_arguments));
         }
-        Ok(Ok((function, hashes)))
+        self.checker.unless_in_doubt(Ok((function, hashes)))
     }
 
     /// Runs the checks of an extracted function that need to know the module from which it comes.
@@ -186,10 +185,19 @@ impl<'m, 'a> Extractor<'m, 'a> {
         if self.has_own_class_in_context(found, function) {
             return Err(needs_class());
         }
-        if self.checker.settings.is_enabled(Reason::ChangedGlobal) && self.outline.is_changed(found) {
-            return Err((Reason::ChangedGlobal, format!("the module changes `{}` after its definition", found.name)));
-        }
-        Ok(())
+
+        let settings = self.checker.settings;
+        let problem = match settings.copies_exactly() {
+            _ if !settings.is_enabled(Reason::ChangedGlobal) => return Ok(()),
+            true if self.outline.has_alternative(found) => {
+                format!("another definition of `{}` may run instead", found.name)
+            }
+            false if self.outline.is_changed(found) => {
+                format!("the module changes `{}` after its definition", found.name)
+            }
+            _ => return Ok(()),
+        };
+        Err((Reason::ChangedGlobal, problem))
     }
 
     /// Whether the context of a method defines its class. A prompt would show that class, and with it the answer.
@@ -200,40 +208,14 @@ impl<'m, 'a> Extractor<'m, 'a> {
     }
 
     /// Describes the problem of a function for which no context was found.
-    fn undefined_names(&self, reads: &BTreeSet<&str>) -> Problem {
+    fn undefined_names(&self, reads: &BTreeSet<&str>, obstacle: &Obstacle) -> Problem {
         let names: Vec<&str> = reads.iter().copied().filter(|name| !self.file().is_standard(name)).collect();
         let hint = self.checker.flag_hint(self.file().flag_for(&names));
-        (Reason::UndefinedGlobal, format!("reads {}{hint}", names.join(", ")))
+        (Reason::UndefinedGlobal, self.checker.explained(format!("reads {}{hint}", names.join(", ")), obstacle))
     }
 
-    /// The path of the module in its repository. It is empty without a repository.
-    fn own_path(&self) -> &str {
-        self.checker.repository.map_or("", |file| &file.path)
-    }
-
-    /// Returns the names in a file from which the context may take code.
-    fn load(&self, path: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
-        if path == self.own_path() {
-            return Ok(Some(Arc::clone(self.file())));
-        }
-        match self.checker.repository {
-            Some(file) => file.load(path),
-            None => Ok(None),
-        }
-    }
-
-    fn file(&self) -> &Arc<RepositoryFile> {
-        let FunctionChecker { settings, module, header_lines, repository, .. } = *self.checker;
-        self.file.get_or_init(|| {
-            // The names are shared with the repository, unless a header of imports makes the module differ from the
-            // file that the repository has.
-            if header_lines == 0
-                && let Some(shared) = repository.and_then(|file| file.add_parsed(module))
-            {
-                return shared;
-            }
-            Arc::new(RepositoryFile::new(module, &settings.allowed_imports()))
-        })
+    fn file(&self) -> &RepositoryFile {
+        self.checker.home.names()
     }
 }
 

@@ -10,7 +10,7 @@
 //! 3. **Parse.** `parser` distributes the raw code over all cores. `candidates` finds its functions. `checker` rejects
 //!    those that do not meet the settings, for example because they occur in one of the `benchmarks`. With
 //!    `--collect broad`, `extractor` takes methods out of their classes, and a function can take code from other files
-//!    (`repository`). The folders around its file (`repository_folder`) are searched for its calls and for `secrets`.
+//!    (`home`, `repository`). The folders around its file (`repository_folder`) are searched for its calls and for `secrets`.
 //! 4. **Number.** [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips the
 //!    functions of earlier runs (`excluded`), and chooses those for validation (`splits`). An [`Index`] remembers the
 //!    functions so far.
@@ -52,6 +52,7 @@ mod folder;
 mod folder_cache;
 mod folder_secrets;
 mod folder_tree;
+mod home;
 mod identity;
 mod index;
 mod input;

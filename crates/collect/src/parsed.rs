@@ -180,6 +180,7 @@ impl ParsedFunction {
         if !self.function.attributes().is_empty() {
             for call in &mut calls {
                 call.origin = Origin::Rules;
+                call.is_binding = false;
             }
         }
         self.function.calls.extend(calls);

@@ -9,7 +9,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use python::{AllowedImports, Definition, Module, RepositoryFile};
+use python::{AllowedImports, Module, RepositoryFile};
 use runtime::error::Failure;
 
 use super::{
@@ -41,6 +41,8 @@ pub(super) struct Repository {
     pub secrets: FolderSecrets,
     rows: RowFacts,
     allowed_imports: AllowedImports,
+    /// The folder that was last asked for, with the imports that are allowed there. Files come folder by folder.
+    latest_imports: Mutex<Option<(String, AllowedImports)>>,
     parsed: Mutex<ParsedFiles>,
 }
 
@@ -101,6 +103,7 @@ impl Repository {
             rows,
             settings: Arc::clone(settings),
             allowed_imports: settings.allowed_imports(),
+            latest_imports: Mutex::default(),
             parsed: Mutex::default(),
         })
     }
@@ -148,8 +151,29 @@ impl Repository {
         }
 
         let source = self.source_of(path)?;
-        let names = RepositoryFile::parse(&source, &self.allowed_imports).ok();
+        let names = RepositoryFile::parse(&source, &self.allowed_imports_of(path)).ok();
         Ok(self.remember(path, names, &source))
+    }
+
+    /// Returns the modules that a file may import. A module of the project hides a standard one of the same name, if it
+    /// lies beside the file or beside the file's outermost package.
+    pub fn allowed_imports_of(&self, path: &str) -> AllowedImports {
+        let has_file = |folder: &str, name: &str| self.modules.contains(&[folder, name].concat());
+        let root = folders_of(path).find(|folder| !has_file(folder, "__init__.py")).unwrap_or_default();
+
+        let is_standard_library = has_file(root, "_collections_abc.py");
+        if is_standard_library || !self.settings.copies_exactly() {
+            return self.allowed_imports.clone();
+        }
+
+        let mut latest = self.latest_imports.lock();
+        latest.take_if(|(latest_root, _)| latest_root != root);
+        let find = || (root.to_owned(), self.allowed_imports.beside_modules(|name| self.has_module(root, name)));
+        latest.get_or_insert_with(find).1.clone()
+    }
+
+    fn has_module(&self, folder: &str, name: &str) -> bool {
+        [".py", "/__init__.py"].iter().any(|ending| self.modules.contains(&[folder, name, ending].concat()))
     }
 
     /// Puts a file into the cache, and returns its entry. It has no `names` if it is not valid Python.
@@ -177,12 +201,12 @@ impl Repository {
 }
 
 impl RepositoryPath {
-    /// Returns the context of a function in this file that needs code from other files.
+    /// Returns the names that another file defines, whatever its licence.
     ///
     /// # Errors
-    /// Another file cannot be read.
-    pub fn context_of(&self, module: &Module, definition: &Definition) -> Result<Option<String>, Failure> {
-        module.context_from_repository(definition, &self.path, &|path| self.load(path))
+    /// The file cannot be read.
+    pub fn load_any(&self, other_path: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
+        Ok(self.repository.load(other_path)?.map(|file| file.names))
     }
 
     /// Returns the names that another file defines, if code may be copied from that file into this one. A sample states
@@ -224,7 +248,7 @@ impl RepositoryPath {
 
         let cached = repository.parsed.lock().by_path.get(path).cloned();
         let file = cached.unwrap_or_else(|| {
-            let names = RepositoryFile::new(module, &repository.allowed_imports);
+            let names = RepositoryFile::new(module, &repository.allowed_imports_of(path));
             repository.remember(path, Some(names), module.source)
         });
         Some(file?.names)
@@ -238,10 +262,6 @@ impl RepositoryPath {
             return true;
         }
 
-        let has_module = |folder: &str| {
-            let has_file = |ending| self.repository.modules.contains(&[folder, top_name, ending].concat());
-            has_file(".py") || has_file("/__init__.py")
-        };
-        folders_of(&self.path).any(has_module)
+        folders_of(&self.path).any(|folder| self.repository.has_module(folder, top_name))
     }
 }

@@ -177,9 +177,12 @@ pub enum ItemRules {
     /// 0.9.0: `--exclude` skips failed functions and all that was rejected. Damaged code is accepted, and secrets are
     /// searched for only in the accepted Python files of a project.
     V4,
+    /// 0.10.0: a value is copied unless a top-level statement changes it directly. A standard module or a builtin is
+    /// taken even if the project has its own of that name.
+    V5,
     /// The current rules.
     #[default]
-    V5,
+    V6,
 }
 
 impl ItemRules {
@@ -190,7 +193,8 @@ impl ItemRules {
             Some(number) if number == 2 => Self::V2,
             Some(number) if number == 3 => Self::V3,
             Some(number) if number == 4 => Self::V4,
-            Some(_) => Self::V5,
+            Some(number) if number == 5 => Self::V5,
+            Some(_) => Self::V6,
         }
     }
 }
@@ -229,6 +233,11 @@ impl CollectSettings {
         self.item_rules > ItemRules::V4
     }
 
+    /// Whether a function is copied only if it is sure to behave as in its project. Runs of 0.10.0 and older do not check that.
+    pub(super) fn copies_exactly(&self) -> bool {
+        self.item_rules > ItemRules::V5 && self.collect != CollectProfile::Reference
+    }
+
     /// Returns the folders and tables to read for `--exclude`. An unfinished run is read from its snapshot.
     pub(super) fn excluded_paths(&self) -> impl Iterator<Item = &PathBuf> {
         self.exclude.iter().map(|path| match self.snapshots.get(path) {
@@ -257,7 +266,9 @@ impl CollectSettings {
 
     /// The modules that the context of a function may import.
     pub(super) fn allowed_imports(&self) -> AllowedImports {
-        AllowedImports::new(&self.imports, self.collect == CollectProfile::Broad)
+        let mut allowed = AllowedImports::new(&self.imports, self.collect == CollectProfile::Broad);
+        allowed.is_exact = self.copies_exactly();
+        allowed
     }
 
     /// Whether functions are rejected for this reason. Only the reasons in [`SCREENS`] can be switched off.

@@ -222,7 +222,7 @@ fn a_run_of_an_older_release_keeps_its_items() {
     let newer = Identity::new(CollectSettings::default().identity().expect("settings")).expect("an identity");
     assert_eq!(ids_after(&older), ["module.py:1"]);
     assert_eq!(ids_after(&newer).len(), fs::read_to_string(&input[0]).expect("a file").matches("def ").count());
-    assert_eq!(older.differences_to_part(&newer), ["item_rules (was 1, is 5)"]);
+    assert_eq!(older.differences_to_part(&newer), ["item_rules (was 1, is 6)"]);
 }
 
 #[test]

@@ -193,8 +193,14 @@ fn type_of(value: &Literal) -> &'static str {
         Literal::Set(_) => "a set",
         Literal::Dict(_) => "a dict",
         Literal::Code { .. } if value.source().starts_with("float(") => FLOAT,
+        Literal::Code { .. } if is_long_integer(&value.source()) => INT,
         Literal::Code { .. } => "an object",
     }
+}
+
+/// A [`Literal`] holds an integer beyond 64 bits as code, and so it does one such as `2**70`.
+fn is_long_integer(source: &str) -> bool {
+    source.bytes().all(|byte| byte.is_ascii_digit() || b" _+-*()".contains(&byte))
 }
 
 /// Returns the types at all places of a call.

@@ -28,5 +28,5 @@ mod types;
 pub use self::{
     imports::imports_for_inputs,
     parameter::{Parameter, Type},
-    signature::parameter_types,
+    signature::{parameter_types, takes_records},
 };

@@ -33,7 +33,7 @@ mod variations;
 pub mod wide;
 mod written;
 
-pub use inference::{Parameter, Type, imports_for_inputs, parameter_types};
+pub use inference::{Parameter, Type, imports_for_inputs, parameter_types, takes_records};
 pub use input::Input;
 pub use rules::{first_inputs, has_evident_domain};
 pub use texts::TextType;

@@ -28,7 +28,7 @@ pub struct Bindings<'m, 'a> {
     pub(super) imports: HashMap<&'m str, Import>,
     /// For each statement, the imported names that it uses. They are found when they are first needed.
     imported_names: Vec<OnceCell<Vec<ImportedName>>>,
-    /// The names whose values the module changes after their definition.
+    /// The names whose values the module changes directly. Only runs of 0.10.0 and older look at these.
     pub(super) changed_names: HashSet<&'m str>,
 }
 
@@ -49,7 +49,7 @@ impl<'a> Module<'a> {
             defining_statements: HashMap::default(),
             imports: HashMap::default(),
             imported_names: self.statements.iter().map(|_| OnceCell::new()).collect(),
-            changed_names: changed_names(self.statements.iter().map(|statement| statement.node)),
+            changed_names: self.changed_by_older_rules(allowed_imports),
         };
         for index in 0..self.statements.len() {
             bindings.add_statement(index);
@@ -60,12 +60,20 @@ impl<'a> Module<'a> {
         if allowed_imports.allows_all {
             bindings.accept_repeated_imports();
         }
-        if allowed_imports.is_broad {
+        if allowed_imports.follows_replaced_builtins() {
             for name in self.names_hidden_by_star_imports() {
                 bindings.defining_statements.insert(name, None);
             }
         }
         bindings
+    }
+
+    /// Returns the names whose values count as changed in a run of 0.10.0 or older, and none for a later run.
+    pub(super) fn changed_by_older_rules(&self, allowed_imports: &AllowedImports) -> HashSet<&'a str> {
+        if allowed_imports.is_exact {
+            return HashSet::default();
+        }
+        changed_names(self.statements.iter().map(|statement| statement.node))
     }
 
     /// Whether the module binds `name`, in any way.

@@ -1,5 +1,6 @@
-//! Finds the values that a module changes after their definition, such as `table` in `table[1] = 2` or
-//! `table.append(3)`. A copy of the definition alone would not have these changes.
+//! Finds the names whose values a statement changes directly, such as `table` in `table[1] = 2` or `table.append(3)`.
+//!
+//! That is no proof that other values stay as they are. The collector needs such a proof, and asks `on_import`.
 
 use foldhash::HashSet;
 use ruff_python_ast::{

@@ -88,11 +88,13 @@ impl Bindings<'_, '_> {
         (context, missing.into_iter().map(str::to_owned).collect())
     }
 
-    /// Returns the global names that a statement reads. With `--collect broad`, these include builtins that the module
-    /// replaces, as `from numpy import sum` does.
+    /// Returns the global names that a statement reads. These include builtins that the module replaces, as
+    /// `from numpy import sum` does.
     fn global_reads(&self, index: usize) -> impl Iterator<Item = &str> {
         let facts = self.module.statement(index).facts();
-        let is_replaced = |name: &&str| self.allowed_imports.is_broad && self.defining_statements.contains_key(name);
+        let is_replaced = |name: &&str| {
+            self.allowed_imports.follows_replaced_builtins() && self.defining_statements.contains_key(name)
+        };
 
         let replaced_builtins = facts.builtins.iter().map(|name| &**name).filter(is_replaced);
         facts.free_names.keys().map(|name| &**name).chain(replaced_builtins)

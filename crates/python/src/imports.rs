@@ -54,6 +54,19 @@ const OUTSIDE_MODULES: &[&str] = &[
     "urllib", "webbrowser",
 ];
 
+/// Python finds these modules before it looks at any file of a project.
+const UNHIDEABLE_MODULES: &[&str] =
+    &["__future__", "abc", "builtins", "codecs", "errno", "io", "itertools", "os", "posixpath", "stat", "sys", "time"];
+
+/// Returns the top-level packages of the standard library that the lists above mention.
+pub(super) fn standard_packages() -> &'static BTreeSet<&'static str> {
+    static PACKAGES: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+        let names = [stdlib::ALLOWED_MODULES, HARMLESS_NAMES, OUTSIDE_MODULES].concat();
+        names.into_iter().filter_map(|name| name.split('.').next()).collect()
+    });
+    &PACKAGES
+}
+
 /// Which modules the context of a function may import. By default, these are modules of the standard library whose
 /// functions mostly depend on nothing but their arguments.
 #[derive(Clone, Debug, Default)]
@@ -64,17 +77,38 @@ pub struct AllowedImports {
     pub is_broad: bool,
     /// Whether every module is allowed.
     pub(super) allows_all: bool,
+    /// Whether the collector has the rules of releases after 0.10.0. They resolve all names as Python does, and leave
+    /// changed values to [`ImportedFiles`](crate::ImportedFiles).
+    pub is_exact: bool,
+    /// The standard modules that a module of the project hides. Their names mean that module.
+    hidden_modules: Vec<&'static str>,
 }
 
 impl AllowedImports {
     /// Allows the default modules, and `modules` with all their parts. `is_broad` adds what `--collect broad` allows.
     pub fn new(modules: &[String], is_broad: bool) -> Self {
-        Self { names: modules.to_vec(), is_broad, allows_all: false }
+        Self { names: modules.to_vec(), is_broad, ..Self::default() }
     }
 
     /// Allows every module.
     pub fn all() -> Self {
         Self { allows_all: true, ..Self::default() }
+    }
+
+    /// Returns the rules for one file. `is_own_module` says whether the file would find a module of its project under
+    /// a name.
+    pub fn beside_modules(&self, is_own_module: impl Fn(&str) -> bool) -> Self {
+        let is_hidden = |name: &&str| !UNHIDEABLE_MODULES.contains(name) && is_own_module(name);
+        Self { hidden_modules: standard_packages().iter().copied().filter(is_hidden).collect(), ..self.clone() }
+    }
+
+    /// Whether a builtin that the module replaces means the module's own value.
+    pub(super) fn follows_replaced_builtins(&self) -> bool {
+        self.is_broad || self.is_exact
+    }
+
+    fn is_hidden(&self, module: &str) -> bool {
+        self.hidden_modules.iter().any(|hidden| module.split('.').next() == Some(hidden))
     }
 
     /// Whether more than the default modules is allowed. Only then can a module be allowed in part, so that it matters
@@ -117,7 +151,7 @@ impl AllowedImports {
         let Some(module) = &import.module else { return false };
         let is_relative = import.level > 0;
         let has_star = import.names.iter().any(|alias| alias.name.as_str() == "*");
-        if is_relative || has_star {
+        if is_relative || has_star || self.is_hidden(module) {
             return false;
         }
 
@@ -127,6 +161,9 @@ impl AllowedImports {
 
     /// Whether a context may import this module or name. It is enough that a part of a module is allowed.
     fn allows_import_of(&self, full_name: &str) -> bool {
+        if self.is_hidden(full_name) {
+            return false;
+        }
         if stdlib::is_allowed_module(full_name) || self.allows_all {
             return true;
         }

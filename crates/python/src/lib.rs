@@ -7,6 +7,7 @@
 //! - [`with_module`] parses a text. The methods of [`Module`] find functions and their dependencies, and rewrite the
 //!   source.
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
+//! - [`ImportedFiles`] checks that nothing changes those values while the module is imported.
 //! - [`extract`] turns methods into functions, and leaves out what a function does not need.
 //! - [`CanonicalFunction`] says whether two functions are the same.
 //! - [`examples_block`] finds the example inputs in a model's answer.
@@ -38,6 +39,7 @@ pub mod literals;
 mod lone_method;
 mod module;
 pub mod notebook;
+mod on_import;
 mod optional_annotations;
 mod packages;
 pub mod presentation;
@@ -52,6 +54,7 @@ mod rewrite;
 mod scope;
 mod screens;
 mod seeds;
+mod set_order;
 mod source;
 mod star_imports;
 mod statement;
@@ -59,6 +62,7 @@ mod stdlib;
 mod unnamed_code;
 mod variadic;
 mod versions;
+mod wrappers;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};
 pub use answer::without_reasoning;
@@ -76,15 +80,17 @@ pub use hashes::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_
 pub use imports::{AllowedImports, Import, imports_of};
 pub use lone_method::standalone;
 pub use module::{Module, SyntaxError, with_module, with_module_for};
+pub use on_import::ImportedFiles;
 pub use optional_annotations::Annotations;
 pub use packages::imports_package;
 pub use redaction::redaction_mark;
 pub use reformat::reformatted;
-pub use repository::{ContextSearch, LoadFile};
+pub use repository::{ContextSearch, LoadFile, Obstacle};
 pub use repository_file::RepositoryFile;
 pub use rewrite::RemovedParts;
 pub use screens::reads_module_name;
 pub use seeds::{SeedSource, family_of};
+pub use set_order::with_reversed_sets;
 pub use source::{DecodeError, decode, normalize};
 pub use statement::Statement;
 pub use stdlib::ALLOWED_MODULES;

@@ -23,15 +23,18 @@ const MAX_NAMES: usize = 300;
 /// Returns the file of a repository with this path, or `None` if there is no such file or it is not valid Python.
 pub type LoadFile<'l, E> = dyn Fn(&str) -> Result<Option<Arc<RepositoryFile>>, E> + 'l;
 
+/// Says which name keeps a function from being copied, and why.
+pub struct Obstacle(pub String);
+
+impl Obstacle {
+    fn of(name: &str, predicate: &str) -> Self {
+        Self(format!("`{name}` {predicate}"))
+    }
+}
+
 impl Module<'_> {
     /// Finds the context of a function that needs code from other files of its repository. `path` is the path of this
-    /// module. The result is `None` in these cases:
-    ///
-    /// - The function needs no other file.
-    /// - Something is not found or cannot be copied.
-    /// - A name has different meanings in two files.
-    /// - One file modifies a needed value that it imports from another file.
-    /// - The files import from each other.
+    /// module. The context is `None` if the function needs no other file.
     ///
     /// # Errors
     /// `load` fails.
@@ -40,7 +43,7 @@ impl Module<'_> {
         definition: &Definition,
         path: &str,
         load: &LoadFile<E>,
-    ) -> Result<Option<String>, E> {
+    ) -> Result<Result<Option<String>, Obstacle>, E> {
         let reads = self.statement(definition.index).facts().global_reads();
         let reads = reads.filter(|name| *name != definition.name).map(str::to_owned).collect();
         let search = ContextSearch {
@@ -51,11 +54,9 @@ impl Module<'_> {
             annotations: None,
         };
 
-        let Some(copied) = search.follow(reads, load)? else { return Ok(None) };
-        if !copied.needs_other_files() {
-            return Ok(None);
-        }
-        Ok(copied.context_in(path, &definition.code))
+        Ok(search
+            .follow(reads, load)?
+            .and_then(|copied| if copied.needs_other_files() { search.joined(&copied).map(Some) } else { Ok(None) }))
     }
 }
 
@@ -75,39 +76,49 @@ pub struct ContextSearch<'s> {
 }
 
 impl ContextSearch<'_> {
-    /// Returns the statements that define the names in `reads`, or `None` if some of them cannot be copied.
+    /// Returns the statements that define the names in `reads`.
     ///
     /// # Errors
     /// `load` fails.
-    pub fn context<E>(&self, reads: &BTreeSet<&str>, load: &LoadFile<E>) -> Result<Option<String>, E> {
+    pub fn context<E>(&self, reads: &BTreeSet<&str>, load: &LoadFile<E>) -> Result<Result<String, Obstacle>, E> {
         let reads = reads.iter().map(ToString::to_string).collect();
-        Ok(self.follow(reads, load)?.and_then(|copied| copied.context_in(self.path, self.code)))
+        Ok(self.follow(reads, load)?.and_then(|copied| self.joined(&copied)))
     }
 
-    /// Follows the names to their definitions, and then follows the names that those definitions read. Returns `None`
-    /// if something cannot be copied.
-    fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Option<CopiedCode>, E> {
+    fn joined(&self, copied: &CopiedCode) -> Result<String, Obstacle> {
+        copied.context_in(self.path, self.code).ok_or_else(|| Obstacle("their files import each other".to_owned()))
+    }
+
+    /// Follows the names to their definitions, and then follows the names that those definitions read.
+    fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Result<CopiedCode, Obstacle>, E> {
         let mut walk = NameWalk::new(self, reads);
         loop {
             // Imports are followed last, because reading another file takes long and the search often fails before.
             let outcome = if let Some(name) = walk.pending_names.pop_front() {
-                let Some(file) = load(&name.path)? else { return Ok(None) };
-                walk.follow_name(name, &file)
+                match load(&name.path)? {
+                    Some(file) => walk.follow_name(name, &file),
+                    None => Err(Obstacle::of(&name.name, "is in a file that cannot be read")),
+                }
             } else if let Some((importer, import)) = walk.pending_imports.pop() {
-                let Some(imported_path) = import.find_file(&importer, load)? else { return Ok(None) };
-                walk.follow_import(importer, import, imported_path)
+                match import.find_file(&importer, load)? {
+                    Some(imported_path) => walk.follow_import(importer, import, imported_path),
+                    None => Err(Obstacle::of(
+                        &import.full_name(),
+                        "is neither an allowed import nor in a file of the project with the same licence",
+                    )),
+                }
             } else {
                 break;
             };
-            if outcome.is_err() {
-                return Ok(None);
+            if let Err(obstacle) = outcome {
+                return Ok(Err(obstacle));
             }
         }
 
         if walk.needs_value_that_another_file_changes(load)? {
-            return Ok(None);
+            return Ok(Err(Obstacle("another file changes a value".to_owned())));
         }
-        Ok(Some(walk.copied))
+        Ok(Ok(walk.copied))
     }
 }
 
@@ -117,9 +128,6 @@ struct NameInFile {
     path: String,
     name: String,
 }
-
-/// Says that the function needs something that cannot be copied, which ends the search.
-struct CannotCopy;
 
 /// The state of a running [`ContextSearch`].
 struct NameWalk {
@@ -155,7 +163,7 @@ impl NameWalk {
     }
 
     /// Copies what defines a name in its `file`, and queues what that code needs.
-    fn follow_name(&mut self, needed: NameInFile, file: &RepositoryFile) -> Result<(), CannotCopy> {
+    fn follow_name(&mut self, needed: NameInFile, file: &RepositoryFile) -> Result<(), Obstacle> {
         let NameInFile { path, name } = needed;
         if file.postpones_annotations {
             self.copied.add_import("from __future__ ".to_owned(), "annotations".to_owned());
@@ -163,9 +171,10 @@ impl NameWalk {
 
         match file.meaning(&name, self.annotations) {
             None if stdlib::is_builtin(&name) => self.set_origin(name, "builtins".to_owned())?,
-            None | Some(BoundName::Unusable) => return Err(CannotCopy),
+            None => return Err(Obstacle::of(&name, "has no definition in its file")),
+            Some(BoundName::Unusable(why)) => return Err(Obstacle::of(&name, why)),
             Some(BoundName::Definition(definition)) => {
-                self.copy_definition(&path, definition)?;
+                self.copy_definition(&path, &name, definition)?;
                 self.set_origin(name, path)?;
             }
             Some(BoundName::Import { import, .. }) if import.is_allowed => {
@@ -175,7 +184,9 @@ impl NameWalk {
                 self.set_origin(name, origin)?;
             }
             // Copied code can replace `from module import name`, but not the import of a whole module.
-            Some(BoundName::Import { import: Import { module: None, .. }, .. }) => return Err(CannotCopy),
+            Some(BoundName::Import { import: Import { module: None, .. }, .. }) => {
+                return Err(Obstacle::of(&name, "is a whole module that is not allowed, or is the project's own"));
+            }
             Some(BoundName::Import { index, import }) => {
                 self.pending_imports.push((path.clone(), import.clone()));
                 if name != import.name {
@@ -186,16 +197,20 @@ impl NameWalk {
             }
         }
 
-        if self.seen.len() > MAX_NAMES { Err(CannotCopy) } else { Ok(()) }
+        if self.seen.len() > MAX_NAMES {
+            Err(Obstacle(format!("they need over {MAX_NAMES} other names")))
+        } else {
+            Ok(())
+        }
     }
 
-    fn copy_definition(&mut self, path: &str, definition: &CopyableDefinition) -> Result<(), CannotCopy> {
+    fn copy_definition(&mut self, path: &str, name: &str, definition: &CopyableDefinition) -> Result<(), Obstacle> {
         self.copied_lines += definition.lines;
         if self.copied_lines > MAX_LINES {
-            return Err(CannotCopy);
+            return Err(Obstacle::of(name, &format!("makes the copied code longer than {MAX_LINES} lines")));
         }
 
-        let reads = definition.reads().ok_or(CannotCopy)?;
+        let reads = definition.reads().ok_or_else(|| Obstacle::of(name, "contains an import"))?;
         self.copied.add_statement(path.to_owned(), definition.index, Arc::clone(&definition.source));
         for name in reads {
             self.queue(NameInFile { path: path.to_owned(), name: name.clone() });
@@ -204,11 +219,11 @@ impl NameWalk {
     }
 
     /// Continues the search in the file `imported_path`, from which the file `importer` imports a name.
-    fn follow_import(&mut self, importer: String, import: Import, imported_path: String) -> Result<(), CannotCopy> {
+    fn follow_import(&mut self, importer: String, import: Import, imported_path: String) -> Result<(), Obstacle> {
         // The search gives up if another file defines a name that is also a builtin. All code ends up in one program,
         // where the copy would hide the builtin.
         if stdlib::is_builtin(&import.name) {
-            return Err(CannotCopy);
+            return Err(Obstacle::of(&import.name, "comes from another file, and has the name of a builtin"));
         }
 
         self.copied.add_file_import(importer, imported_path.clone());
@@ -224,12 +239,13 @@ impl NameWalk {
     }
 
     /// Notes where a name comes from. Fails if the name already has another origin.
-    fn set_origin(&mut self, name: String, origin: String) -> Result<(), CannotCopy> {
-        let first_origin = self.origins.entry(name).or_insert_with(|| origin.clone());
-        if *first_origin == origin { Ok(()) } else { Err(CannotCopy) }
+    fn set_origin(&mut self, name: String, origin: String) -> Result<(), Obstacle> {
+        let first_origin = self.origins.entry(name.clone()).or_insert_with(|| origin.clone());
+        if *first_origin == origin { Ok(()) } else { Err(Obstacle::of(&name, "has different meanings in two files")) }
     }
 
-    /// Whether one of the visited files imports a value that the function needs, and changes it.
+    /// Whether one of the visited files imports a value that the function needs, and changes it. Only runs of 0.10.0
+    /// and older know of such changes here.
     fn needs_value_that_another_file_changes<E>(&self, load: &LoadFile<E>) -> Result<bool, E> {
         let paths: BTreeSet<&String> = self.seen.iter().map(|name| &name.path).collect();
         for importer in paths {
@@ -256,6 +272,22 @@ impl Import {
     /// Resolves this import to the path of a file. `importer` is the path of the file that contains the import.
     fn find_file<E>(&self, importer: &str, load: &LoadFile<E>) -> Result<Option<String>, E> {
         let Some(module) = &self.module else { return Ok(None) };
+        self.find_module(module, importer, load)
+    }
+
+    /// Returns the files of the project that this import names. `from a import b` names `a`, and may name `a.b`.
+    pub(super) fn files_that_run<E>(&self, importer: &str, load: &LoadFile<E>) -> Result<Vec<String>, E> {
+        let mut files = Vec::from_iter(self.find_file(importer, load)?);
+        let is_plain_file = files.iter().any(|file| !file.ends_with("__init__.py"));
+
+        if self.name != "*" && !is_plain_file {
+            let parts = [self.module.as_deref().unwrap_or_default(), &self.name];
+            files.extend(self.find_module(parts.join(".").trim_start_matches('.'), importer, load)?);
+        }
+        Ok(files)
+    }
+
+    fn find_module<E>(&self, module: &str, importer: &str, load: &LoadFile<E>) -> Result<Option<String>, E> {
         let folders: Vec<&str> = importer.split_inclusive('/').filter(|part| part.ends_with('/')).collect();
 
         // A relative import starts at one folder: the importer's own, or a parent of it for each further dot. An

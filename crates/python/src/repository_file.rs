@@ -7,10 +7,10 @@ use foldhash::{HashMap, HashSet};
 use ruff_text_size::Ranged;
 
 use super::{
-    AllowedImports, Module, SyntaxError,
-    changes::changed_names,
+    AllowedImports, LoadFile, Module, SyntaxError,
     dependencies::postpones_annotations,
     imports::{Import, imports_of},
+    on_import::{Extent, ModuleChanges},
     optional_annotations::{Annotations, names_in, removals},
     presentation::syntax::{edited, rewritten},
     scope::defined_names,
@@ -31,26 +31,37 @@ const PACKAGES_WITH_VALUES: [&str; 10] =
 #[derive(Clone, Debug)]
 pub struct RepositoryFile {
     names: HashMap<String, BoundName>,
-    /// Imports of values that the module changes, such as `TABLE` in `TABLE["a"] = 1`.
+    /// Imports of values that the module changes, such as `TABLE` in `TABLE["a"] = 1`. Only for runs of 0.10.0 and older.
     pub(super) changed_imports: Vec<Import>,
     /// Whether the file has `from __future__ import annotations`.
     pub(super) postpones_annotations: bool,
     /// The names that are imported several times with the same meaning. In `names`, they are [`BoundName::Unusable`].
     repeated_imports: HashMap<String, BoundName>,
+    /// What the file may change while it is imported. It is empty for runs of 0.10.0 and older, and so is `source`.
+    pub(crate) on_import: ModuleChanges,
+    source: Arc<str>,
+    /// The results of the methods with these names, found on demand.
+    in_all_functions: OnceLock<ModuleChanges>,
+    imported_paths: OnceLock<Vec<ImportedPath>>,
 }
+
+/// The path of a file that runs because another one is imported, and the index of the import that names it, if any.
+pub(crate) type ImportedPath = (String, Option<usize>);
 
 /// What a top-level name is bound to.
 #[derive(Clone, Debug)]
 pub(super) enum BoundName {
     Definition(CopyableDefinition),
-    /// The name is bound twice or under a condition, its definition is too long, or the module changes its value.
-    Unusable,
+    /// The name cannot be copied. The text continues a sentence that begins with the name.
+    Unusable(&'static str),
     Import {
         /// The position of the import among the statements of the module.
         index: usize,
         import: Import,
     },
 }
+
+const BOUND_TWICE: BoundName = BoundName::Unusable("is bound more than once");
 
 /// A function, class or assignment that defines exactly one name.
 #[derive(Clone, Debug)]
@@ -102,15 +113,23 @@ impl RepositoryFile {
             changed_imports: Vec::new(),
             postpones_annotations: nodes().any(postpones_annotations),
             repeated_imports: HashMap::default(),
+            on_import: ModuleChanges::default(),
+            source: Arc::default(),
+            in_all_functions: OnceLock::new(),
+            imported_paths: OnceLock::new(),
         };
+        if allowed_imports.is_exact {
+            file.on_import = ModuleChanges::of(module, Extent::Import);
+            file.source = module.source.into();
+        }
 
-        let changed = changed_names(nodes());
+        let changed = module.changed_by_older_rules(allowed_imports);
         let mut imported = file.add_names(module, allowed_imports, &changed);
 
         // An imported name that is unusable only because it is bound several times may still have one meaning.
         let hidden = module.names_hidden_by_star_imports();
         imported.retain(|name| {
-            matches!(file.names[*name], BoundName::Unusable) && !changed.contains(name) && !hidden.contains(name)
+            matches!(file.names[*name], BoundName::Unusable(_)) && !changed.contains(name) && !hidden.contains(name)
         });
         if !imported.is_empty() {
             for (name, repeated) in module.repeated_imports(allowed_imports, |name| imported.contains(name)) {
@@ -119,7 +138,8 @@ impl RepositoryFile {
             }
         }
 
-        file.names.extend(hidden.into_iter().map(|name| (name.to_owned(), BoundName::Unusable)));
+        let replaced = || BoundName::Unusable("may be replaced by an import with `*`");
+        file.names.extend(hidden.into_iter().map(|name| (name.to_owned(), replaced())));
         file
     }
 
@@ -144,18 +164,25 @@ impl RepositoryFile {
 
                 let bound = if changed.contains(name) {
                     self.changed_imports.extend(import);
-                    BoundName::Unusable
+                    BoundName::Unusable("is changed after its definition")
                 } else if let Some(import) = import {
                     BoundName::Import { index, import }
-                } else if lines <= MAX_LINES && defined_names(statement.node) == [name] {
-                    BoundName::Definition(CopyableDefinition::new(index, module.statement_source(index), lines))
+                } else if defined_names(statement.node) != [name] {
+                    BoundName::Unusable("is bound inside another statement, or together with other names")
+                } else if lines > MAX_LINES {
+                    BoundName::Unusable("has too long a definition")
                 } else {
-                    BoundName::Unusable
+                    BoundName::Definition(CopyableDefinition::new(index, module.statement_source(index), lines))
                 };
-                self.names.entry(name.to_owned()).and_modify(|earlier| *earlier = BoundName::Unusable).or_insert(bound);
+                self.names.entry(name.to_owned()).and_modify(|earlier| *earlier = BOUND_TWICE).or_insert(bound);
             }
         }
         imported
+    }
+
+    /// Whether a value with this name in the body of one of the file's classes may change on import.
+    pub fn may_change_attribute(&self, name: &str) -> bool {
+        self.on_import.class_attributes.contains(name)
     }
 
     /// Whether the file has code to copy. Imports and names like `__all__` do not count.
@@ -165,6 +192,43 @@ impl RepositoryFile {
 
     pub(crate) fn binds(&self, name: &str) -> bool {
         self.names.contains_key(name)
+    }
+
+    /// Whether the file gives the name a value of its own, and does not just import it.
+    pub(crate) fn defines(&self, name: &str) -> bool {
+        self.bound(name).is_some_and(|bound| !matches!(bound, BoundName::Import { .. }))
+    }
+
+    pub(crate) fn mentions(&self, word: &str) -> bool {
+        memchr::memmem::find(self.source.as_bytes(), word.as_bytes()).is_some()
+    }
+
+    /// Returns what the file changes if all its functions are called. It is parsed again for that.
+    pub(crate) fn in_all_functions(&self) -> &ModuleChanges {
+        let find = || with_module(&self.source, |module| ModuleChanges::of(module, Extent::AllFunctions));
+        self.in_all_functions.get_or_init(|| find().unwrap_or_default())
+    }
+
+    /// Returns the files that run directly because this one, which is at `path`, is imported. Not all need exist.
+    pub(crate) fn imported_paths<E>(&self, path: &str, load: &LoadFile<E>) -> Result<&[ImportedPath], E> {
+        if let Some(known) = self.imported_paths.get() {
+            return Ok(known);
+        }
+
+        let mut paths = Vec::new();
+        for (index, import) in self.on_import.imports.iter().enumerate() {
+            let files = import.files_that_run(path, load)?;
+            // An import with `*` is also of interest if its file is unknown.
+            if files.is_empty() && import.name == "*" {
+                paths.push((String::new(), Some(index)));
+            }
+            paths.extend(files.into_iter().map(|file| (file, Some(index))));
+        }
+
+        if let Some((folder, _)) = path.trim_end_matches("/__init__.py").rsplit_once('/') {
+            paths.push((format!("{folder}/__init__.py"), None));
+        }
+        Ok(self.imported_paths.get_or_init(|| paths))
     }
 
     fn bound(&self, name: &str) -> Option<&BoundName> {
@@ -189,7 +253,8 @@ impl RepositoryFile {
             let BoundName::Import { import, .. } = self.bound(name)? else { return None };
             full_names.push(import.full_name());
         }
-        AllowedImports::flag_for(full_names.iter().map(String::as_str))
+        // Only `--collect broad` gets here. If it seems to allow the names, a module of the project hides them.
+        AllowedImports::flag_for(full_names.iter().map(String::as_str)).filter(|flag| flag != "--collect broad")
     }
 
     /// Whether the name is a builtin, or comes from an allowed import.

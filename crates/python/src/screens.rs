@@ -7,6 +7,7 @@ use ruff_python_ast::{Expr, Stmt, StmtFunctionDef};
 use super::{
     Bindings, Definition, Dependencies, Module, bindings::ImportedName, dependencies::program_statements,
     presentation::syntax::Nodes, scope::defined_names, statement::is_import, stdlib, with_module,
+    wrappers::decorator_without_keywords,
 };
 
 /// Parameters for which no value can be written in an example call, because they need an object of the surrounding
@@ -76,6 +77,12 @@ impl Bindings<'_, '_> {
         }
         if let Some(problem) = unwritable_parameter(def, definition) {
             failed.push((Reason::UnwritableParameter, problem));
+        }
+
+        if self.allowed_imports.is_exact
+            && let Some(decorator) = decorator_without_keywords(self.module, def)
+        {
+            failed.push((Reason::UnwritableParameter, format!("takes no keywords, because of `@{decorator}`")));
         }
 
         let may_read_all_arguments = INTROSPECTING_BUILTINS.iter().any(|name| facts.builtins.contains(*name));

@@ -6,7 +6,7 @@ use ruff_python_ast::{Stmt, StmtImportFrom};
 use super::{Module, statement::contains_statement};
 
 /// The builtins that numerical modules often replace.
-const NUMERICAL_BUILTINS: [&str; 9] = ["abs", "all", "any", "divmod", "max", "min", "pow", "round", "sum"];
+pub(crate) const NUMERICAL_BUILTINS: [&str; 9] = ["abs", "all", "any", "divmod", "max", "min", "pow", "round", "sum"];
 
 impl Module<'_> {
     /// Returns the public names that are bound only before the last star import, and the builtins that star imports

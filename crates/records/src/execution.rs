@@ -89,6 +89,9 @@ pub struct Effects {
     /// Whether the call writes to stdout.
     #[serde(skip_serializing_if = "is_false")]
     pub prints: bool,
+    /// Whether the result has an object whose `repr` leaves out the value of a field.
+    #[serde(skip_serializing_if = "is_false")]
+    pub hides_fields: bool,
     /// The parameters whose arguments the call changes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<String>,

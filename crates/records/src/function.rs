@@ -101,12 +101,15 @@ pub struct KnownCall {
     /// The source of the result that a test or a doctest expects, if that is a literal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<String>,
+    /// Whether the function itself must return `expected`. That is not so in a test that patches something, for example.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_binding: bool,
 }
 
 impl KnownCall {
     /// Creates a call that is no complete input, and only hints at what real arguments look like.
     pub fn hint(arguments: Call) -> Self {
-        Self { origin: Origin::Rules, arguments, expected: None }
+        Self { origin: Origin::Rules, arguments, expected: None, is_binding: false }
     }
 }
 

@@ -106,14 +106,15 @@ reasons! {
     /// The function is a generator, so its calls return no value that an example could show.
     Collect Generator "generator",
     /// Examples cannot provide a parameter: it is positional-only, or `self`, `cls` or `request` without a default.
-    /// Or the function has only `**kwargs`, or without `--collect broad` only `*args`.
+    /// Or a decorator takes no keywords, or the function has only `**kwargs`, or without `--collect broad` only `*args`.
     Collect UnwritableParameter "unwritable_parameter",
     /// The function does not use its parameters.
     Collect TrivialBody "trivial_body",
     /// The function or its context reads input, files or the clock, draws random numbers without a seed, imports a
     /// module by name, or reads `__module__`.
     Collect ReadsOutside "reads_outside",
-    /// The module changes a value that the function needs after defining it, so that a copy of the definition is not enough.
+    /// Code that runs on import may change a value or a library setting that the function needs, so a copy of the definition is not
+    /// enough.
     Collect ChangedGlobal "changed_global",
     /// The function and its context are longer than `--max-code-chars`.
     Collect TooLong "too_long",
@@ -166,6 +167,8 @@ reasons! {
 
     /// The reviewer's answer had no usable verdict.
     Assemble Unreviewed "unreviewed",
+    /// A doctest or a test of the project expects another result than the function returns.
+    Assemble FailsOwnTest "fails_own_test",
     /// No example returned a value.
     Assemble NothingReturned "nothing_returned",
     /// For some input, the function's own code used an undefined name or failed to import a module.
@@ -174,6 +177,8 @@ reasons! {
     Assemble GlobalState "global_state",
     /// A second execution under different conditions had different outcomes.
     Assemble Unstable "unstable",
+    /// The function returns an object whose `repr` leaves out a field, so no example can show or check that field.
+    Assemble HiddenFields "hidden_fields",
     /// Fewer than three distinct examples are left, or none that returns a value.
     Assemble TooFewExamples "too_few_examples",
     /// The function returns the same value for all inputs.

@@ -6,9 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use inputs::Input;
+use assemble::review::test_of;
 use python::{
-    Variadic,
     equality::{DEFAULT_TOLERANCE, Equality},
     keyword_arguments,
     literals::Value,
@@ -78,7 +77,7 @@ fn check_change(
     function: &Function,
     original_returns_none: bool,
 ) -> Result<(), &'static str> {
-    if let Some(expected) = expected_by_test(function, &old.arguments) {
+    if let Some(expected) = test_of(function, &old.arguments).and_then(|test| test.expected.as_deref()) {
         return if returns_expected(new, expected) { Ok(()) } else { Err("it fails a test of the project") };
     }
     // If it is unknown what a test of the project expects, the result of the original counts as right.
@@ -98,25 +97,6 @@ fn check_change(
         return Err("it adds a crash");
     }
     Ok(())
-}
-
-/// Returns the source of the result that a test of the project expects for a call, if that is known.
-fn expected_by_test<'f>(function: &'f Function, call: &Call) -> Option<&'f str> {
-    let variadic = Variadic::of(&function.code, &function.name);
-    let input = Input::parse(call)?;
-
-    for project_call in &function.calls {
-        let Some(expected) = &project_call.expected else { continue };
-
-        let mut arguments = project_call.arguments.clone();
-        if let Some(variadic) = &variadic {
-            variadic.spread(&mut arguments);
-        }
-        if Input::parse(&arguments).as_ref() == Some(&input) {
-            return Some(expected);
-        }
-    }
-    None
 }
 
 fn returns_expected(call: &Execution, expected: &str) -> bool {

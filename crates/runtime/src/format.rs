@@ -5,7 +5,7 @@ use std::fmt::Display;
 use crate::error::Failure;
 
 /// The format that this program writes. It also reads all older ones.
-pub const FORMAT: u64 = 11;
+pub const FORMAT: u64 = 12;
 
 /// The last format that has changed the columns of samples.
 pub const COLUMN_FORMAT: u64 = 11;

@@ -6,8 +6,8 @@
 //! The result of a call must depend on the program alone:
 //!
 //! - Address randomisation is off, except in a fleet's sandboxes. The stack always has 8 MiB.
-//! - A second execution changes the hash seed, the random seed, the clock and the order of the inputs. If results
-//!   differ, the function is `unstable`.
+//! - A second execution changes the hash seed, the random seed, the clock, the time zone, the order in sets and the
+//!   order of the inputs. If results differ, the function is `unstable`.
 //! - `--timeout` counts CPU time. A program that only waits is ended after 10 seconds at most.
 //! - If the kernel kills a program, it runs again while nothing else runs.
 

@@ -56,7 +56,7 @@ pub enum Run {
     /// instead.
     First,
     /// Like the first run, but changes everything that an outcome must not depend on: the hash seed, the seed of
-    /// `random` and the clock. Each call gets a fresh module, so that it does not see what earlier calls changed.
+    /// `random`, the clock and the time zone. Each call gets a fresh module, so that it does not see what earlier calls changed.
     /// Records which lines each call executes.
     Second,
     /// Like [`Self::Only`], but with the hash seed of [`Self::Second`].

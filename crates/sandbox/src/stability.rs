@@ -1,6 +1,6 @@
 //! The stability check: repeats the calls of a function under other conditions, and compares the outcomes.
 
-use python::literals::repr::canonical;
+use python::literals::Value;
 use records::Outcome;
 
 use crate::{
@@ -10,6 +10,9 @@ use crate::{
 
 /// The second run may use this many times the CPU time of the first, because it also records executed lines.
 const SECOND_RUN_LIMIT_FACTOR: u32 = 10;
+
+/// A sum over a set of floats may differ by this much in another order. Rewards allow more.
+const ROUNDING: f64 = 1e-13;
 
 /// Returns the job that repeats `first_calls` in reverse order and under other conditions. Calls that hit a limit are left
 /// out: no sample shows them, and they take the longest.
@@ -46,7 +49,8 @@ fn has_same_outcome(first: &Call, second: &Call) -> bool {
 
             // The canonical form from the sandbox does not sort sets inside of objects, such as a dataclass. Sorting
             // them in the text does, but it must not be applied to an `OrderedDict`, whose order is part of its value.
-            !first_repr.contains("OrderedDict(") && canonical(first_repr) == canonical(second_repr)
+            !first_repr.contains("OrderedDict(")
+                && Value::parse(first_repr).equals(&Value::parse(second_repr), ROUNDING)
         }
         (Outcome::Error(first_error), Outcome::Error(second_error)) => {
             // Up to Python 3.11, recording lines changes the recursion depth and with it the message of this error.

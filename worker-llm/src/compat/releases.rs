@@ -9,16 +9,24 @@ pub const V0_3: &str = "0.3.0";
 /// Up to this release, the template for reviews had an older wording than that of [`V0_8`].
 pub const V0_7: &str = "0.7.0";
 
-/// The last release before the templates for inputs got their current wording.
+/// The last release whose templates for inputs knew nothing of `*args`.
 pub const V0_8: &str = "0.8.0";
 
 /// The last release whose reviewer saw no docstrings, and judged no names.
 pub const V0_9: &str = "0.9.0";
 
-const OLDEST_FIRST: [&str; 5] = [V0_2, V0_3, V0_7, V0_8, V0_9];
+/// The last release whose requests dropped refusals, and let no repair decline the function.
+pub const V0_10: &str = "0.10.0";
+
+const OLDEST_FIRST: [&str; 6] = [V0_2, V0_3, V0_7, V0_8, V0_9, V0_10];
 
 /// The release, the name and the text of each older template.
-const TEMPLATES: [(&str, &str, &str); 13] = [
+const TEMPLATES: [(&str, &str, &str); 18] = [
+    (V0_10, "repair", include_str!("../../../prompts/0.10.0/repair.jinja")),
+    (V0_10, "review", include_str!("../../../prompts/0.10.0/review.jinja")),
+    (V0_10, "review-calls", include_str!("../../../prompts/0.10.0/review-calls.jinja")),
+    (V0_10, "review-questions", include_str!("../../../prompts/0.10.0/review-questions.jinja")),
+    (V0_10, "write-inputs", include_str!("../../../prompts/0.10.0/write-inputs.jinja")),
     (V0_9, "review", include_str!("../../../prompts/0.9.0/review.jinja")),
     (V0_8, "repair", include_str!("../../../prompts/0.8.0/repair.jinja")),
     (V0_8, "repair-generator", include_str!("../../../prompts/0.8.0/repair-generator.jinja")),

@@ -5,7 +5,7 @@ use python::presentation::for_reviewer;
 use queue::stage::StageError;
 use records::review::Listing;
 
-use super::releases::{V0_2, V0_3, V0_7, V0_8, V0_9};
+use super::releases::{V0_2, V0_3, V0_7, V0_8, V0_9, V0_10};
 use crate::prompt::PromptVariables;
 
 /// Whether the cache or a batch already has the answer to `request`.
@@ -27,10 +27,11 @@ pub async fn request_for_inputs<'a>(
     let mut request = current;
 
     // These wordings are used only if they save a request.
-    let without_packages = PromptVariables { packages: &[], ..variables };
+    let as_in_0_10 = PromptVariables { release: Some(V0_10), ..variables };
+    let without_packages = PromptVariables { packages: &[], ..as_in_0_10 };
     let as_in_0_8 = PromptVariables { release: Some(V0_8), ..variables };
     let as_in_0_8_without_mending = PromptVariables { may_mend: false, ..as_in_0_8 };
-    for older_variables in [without_packages, as_in_0_8, as_in_0_8_without_mending] {
+    for older_variables in [as_in_0_10, without_packages, as_in_0_8, as_in_0_8_without_mending] {
         let older = request_with(older_variables)?;
         if older != request && is_paid(client, &older).await && !is_paid(client, &request).await {
             request = older;
@@ -52,7 +53,7 @@ pub fn review_prompts<'a>(
     listing: &Listing,
     variables: PromptVariables<'a>,
     render: impl Fn(&Listing, PromptVariables<'a>) -> Result<String, StageError>,
-) -> Result<[String; 3], StageError> {
+) -> Result<[String; 4], StageError> {
     let without_docstrings = Listing { program: for_reviewer(&listing.program, false), ..listing.clone() };
 
     // Release 0.7.0 showed no long calls, and let the reviewer mend only derived functions.
@@ -62,5 +63,6 @@ pub fn review_prompts<'a>(
 
     let as_in_0_9 = render(&without_docstrings, PromptVariables { release: Some(V0_9), ..variables })?;
     let as_in_0_8 = render(&without_docstrings, PromptVariables { release: Some(V0_8), ..variables })?;
-    Ok([as_in_0_9, as_in_0_8, as_in_0_7])
+    let as_in_0_10 = render(listing, PromptVariables { release: Some(V0_10), ..variables })?;
+    Ok([as_in_0_10, as_in_0_9, as_in_0_8, as_in_0_7])
 }

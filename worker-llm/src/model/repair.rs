@@ -5,7 +5,7 @@ use std::{borrow::Cow, time::Instant};
 use llm::CallError;
 use python::{entries, literals::Literal};
 use queue::stage::{StageDecision, StageError};
-use records::{GeneratedInputs, RepairRequest, WriteMethod};
+use records::{GeneratedInputs, RepairRequest, WriteMethod, review::Fault};
 
 use super::{
     ModelWriter, SANDBOX_REPAIR_SEED_OFFSET,
@@ -23,6 +23,8 @@ pub(super) struct FailedInputs<'a> {
     pub text: &'a str,
     /// What is wrong with the text. The model reads this.
     pub problem: &'a str,
+    /// Whether none of the inputs has worked, so that the function may be at fault.
+    pub has_crashed: bool,
     /// The label `cause` in the metric of repairs: `answer` or `sandbox`.
     pub cause_label: &'static str,
 }
@@ -43,13 +45,21 @@ impl ModelWriter {
         let mut repaired = if keep { old.clone() } else { self.without_inputs(&old, seed) };
 
         let repair_seed = seed + SANDBOX_REPAIR_SEED_OFFSET + u64::from(old.repairs_left);
-        let failed = FailedInputs { text: &old.examples, problem: &problem, cause_label: "sandbox" };
-        self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
+        let failed =
+            FailedInputs { text: &old.examples, problem: &problem, has_crashed: !keep, cause_label: "sandbox" };
+        let fault = self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
 
         old.generation.prompt_tokens = repaired.generation.prompt_tokens;
         old.generation.completion_tokens = repaired.generation.completion_tokens;
         old.repairs_left = old.repairs_left.saturating_sub(1);
         repaired.repairs_left = old.repairs_left;
+
+        // Only a model that reviews gives verdicts. Of any other, a decline just ends the repairs.
+        old.declined = fault.clone().filter(|_| old.wants_review);
+        repaired.declined = None;
+        if fault.is_some() {
+            old.repairs_left = 0;
+        }
         Ok(StageDecision::Pass(if repaired.examples.is_empty() { old } else { repaired }))
     }
 
@@ -62,14 +72,15 @@ impl ModelWriter {
         record
     }
 
-    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`.
+    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`. Returns the model's
+    /// verdict if it declines the function.
     pub(super) async fn ask_for_repair(
         &self,
         record: &mut GeneratedInputs,
         failed: FailedInputs<'_>,
         seed: u64,
         deadline: Instant,
-    ) -> Result<(), StageError> {
+    ) -> Result<Option<Fault>, StageError> {
         let shown_text = shortened(failed.text);
         let schema = if self.repairs_in_json(record, &shown_text) { self.schema_for(&record.function) } else { None };
         let question = InputsQuestion {
@@ -79,6 +90,7 @@ impl ModelWriter {
             variables: PromptVariables {
                 answer: Some(&shown_text),
                 problem: Some(failed.problem),
+                has_crashed: failed.has_crashed && schema.is_none(),
                 packages: &self.settings.output.packages,
                 ..PromptVariables::default()
             },
@@ -98,10 +110,12 @@ impl ModelWriter {
         let has_inputs = answer.as_ref().is_some_and(|answer| answer.inputs.is_ok());
         let outcome = if has_inputs { "mended" } else { "useless" };
         self.metrics.repairs.with_label_values(&[failed.cause_label, outcome]).inc();
+
+        let fault = answer.as_ref().filter(|_| failed.has_crashed).and_then(InputsAnswer::declined);
         if let Some(answer) = answer {
             add_answer(record, answer);
         }
-        Ok(())
+        Ok(fault)
     }
 
     /// Whether the repair should ask for JSON.

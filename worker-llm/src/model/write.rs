@@ -152,7 +152,8 @@ impl ModelWriter {
 
             let seed = rounds.seed + ANSWER_REPAIR_SEED_OFFSET + u64::from(record.repairs_left);
             let answer_text = without_reasoning(&unusable.reply.text);
-            let failed = FailedInputs { text: &answer_text, problem: &problem, cause_label: "answer" };
+            let failed =
+                FailedInputs { text: &answer_text, problem: &problem, has_crashed: false, cause_label: "answer" };
             self.ask_for_repair(&mut record, failed, seed, rounds.deadline).await?;
             record.repairs_left -= 1;
         }

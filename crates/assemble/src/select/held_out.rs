@@ -3,7 +3,10 @@
 use fixedbitset::FixedBitSet;
 use records::{Mark, Origin};
 
-use super::pool::{ExamplePool, MIN_HELD_OUT};
+use super::{
+    pool::{ExamplePool, MIN_HELD_OUT},
+    selection::ExampleSelection,
+};
 use crate::executed_example::{ExecutedExample, ORDINARY_VALUE};
 
 /// Beyond this number of ordinary tests, a sample gains only necessary ones.
@@ -29,6 +32,30 @@ pub(super) fn choose(pool: &ExamplePool, shown: &[usize], others: Vec<usize>) ->
     tests.extend(fair_wide);
     pool.lengths.add_long_tests(shown, &mut tests);
     tests
+}
+
+/// If refusals are much of the prompt and no test has one, makes tests of those that repeat another shown refusal.
+pub(super) fn test_refusals(pool: &ExamplePool, selection: &mut ExampleSelection) {
+    if !selection.lacks_tests_of_refusals(pool.examples) {
+        return;
+    }
+
+    // The order of the record decides, so that each rendering and the blind reader get the same tests.
+    let mut refusals = selection.shown.clone();
+    refusals.retain(|&index| !pool.examples[index].returns() && pool.examples[index].origin != Some(Origin::Question));
+    refusals.sort_unstable();
+
+    let test_limit = selection.tests.len() + MAX_TESTS_PER_ERROR;
+    for refusal in refusals.into_iter().rev() {
+        let others = Vec::from_iter(selection.shown.iter().copied().filter(|&index| index != refusal));
+        let revealed = pool.facts.revealed_by(&others);
+        let is_fair = |index: usize| pool.essential_facts(index).all(|fact| revealed.contains(fact));
+
+        if selection.tests.len() < test_limit && is_fair(refusal) {
+            selection.shown = others;
+            selection.tests.push(refusal);
+        }
+    }
 }
 
 fn is_fair(pool: &ExamplePool, index: usize, revealed: &FixedBitSet) -> bool {

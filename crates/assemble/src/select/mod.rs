@@ -9,10 +9,12 @@
 mod held_out;
 mod pool;
 mod prompt;
+mod selection;
 
 use basics::random::Random;
 use records::Mark;
 
+pub(crate) use self::selection::ExampleSelection;
 use self::{
     pool::{ExamplePool, MIN_HELD_OUT},
     prompt::{DividedExamples, PromptSize},
@@ -27,29 +29,6 @@ use super::{
 /// How many examples a prompt of the reference profile shows. The maximum applies only to runs that an older release
 /// has begun.
 const REFERENCE_RANGE: ShownRange = ShownRange { min: 3, max: 10 };
-
-/// The examples of a sample. An example that is in neither list is left out.
-#[derive(Clone)]
-pub(crate) struct ExampleSelection {
-    /// The shown examples, in the order of the prompt.
-    pub shown: Vec<usize>,
-    pub tests: Vec<usize>,
-}
-
-impl ExampleSelection {
-    /// Returns a selection in which all examples that are not `shown` are tests.
-    pub fn testing_the_rest(shown: Vec<usize>, example_count: usize) -> Self {
-        let tests = (0..example_count).filter(|index| !shown.contains(index)).collect();
-        Self { shown, tests }
-    }
-
-    /// Returns the shown examples and the tests, in the order of the column `examples`.
-    pub fn all(&self) -> Vec<usize> {
-        let mut all = [&self.shown[..], &self.tests].concat();
-        all.sort_unstable();
-        all
-    }
-}
 
 /// Chooses the shown examples and the tests for the strict profile.
 pub(crate) fn strict(
@@ -75,7 +54,9 @@ pub(crate) fn strict(
     random.shuffle(&mut shown);
 
     let tests = held_out::choose(&pool, &shown, others);
-    ExampleSelection { shown, tests }
+    let mut selection = ExampleSelection { shown, tests };
+    held_out::test_refusals(&pool, &mut selection);
+    selection
 }
 
 fn prompt_size(pool: &ExamplePool, range: ShownRange, random: &mut Random) -> PromptSize {

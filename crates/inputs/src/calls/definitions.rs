@@ -66,6 +66,9 @@ impl Scanner {
 
     /// Reads a class. Its methods see the known attributes of the class as variables `self.name`.
     fn read_class(&mut self, module: &Module, class: &StmtClassDef) {
+        let outer_circumstances = self.circumstances.clone();
+        self.circumstances.enter_class(class);
+
         let attributes = self.in_scope(|scanner| scanner.visit_body(&class.body));
         let name = if self.names.is_at_top_level() { class.name.as_str() } else { "<local>" };
 
@@ -75,6 +78,7 @@ impl Scanner {
             }
             scanner.read_definitions(module, class.body.iter(), Some(name));
         });
+        self.circumstances = outer_circumstances;
     }
 
     fn read_function(&mut self, module: &Module, function: &StmtFunctionDef, class: Option<&str>) {
@@ -97,8 +101,13 @@ impl Scanner {
             decorators.filter_map(|decorator| ParametrizedCases::of(&decorator.expression, &self.names)).collect();
         let case_numbers: Vec<usize> =
             (0..case_lists.iter().map(ParametrizedCases::count).max().unwrap_or(1)).collect();
+        let outer_circumstances = self.circumstances.clone();
+        self.circumstances.enter_test(function, |name| case_lists.iter().any(|cases| cases.has(name)));
+
+        let at_start = self.circumstances.clone();
         let locals = self.in_scope(|scanner| {
             scanner.repeat(&case_numbers, |scanner, number| {
+                scanner.circumstances.clone_from(&at_start);
                 scanner.bind_parameters(function, class, is_outermost);
                 case_lists.iter().for_each(|cases| cases.bind(number, &mut scanner.names));
                 scanner.visit_body(&function.body);
@@ -115,6 +124,7 @@ impl Scanner {
 
         self.caller = outer_caller;
         self.origin = outer_origin;
+        self.circumstances = outer_circumstances;
     }
 
     fn bind_parameters(&mut self, function: &StmtFunctionDef, class: Option<&str>, is_outermost: bool) {

@@ -50,6 +50,8 @@ pub(super) struct UnboundCall {
     pub arguments: StaticArguments,
     /// The result that a test expects.
     pub expected: StaticValue,
+    /// See [`records::KnownCall::is_binding`].
+    pub is_binding: bool,
 }
 
 /// The [`GlobalName::module`] of a file.

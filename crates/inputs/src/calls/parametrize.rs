@@ -37,6 +37,10 @@ impl ParametrizedCases {
         if cases.is_empty() { None } else { Some(Self { names, cases }) }
     }
 
+    pub fn has(&self, parameter: &str) -> bool {
+        self.names.iter().any(|name| name == parameter)
+    }
+
     pub fn count(&self) -> usize {
         self.cases.len()
     }

@@ -82,7 +82,8 @@ impl<'p, 'a> Resolver<'p, 'a> {
         }
 
         let caller = is_in_same_file.then_some(call.caller);
-        Some((callee, BoundCall { origin: call.origin, caller, arguments, expected: call.expected }))
+        let UnboundCall { origin, expected, is_binding, .. } = call;
+        Some((callee, BoundCall { origin, caller, arguments, expected, is_binding }))
     }
 
     fn callee_of(&mut self, file: &'a FileCalls, call: &UnboundCall) -> Option<ResolvedName<'a>> {

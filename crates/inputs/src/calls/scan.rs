@@ -6,7 +6,7 @@
 use std::{mem, sync::Arc};
 
 use foldhash::HashMap;
-use python::literals::Literal;
+use python::{literals::Literal, presentation::syntax::first_name};
 use records::Origin;
 use ruff_python_ast::{
     self as ast, Expr, Stmt,
@@ -16,6 +16,7 @@ use ruff_python_ast::{
 use ruff_text_size::{Ranged, TextRange};
 
 use super::{
+    circumstances::{self, Circumstances},
     evaluate::Environment,
     expectation::{self, ExpectedValue},
     file::{FileCalls, UnboundCall, module_of, parent},
@@ -40,6 +41,7 @@ pub(super) struct Scanner {
     pub origin: Origin,
     /// The outermost function around the current place. It is empty outside of functions.
     pub caller: Arc<str>,
+    pub circumstances: Circumstances,
     /// How often the current statement is read.
     repeats: usize,
     /// The limit for recorded calls, which keeps the memory proportional to the file's size.
@@ -63,6 +65,7 @@ impl Scanner {
             },
             origin,
             caller: Arc::default(),
+            circumstances: Circumstances::of_file(source),
             repeats: 1,
             max_calls: 256 + source.len() / 32,
             tested_calls: HashMap::default(),
@@ -103,8 +106,8 @@ impl Scanner {
         self.repeats = outer_repeats;
     }
 
-    /// Notes what a test expects of the calls that it has just made.
-    pub fn expect_all(&mut self, expectations: Vec<(&Expr, ExpectedValue)>) {
+    /// Notes what a test expects of the calls that it has just made. `is_exact` is false if it allows other results too.
+    pub fn expect_all(&mut self, expectations: Vec<(&Expr, ExpectedValue)>, is_exact: bool) {
         for (subject, expected) in expectations {
             let index = match subject {
                 Expr::Name(name) => self.tested_results.get(&name.id),
@@ -113,6 +116,7 @@ impl Scanner {
             };
             let Some(&index) = index else { continue };
 
+            self.file.calls[index].is_binding &= is_exact && !self.circumstances.are_unusual;
             self.file.calls[index].expected = match expected {
                 ExpectedValue::Truth(truth) => StaticValue::Literal(Literal::Bool(truth)),
                 ExpectedValue::EqualTo(value) => self.names.value(value).limited(MAX_ARGUMENT_PARTS),
@@ -135,17 +139,36 @@ impl Scanner {
 
     fn record_call(&mut self, call: &ast::ExprCall) {
         let has_room = self.file.calls.len() < self.max_calls;
-        let recorded = if has_room && !call.arguments.is_empty() { self.evaluate_call(call) } else { None };
+        let mut recorded = if has_room && !call.arguments.is_empty() { self.evaluate_call(call) } else { None };
 
         // A call in a loop is read several times. If this reading records nothing, the entry of the earlier reading is
         // removed. Otherwise that earlier call would get the result that is expected of this one.
         if self.origin.is_test() {
+            let has_known_arguments = self.note_arguments(call);
+            recorded.iter_mut().for_each(|recorded| recorded.is_binding = has_known_arguments);
+
             match recorded {
                 Some(_) => self.tested_calls.insert(call.range(), self.file.calls.len()),
                 None => self.tested_calls.remove(&call.range()),
             };
         }
         self.file.calls.extend(recorded);
+    }
+
+    /// Notes that a call in a test may change what it gets. Returns whether no earlier call may have done so.
+    fn note_arguments(&mut self, call: &ast::ExprCall) -> bool {
+        if !circumstances::is_assertion(call) {
+            let variables = call.arguments.args.iter().map(first_name).chain([first_name(&call.func)]);
+            for index in variables.filter_map(|name| self.tested_results.get(name)) {
+                self.file.calls[*index].is_binding = false;
+            }
+        }
+
+        let is_container = |part: &Expr| match self.names.value(part) {
+            StaticValue::Literal(literal) => matches!(literal, Literal::Set(_)),
+            value => matches!(value, StaticValue::List(_) | StaticValue::Dict(_) | StaticValue::Code(_)),
+        };
+        !self.circumstances.pass_arguments(call, is_container)
     }
 
     /// Returns a call with the values of its arguments. Returns `None` unless the callee is a global, and something is
@@ -180,6 +203,7 @@ impl Scanner {
             origin: self.origin,
             arguments,
             expected: StaticValue::Unknown,
+            is_binding: false,
         })
     }
 
@@ -187,7 +211,7 @@ impl Scanner {
     fn read_call_statement(&mut self, whole: &Expr, call: &ast::ExprCall) {
         self.visit_expr(whole);
         if self.origin.is_test() {
-            self.expect_all(expectation::of_assertion(call));
+            self.expect_all(expectation::of_assertion(call), !circumstances::has_own_tolerance(whole));
         }
 
         match (last_name(&call.func), call.arguments.args.first()) {
@@ -246,6 +270,7 @@ impl Scanner {
         match target {
             Expr::Name(name) => {
                 self.tested_results.remove(&name.id);
+                self.circumstances.assign(&name.id);
                 self.names.bind(&name.id, value);
             }
             Expr::Attribute(attribute) if last_name(&attribute.value) == "self" => {
@@ -311,8 +336,8 @@ impl Scanner {
     }
 }
 
-impl<'a> Visitor<'a> for Scanner {
-    fn visit_stmt(&mut self, statement: &'a Stmt) {
+impl Scanner {
+    pub fn read_statement(&mut self, statement: &Stmt) {
         match statement {
             // A definition only binds its name here. Its body is read after the rest of the scope.
             Stmt::FunctionDef(ast::StmtFunctionDef { name, .. }) | Stmt::ClassDef(ast::StmtClassDef { name, .. }) => {
@@ -331,7 +356,8 @@ impl<'a> Visitor<'a> for Scanner {
             }
             Stmt::Assert(assertion) if self.origin.is_test() => {
                 visitor::walk_stmt(self, statement);
-                self.expect_all(expectation::of_condition(&assertion.test));
+                let is_exact = !circumstances::has_own_tolerance(&assertion.test);
+                self.expect_all(expectation::of_condition(&assertion.test), is_exact);
             }
             Stmt::For(for_loop) => {
                 self.read_loop(&for_loop.target, &for_loop.iter, |scanner| scanner.visit_body(&for_loop.body));
@@ -341,6 +367,18 @@ impl<'a> Visitor<'a> for Scanner {
                 self.read_call_statement(value, call)
             }
             _ => visitor::walk_stmt(self, statement),
+        }
+    }
+}
+
+impl<'a> Visitor<'a> for Scanner {
+    fn visit_stmt(&mut self, statement: &'a Stmt) {
+        let were_unusual = self.circumstances.are_unusual;
+        self.circumstances.are_unusual |= self.origin.is_test() && !circumstances::is_plain(statement);
+        self.read_statement(statement);
+
+        if circumstances::is_self_contained(statement) {
+            self.circumstances.are_unusual = were_unusual;
         }
     }
 

@@ -36,6 +36,8 @@ pub(super) struct BoundCall {
     pub arguments: Vec<Option<StaticValue>>,
     /// The result that a test expects.
     pub expected: StaticValue,
+    /// See [`KnownCall::is_binding`].
+    pub is_binding: bool,
 }
 
 #[derive(Debug)]
@@ -195,7 +197,8 @@ fn known_call(call: &BoundCall, signature: &CalleeSignature, globals: &ProgramGl
     }
 
     let expected = call.expected.literal().filter(|value| !value.has_code()).map(|value| value.source());
-    KnownCall { origin: call.origin, arguments, expected: expected.filter(|source| source.len() < MAX_CALL_CHARS) }
+    let expected = expected.filter(|source| source.len() < MAX_CALL_CHARS);
+    KnownCall { origin: call.origin, arguments, is_binding: call.is_binding && expected.is_some(), expected }
 }
 
 /// Keeps at most [`MAX_CALLS`] calls. The doctests stand first, and get up to half of the room. The rest of the room

@@ -120,6 +120,18 @@ impl Type {
         if let Self::AnyOf(kinds) = self { &kinds[0] } else { self }
     }
 
+    /// Whether values of this type are objects or dicts with fields, or contain any.
+    pub(super) fn has_records(&self) -> bool {
+        match self {
+            Self::Object(_) | Self::Instance(..) => true,
+            Self::Dict { entries, others } => !entries.is_empty() || others.1.has_records(),
+            Self::AnyOf(kinds) => kinds[0].has_records(),
+            Self::Tuple(items) => items.iter().any(Self::has_records),
+            Self::List(element, _) | Self::Set(element) | Self::Iterator(element) => element.has_records(),
+            _ => false,
+        }
+    }
+
     /// Whether values of this type only imitate real arguments, as made-up objects, functions and classes do.
     fn is_stand_in(&self) -> bool {
         match self {

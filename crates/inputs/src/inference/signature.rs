@@ -28,6 +28,12 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
     parameters.ok_or_else(|| SyntaxError { line: None, message: format!("no function `{name}` at the top level") })
 }
 
+/// Whether a function takes objects or dicts with fields, and not only plain values.
+pub fn takes_records(program: &str, name: &str) -> bool {
+    let parameters = parameter_types(program, name).unwrap_or_default();
+    parameters.iter().any(|parameter| parameter.has_unknown_class || parameter.kind.has_records())
+}
+
 /// `is_variadic` says whether inputs fill the function's `*args`.
 fn infer_parameters(module: &Module, definition: &StmtFunctionDef, is_variadic: bool) -> Vec<Parameter> {
     let statements = || module.statements.iter().map(|statement| statement.node);

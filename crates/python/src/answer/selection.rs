@@ -16,9 +16,8 @@ use crate::stdlib::is_builtin;
 /// The index of the block that collects the code inside sentences and interactive sessions.
 const QUOTED_CODE_BLOCK: usize = 0;
 
-/// The calls that belong to a script, and not to the setup of a function.
-const SCRIPT_CALLS: [&str; 13] = [
-    "print",
+/// The calls that belong to a script, and not to the setup of a function. So does `print`, unless the setup needs it.
+const SCRIPT_CALLS: [&str; 12] = [
     "input",
     "exit",
     "quit",
@@ -153,6 +152,8 @@ struct RequiredCode<'a> {
     blocks: BTreeSet<usize>,
     /// The names that the required pieces bind, without imported names.
     names: BTreeSet<&'a String>,
+    /// The names that the required pieces read, and whose values other code can change.
+    state: BTreeSet<&'a String>,
     /// Whether a required piece reads a name that nothing defines.
     lacks_names: bool,
 }
@@ -372,7 +373,12 @@ impl<'a> PieceSelector<'a> {
         let without_imports = || required_pieces().filter(|piece| piece.kind != StatementKind::Import);
         let is_undefined = |name: &String| !is_builtin(name) && !self.is_bound(name);
 
+        let containers = without_imports().filter(|piece| piece.binds_state).flat_map(|piece| &piece.binds);
+        let assigned = self.pieces.iter().flat_map(|piece| &piece.assigns_later);
+        let assigned = assigned.filter(|name| required_pieces().any(|piece| piece.reads.contains(*name)));
+
         let required = RequiredCode {
+            state: containers.chain(assigned).collect(),
             blocks: without_imports().map(|piece| piece.block).collect(),
             names: without_imports().flat_map(|piece| &piece.binds).collect(),
             lacks_names: required_pieces().flat_map(|piece| &piece.reads).any(is_undefined),
@@ -402,6 +408,10 @@ impl<'a> PieceSelector<'a> {
         if piece.kind == StatementKind::Import {
             return piece.binds.contains("*") && (required.lacks_names || is_in_required_block);
         }
+        if self.prepares_state(index, required) {
+            return true;
+        }
+
         let is_in_relevant_block = is_in_required_block || preambles.contains(&piece.block);
         if !is_in_relevant_block || self.is_usage(index) {
             return false;
@@ -421,10 +431,30 @@ impl<'a> PieceSelector<'a> {
 
         let is_earlier_loop = piece.source.starts_with("for ") && index < self.definition;
         let runs_for_its_effect = piece.binds.is_empty() || is_earlier_loop;
-        runs_for_its_effect && !piece.reads_now.is_empty() && !self.is_script(piece)
+        runs_for_its_effect && !piece.reads_now.is_empty() && !piece.calls.contains("print") && !self.is_script(piece)
     }
 
-    /// Whether a piece does what a script does: it prints, exits, runs tests or uses the function.
+    /// Whether a piece calls code that can reach a changeable value which the function needs, as `size = fill(30)` does.
+    /// It may stand anywhere from the block of that value on, but not with a draft or in an example of use.
+    fn prepares_state(&self, index: usize, required: &RequiredCode) -> bool {
+        let piece = &self.pieces[index];
+        let is_in_later_code = piece.block > self.final_block() && self.blocks[piece.block].kind == BlockKind::Code;
+        let is_well_placed = is_in_later_code || required.blocks.contains(&piece.block);
+        let replaces_name = piece.binds.iter().any(|name| required.names.contains(name) || self.given.has(name));
+
+        let is_plain_statement = piece.kind == StatementKind::Other && !self.is_usage(index) && !self.is_script(piece);
+        if required.state.is_empty() || !is_plain_statement || !is_well_placed || replaces_name {
+            return false;
+        }
+
+        let helpers = piece.reads_now.iter().filter_map(|name| self.best_binder(name));
+        let helpers = helpers.filter(|helper| self.pieces[*helper].kind == StatementKind::Definition).collect();
+        let helpers = self.with_needs(helpers, Needs::Certain);
+        let mut reached = helpers.iter().chain([&index]).flat_map(|reader| &self.pieces[*reader].reads);
+        !helpers.is_empty() && reached.any(|name| required.state.contains(name))
+    }
+
+    /// Whether a piece does what a script does: it exits, runs tests or uses the function.
     fn is_script(&self, piece: &Piece) -> bool {
         SCRIPT_CALLS.iter().any(|call| piece.calls.contains(*call))
             || piece.reads.iter().any(|name| self.callers.contains(name.as_str()))

@@ -12,7 +12,12 @@ use ruff_text_size::Ranged;
 
 use super::lexing::{CodeChar, code_chars, starts_with_any};
 use crate::{
-    Module, Statement, changes::changed_names, scope::imported_name, statement::contains_statement, with_module,
+    Module, Statement,
+    changes::changed_names,
+    presentation::syntax::{Nodes, assignment},
+    scope::imported_name,
+    statement::contains_statement,
+    with_module,
 };
 
 pub(super) type Names = BTreeSet<String>;
@@ -52,6 +57,10 @@ pub(super) struct Piece {
     pub reads_now: Names,
     /// The functions that it calls when the statement itself runs. The names of methods start with a dot.
     pub calls: Names,
+    /// The global names that its functions assign when they are called.
+    pub assigns_later: Names,
+    /// Whether it gives a name a value that code can change, such as a list or a class.
+    pub binds_state: bool,
     /// The names in its annotations.
     pub annotations: Names,
     pub has_annotation: bool,
@@ -179,6 +188,7 @@ fn piece_of(statement: &Statement, source: &str) -> Piece {
 
     let mut changes: Names = changed_names([node].into_iter()).into_iter().map(str::to_owned).collect();
     let mut binds: Names = facts.bound_names.iter().map(ToString::to_string).collect();
+    let all_bound = binds.clone();
     match node {
         // The names that a function or a method declares `global` are bound only when it is called.
         Stmt::FunctionDef(def) => binds = [def.name.to_string()].into(),
@@ -196,6 +206,8 @@ fn piece_of(statement: &Statement, source: &str) -> Piece {
         source: source.to_owned(),
         block: 0,
         kind: kind_of(node, source),
+        assigns_later: if node.is_aug_assign_stmt() { Names::new() } else { &all_bound - &binds },
+        binds_state: binds_state(node),
         binds,
         changes,
         reads: globals.map(ToString::to_string).filter(|name| used.reads.contains(name)).collect(),
@@ -203,6 +215,14 @@ fn piece_of(statement: &Statement, source: &str) -> Piece {
         calls: used.calls,
         annotations: used.annotations,
         has_annotation: facts.has_annotation,
+    }
+}
+
+fn binds_state(node: &Stmt) -> bool {
+    let is_scalar = |part: &&Expr| part.is_literal_expr() || matches!(part, Expr::BinOp(_) | Expr::UnaryOp(_));
+    match assignment(node) {
+        Some((_, value)) => !Nodes::of_expression(value).expressions.iter().all(is_scalar),
+        None => !node.is_function_def_stmt(),
     }
 }
 

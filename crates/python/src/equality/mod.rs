@@ -13,7 +13,10 @@ mod sorted_dicts;
 use self::{numbers::NumberComparison, precision::Precision, simplify::Simplifier, sorted_dicts::ResultPath};
 use crate::{
     Module,
-    literals::repr::{canonical, next_token},
+    literals::{
+        Literal,
+        repr::{canonical, next_token},
+    },
     presentation::syntax::{Nodes, last_name},
     with_module,
 };
@@ -21,8 +24,7 @@ use crate::{
 /// The relative difference that rounding may cause between two floats.
 pub const DEFAULT_TOLERANCE: f64 = 1e-9;
 /// The names that occur in the `repr` of builtin and library values. Of a dotted name, only the first part is listed.
-const LIBRARY_NAMES: &str =
-    "True False None b set inf nan range deque Decimal Fraction datetime np pd array UUID PosixPath PurePosixPath";
+const LIBRARY_NAMES: &str = "True False None b set complex inf nan range deque Decimal Fraction datetime np pd array UUID PosixPath PurePosixPath";
 
 /// Compares results with those of one function. What the function does on purpose counts, and accidents do not.
 #[derive(Clone, Debug, Default)]
@@ -111,6 +113,12 @@ fn calls_min_or_max(code: &str) -> bool {
     with_module(code, has_call).unwrap_or(false)
 }
 
+/// Returns the value of a `repr` as a literal that Python counts as equal to it, if there is one. For example, a
+/// `Counter` becomes a dict.
+pub fn as_literal(repr: &str) -> Option<Literal> {
+    Literal::parse(&Simplifier { is_tuple: &|_| false, keeps_order: false }.simplify(repr))
+}
+
 /// Whether a `repr` contains only builtin types and well-known types of libraries.
 pub fn is_library_value(repr: &str) -> bool {
     let text = Simplifier { is_tuple: &|_| false, keeps_order: false }.simplify(repr);
@@ -176,6 +184,23 @@ mod tests {
         assert!(holds_among(single, "a=[250.1, 300.2]", ["1.0172526e-05", "48.5"], "0.0"));
         assert!(!holds_among("", "a=1e17", ["17.0", "3.0"], "16.0"));
         assert!(!holds_among("", "a=900000000.5", ["1.1e-07", "3.3e-07"], "2.2e-07"));
+    }
+
+    #[test]
+    fn the_parts_of_complex_numbers_compare_as_floats() {
+        for (expected, got) in [
+            ("-3j", "(-0-3j)"),
+            ("[(2+0j)]", "[(2-0j)]"),
+            ("{'z': 1j}", "{'z': (6.123233995736766e-17+1j)}"),
+            ("(0.3+2j)", "(0.30000000000000004+2.0000000000000004j)"),
+            ("(1e-05+1e+20j)", "np.complex128(1e-05+1e+20j)"),
+            ("((1+2j), 0j)", "((1+2j), (-0+0j))"),
+        ] {
+            assert!(holds("", "", expected, got), "{expected} {got}");
+        }
+        for (expected, got) in [("3j", "-3j"), ("(1+2j)", "(2+1j)"), ("(2+0j)", "2.0"), ("(1+2j)", "((1+2j),)")] {
+            assert!(!holds("", "", expected, got), "{expected} {got}");
+        }
     }
 
     #[test]

@@ -76,8 +76,6 @@ impl NumberComparison<'_> {
     /// each other, so each is only as exact as that one. `largest_result` is the largest magnitude in the same field of
     /// other results.
     fn are_equal(&self, expected: &str, actual: &str, largest_neighbour: f64, largest_result: f64) -> bool {
-        let imaginary_parts = expected.strip_suffix('j').zip(actual.strip_suffix('j'));
-        let (expected, actual) = imaginary_parts.unwrap_or((expected, actual));
         let (Some(expected_value), Some(actual_value)) = (number(expected), number(actual)) else { return false };
 
         if self.is_zero(expected_value, largest_result) && self.is_zero(actual_value, largest_result) {

@@ -48,9 +48,17 @@ impl Simplifier<'_> {
 
     /// Appends the simplified `token` to `item`. If the token begins a bracket or a call, the rest of that is read too.
     fn extend_item(&self, item: &mut String, token: &str, rest: &mut &str, depth: usize) -> Option<()> {
+        if let Some(number) = read_complex(token, rest) {
+            *item += &number;
+            return Some(());
+        }
+
         let is_called = rest.starts_with('(');
         match token {
-            "(" => *item += &format!("({})", self.read_items(rest, ")", depth + 1)?.join(", ")),
+            "(" => match &self.read_items(rest, ")", depth + 1)?[..] {
+                [number] if number.starts_with("complex(") => *item += number,
+                items => *item += &format!("({})", items.join(", ")),
+            },
             "[" => *item += &format!("[{}]", self.read_items(rest, "]", depth + 1)?.join(", ")),
             "{" => *item += &format!("{{{}}}", self.read_items(rest, "}", depth + 1)?.join(", ")),
             // These lose their `np.`, and `True_` becomes `True`.
@@ -110,6 +118,23 @@ impl Simplifier<'_> {
             _ => None,
         }
     }
+}
+
+/// Reads a complex number such as `-3j` or `2+0j`, whose first token is `token`. Writes it as `complex(2.0, 0.0)`, so that
+/// its parts compare as floats.
+fn read_complex(token: &str, rest: &mut &str) -> Option<String> {
+    let imaginary_part = |text: &str| text.strip_suffix('j')?.parse::<f64>().ok();
+    let written = |real: f64, imaginary: f64| format!("complex({real:?}, {imaginary:?})").to_lowercase();
+
+    if let Some(imaginary) = imaginary_part(token) {
+        return Some(written(0.0, imaginary));
+    }
+
+    let unsigned = rest.strip_prefix(['+', '-'])?;
+    let length = "+".len() + next_token(unsigned)?.len();
+    let number = written(token.parse().ok()?, imaginary_part(&rest[..length])?);
+    *rest = &rest[length..];
+    Some(number)
 }
 
 fn call_text(name: &str, arguments: &[String]) -> String {

@@ -188,7 +188,8 @@ impl<'a> Outline<'_, 'a> {
         };
 
         let is_changed_in_body = || changed_names(self.classes[class].def.body.iter()).contains(name);
-        is_final_value && !self.may_be_field(class, node) && self.times_changed(name) == 0 && !is_changed_in_body()
+        let is_changed = || self.times_changed(name) > 0 || is_changed_in_body() || (self.changes_on_import)(name);
+        is_final_value && !self.may_be_field(class, node) && !is_changed()
     }
 
     /// Whether a statement like `size: int = 3` may declare a field with a default, as it does in a dataclass. A

@@ -82,6 +82,8 @@ pub struct Outline<'m, 'a> {
     /// Whether the extraction restricts attributes to the values that `__init__` can give them. It is false for runs of
     /// release 0.7.0, in which attributes may get any values.
     pub follows_constructors: bool,
+    /// Says whether a value with this name in the body of a class may change on import.
+    pub changes_on_import: Box<dyn Fn(&str) -> bool + 'm>,
     /// The class whose body is being visited, while the outline is built.
     visited_class: Option<usize>,
 }
@@ -110,6 +112,7 @@ impl<'m, 'a> Outline<'m, 'a> {
             change_counts: OnceCell::new(),
             independent_starts: OnceCell::new(),
             follows_constructors: true,
+            changes_on_import: Box::new(|_| false),
             visited_class: None,
         };
         for statement in &module.statements {
@@ -144,6 +147,14 @@ impl<'m, 'a> Outline<'m, 'a> {
     pub fn is_changed(&self, function: &FoundFunction) -> bool {
         let statements = self.module.statements.iter().map(|statement| statement.node);
         !function.is_method() && changed_names(statements).contains(function.name)
+    }
+
+    /// Whether a function under `if` or `try` has the name of another one. The machine then decides which one counts.
+    pub fn has_alternative(&self, function: &FoundFunction) -> bool {
+        let is_top_level =
+            self.module.statements.iter().any(|statement| statement.node.start() == function.node.start());
+        let mut namesakes = self.functions.iter().filter(|other| other.name == function.name && !other.is_method());
+        !function.is_method() && !is_top_level && namesakes.nth(1).is_some()
     }
 
     /// Whether the function is an *independent* method: one that uses its object only to call other independent

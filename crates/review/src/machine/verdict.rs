@@ -1,6 +1,6 @@
 //! Step 2: asks the reviewer about a function and its calls. A function without a good verdict ends here.
 
-use assemble::review::{is_worth_reviewing, listing, useful_call_indices};
+use assemble::review::{failed_own_test, is_worth_reviewing, listing, useful_call_indices};
 use inputs::search::Extent;
 use records::{
     MessageBody, json_size,
@@ -44,7 +44,8 @@ impl Machine {
         let review = Review { fault: opinion.fault.clone(), masks_name: opinion.masks_name, ..Review::default() };
         executed.review = Some(Box::new(review));
         mend::store_proposed_fix(&mut executed, &opinion);
-        if opinion.fault.is_some() {
+        // Only a fix can save a function that fails a test of its project.
+        if opinion.fault.is_some() || failed_own_test(&executed, &self.assembler).is_some() {
             return self.end_with_mutants(executed, Extent::Fingerprint);
         }
 

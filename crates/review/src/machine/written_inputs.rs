@@ -35,7 +35,7 @@ impl Machine {
         let is_wanted_although_declined =
             inputs.declined.as_ref().is_some_and(|fault| self.assembler.skips(fault.reason));
         if is_wanted_although_declined {
-            let request = RepairRequest { inputs: *inputs, problem: String::new(), keep: true };
+            let request = RepairRequest { inputs: *inputs, problem: "No input has worked.".into(), keep: true };
             return Step::Ask(ModelStep::Repair(Box::new(request)));
         }
 

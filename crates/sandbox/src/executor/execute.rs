@@ -182,7 +182,8 @@ impl Executor {
             return Ok(None);
         }
 
-        let second_run = self.pool.run_function(id, &second_job(job, calls)).await?;
+        let program = python::with_reversed_sets(job.program);
+        let second_run = self.pool.run_function(id, &Job { program: &program, ..second_job(job, calls) }).await?;
         Ok(Some(second_run.unwrap_or_default()))
     }
 

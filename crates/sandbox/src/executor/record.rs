@@ -192,6 +192,7 @@ fn checked_effects(call: &Call, repeated_call: Option<&Call>) -> Effects {
     let names = call.arguments.iter().map(|argument| &argument.name);
     Effects {
         prints: reported.prints,
+        hides_fields: reported.hides_fields,
         changes: names.filter(|name| reported.changes.contains(name)).cloned().collect(),
     }
 }

@@ -109,7 +109,7 @@ impl ProcessReport {
     }
 
     fn add_effects(&mut self, mut reader: PayloadReader) -> Option<()> {
-        let mut effects = Effects { prints: reader.flag()?, changes: Vec::new() };
+        let mut effects = Effects { prints: reader.flag()?, hides_fields: reader.flag()?, changes: Vec::new() };
         while reader.has_more() {
             effects.changes.push(reader.text()?);
         }

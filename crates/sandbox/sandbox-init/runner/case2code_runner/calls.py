@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import sys
-
 from .effects import before_call, send_effects
 from .errors import MAX_TEXT, mark_wrong_signature, send_error
+from .fields import hides_fields
 from .frames import NO_TEXT, field, flag, number, send, send_limit
 from .guard import restore_names
 from .job import Job
 from .lines import begin_lines, end_lines, executed_lines
-from .program import with_keywords
+from .program import program_digit_limit, set_digit_limit, with_keywords
 from .protocol import CALL, MAX_REPR_BYTES, ONLY_RUN, RESULT, RETURNED
 from .values import canonical_text, class_name_of, describe, is_genuine
 
@@ -18,11 +17,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
-
-# Python limits how many digits an integer may have when it is converted to text. The program runs with the default
-# limit. There is no limit while this code takes a repr().
-set_digit_limit = getattr(sys, "set_int_max_str_digits", lambda _: None)
-DEFAULT_DIGIT_LIMIT = getattr(sys.int_info, "default_max_str_digits", 0)
 
 
 def send_input(example: dict[str, Any], index: int) -> bool:
@@ -56,7 +50,7 @@ def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> 
         if not is_scored:
             function = with_keywords(job, function)
         before = before_call(example) if job.is_second_run else None
-        set_digit_limit(DEFAULT_DIGIT_LIMIT)
+        set_digit_limit(program_digit_limit[0])
         if job.is_second_run:
             begin_lines()
         try:
@@ -76,7 +70,7 @@ def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> 
             is_canonical = literal and "{" not in text
             canonical_result = result if is_canonical else field(canonical_text(value)[:MAX_REPR_BYTES])
         if before is not None:
-            send_effects(example, before)
+            send_effects(example, before, not literal and hides_fields(value, text))
         value = None  # runs `__del__` now, so that it counts as part of this call if it hangs
     except BaseException as error:
         if is_scored:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .calls import DEFAULT_DIGIT_LIMIT, call, send_input, set_digit_limit
+from .calls import call, send_input
 from .clock import shift_clock
 from .draw import draw
 from .effects import watch_stdout
@@ -11,9 +11,11 @@ from .evaluation import evaluate
 from .frames import NO_TEXT, flush, number, send, send_limit, set_buffering
 from .guard import restore_names
 from .job import Job, example_order
-from .program import build_example, build_examples, define, reseed, seed
+from .machine import change_machine
+from .program import DEFAULT_DIGIT_LIMIT, build_example, build_examples, define, reseed, seed, set_digit_limit
 from .protocol import CALL, DEFINED, DRAW, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SEARCH
 from .search import run_rounds
+from .set_order import add_reversing_builtin
 
 
 def call_on_examples(job: Job) -> None:
@@ -49,7 +51,10 @@ def run(job: Job, dialog_fd: int | None = None) -> None:
     set_buffering(not job.is_unbuffered)
     seed(job)
     if job.is_second_run:
-        shift_clock(job.program + (job.generator if job.kind == DRAW else job.examples))
+        source = job.program + (job.generator if job.kind == DRAW else job.examples)
+        change_machine(source)
+        shift_clock(source)
+        add_reversing_builtin(job.program)
         watch_stdout()
         # Gives later objects of every size other addresses, on which the order in a set of plain objects depends.
         _padding = [bytes(size) for _ in range(3) for size in range(0, 480, 16)]

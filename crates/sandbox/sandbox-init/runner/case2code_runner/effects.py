@@ -42,8 +42,8 @@ def before_call(example: dict[str, Any]) -> dict[str, str]:
     return states
 
 
-def send_effects(example: dict[str, Any], before: dict[str, str]) -> None:
+def send_effects(example: dict[str, Any], before: dict[str, str], has_hidden_fields: bool) -> None:
     has_printed = bool(printed)
     changed = [field(name) for name, state in before.items() if state_of(dict.get(example, name)) != state]
-    if has_printed or changed:
-        send(EFFECTS, flag(has_printed), *changed)
+    if has_printed or has_hidden_fields or changed:
+        send(EFFECTS, flag(has_printed), flag(has_hidden_fields), *changed)

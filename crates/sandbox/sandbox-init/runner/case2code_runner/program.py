@@ -21,6 +21,13 @@ BUILTIN_NAMES = frozenset(dir(builtins))
 LITERAL_NAMES = frozenset(["dict", "examples"])  # all names in code that builds the examples from literals alone
 ONLY_AST = 1024  # a flag of `compile`
 
+# Python limits how many digits an integer may have when it is converted to text. The program runs with the default
+# limit, or with the one that it sets. There is no limit while the runner takes a repr().
+set_digit_limit = getattr(sys, "set_int_max_str_digits", lambda _: None)
+get_digit_limit = getattr(sys, "get_int_max_str_digits", int)
+DEFAULT_DIGIT_LIMIT = getattr(sys.int_info, "default_max_str_digits", 0)
+program_digit_limit = [DEFAULT_DIGIT_LIMIT]
+
 new_module_object = type(sys)
 compiled: dict[str, CodeType] = {}
 separate_examples: dict[str, list[CodeType]] = {}
@@ -60,7 +67,9 @@ def define(job: Job) -> tuple[Callable[..., object], dict[str, Any]]:
     """Runs the program's definitions. Returns the function and the program's namespace."""
     reseed(job)
     names = new_module("program")
+    set_digit_limit(DEFAULT_DIGIT_LIMIT)
     execute("<program>", job.program, names)
+    program_digit_limit[0] = get_digit_limit()
     if job.function_name not in names:
         raise NameError("the program does not define " + job.function_name)
     return names[job.function_name], names

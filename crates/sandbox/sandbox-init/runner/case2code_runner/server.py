@@ -11,7 +11,6 @@ from marshal import loads as load_value
 from posix import _exit as exit_process
 from sys import modules
 
-from .calls import DEFAULT_DIGIT_LIMIT, set_digit_limit
 from .dispatch import run
 from .fork import fork_orphan, fork_sibling, has_clone_parent
 from .frames import RESULTS_FD
@@ -19,7 +18,7 @@ from .guard import hide_package
 from .job import Budget, Job
 from .lines import lines, program_code
 from .preload import preload
-from .program import compiled
+from .program import DEFAULT_DIGIT_LIMIT, compiled, set_digit_limit
 from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, EXPLORE, FIRST_RUN, SCRIPT, SEARCH, SECOND_RUN
 from .restrict import Filter, libc, restrict_program, restrict_runner
 from .script_job import run_job
