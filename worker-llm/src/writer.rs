@@ -78,7 +78,8 @@ impl Writer {
         let function_seed = request_seed(run_seed, &task.function().id);
         let step = self.choose_step(task, run_seed);
 
-        // If all earlier inputs have failed, the known calls among them may be the cause. They are not added again.
+        // If all earlier inputs have failed, the known calls among them may be the cause. Only those that check the
+        // function are added again.
         let have_all_inputs_failed = matches!(&step, WriteStep::Repair(request) if !request.keep);
 
         let decision = match step {
@@ -98,8 +99,8 @@ impl Writer {
         if !self.settings.output.ignores_calls {
             fit_inputs_to_program(&mut written);
         }
-        if written.generation.method.write != WriteMethod::Builtin && !have_all_inputs_failed {
-            known_calls::add_to(&mut written);
+        if written.generation.method.write != WriteMethod::Builtin {
+            known_calls::add_to(&mut written, |call| !have_all_inputs_failed || known_calls::is_plain_test(call));
         }
         self.add_changed_copies(&mut written, function_seed);
 

@@ -64,6 +64,7 @@ fn a_value_that_may_change_on_import_is_named_with_its_line() {
     }
 
     for head in [
+        "from enum import Enum\nTABLE = {}\nclass Coin(Enum):\n    DIME = 10\n    def __init__(self, cents):\n        TABLE[cents] = 1\n",
         "numbers = iter(range(9))\nFIRST = list(numbers)\nTABLE = list(numbers)\n",
         "def fresh(seen=[]):\n    seen.append(1)\n    return len(seen)\nFIRST = fresh()\nTABLE = fresh()\n",
         "from functools import cache\n@cache\ndef one():\n    return [1]\none().append(2)\nTABLE = one()\n",
@@ -79,6 +80,7 @@ fn a_value_that_may_change_on_import_is_named_with_its_line() {
 fn a_script_that_only_reads_its_tables_keeps_its_functions() {
     let script = format!(
         "import unknown\ndef build():\n    rows = []\n    rows.append([1, 2])\n    return rows\nTABLE = build()\n{READS_TABLE}\
+         def ordered(rows):\n    rows = list(rows)\n    rows.sort()\nordered(TABLE)\n\
          def unused():\n    TABLE.clear()\ndef main():\n    lines = []\n    for number, row in enumerate(TABLE):\n        \
          lines.append(f'{{number}} {{sum(row)}}')\n    unknown.show(lines, subject(len(TABLE)))\nmain()\n\
          if __name__ == '__main__':\n    unused()\n"
@@ -187,7 +189,10 @@ fn a_result_must_not_depend_on_the_order_of_a_set_or_on_the_machine() {
         ("[x * 2 for x in s]", true),
         ("[*s]", true),
         ("f'{s}'", true),
+        ("str({'v': [s]})", true),
+        ("list(s)[1]", true),
         ("s.pop()", true),
+        ("0 if n > 5000 else [n] + [*s]\n    [1].pop()", true),
         ("max(s, key=lambda x: 0)", true),
         ("list(map(tuple, [s]))", true),
         ("','.join(map(str, s))", true),
@@ -198,6 +203,9 @@ fn a_result_must_not_depend_on_the_order_of_a_set_or_on_the_machine() {
         ("n + len(s) if sys.platform == 'linux' else 0", true),
         ("s", false),
         ("sorted(s)", false),
+        ("f'{sum(s)=}'", false),
+        ("(lambda product: product(s, {n}))(lambda a, b: a - b)", false),
+        ("'%d and %s' % (n, [len(s)])", false),
         ("{x: x * 2 for x in s}", false),
         ("sum(x / 7 for x in s)", false),
         ("[max(s), len(list(s)), n in s, type(s) is set]", false),
@@ -252,6 +260,23 @@ fn a_function_must_return_what_a_plain_test_expects() {
     ];
     let tested = |name: &str, body: &str| format!("def {name}{mean}{}\n", body.replace('F', name));
     assert_reasons(Reason::FailsOwnTest, &tests, "", tested);
+}
+
+#[test]
+fn a_fixture_in_conftest_may_patch_any_test_below_it() {
+    let folder = tempfile::tempdir().expect("a folder");
+    fs::write(folder.path().join("fees.py"), "RATE = 2\ndef fee(n):\n    return n * RATE + 1\n").expect("a file");
+    fs::write(folder.path().join("test_fees.py"), "from fees import fee\ndef test_fee():\n    assert fee(3) == 1\n")
+        .expect("a file");
+
+    let reasons = |out: &str| {
+        expect_exit(0, folder.path(), &format!("run . --out {out} --writer builtin --mutants 0"));
+        Vec::from_iter(read_rejections(&folder.path().join(out)).expect("rejections").iter().map(|it| it.reason))
+    };
+    assert!(reasons(".plain").contains(&Reason::FailsOwnTest));
+    fs::write(folder.path().join("conftest.py"), "@pytest.fixture(autouse=True)\ndef free():\n    pass\n")
+        .expect("a file");
+    assert!(!reasons(".patched").contains(&Reason::FailsOwnTest));
 }
 
 #[test]
@@ -322,7 +347,13 @@ fn what_prepares_an_answer_runs_wherever_it_stands() {
             .clone()
     };
 
-    for setup in ["size = grow(9)\n", "for n in range(9):\n    grow(n)\n", "print(grow(9))\n"] {
+    for setup in [
+        "size = grow(9)\n",
+        "for n in range(9):\n    grow(n)\n",
+        "print(grow(9))\n",
+        "t = T\nt.extend([2, 4, 8, 16])\n",
+        "def mark(g):\n    grow(9)\n@mark\ndef other():\n    return 1\n",
+    ] {
         assert_eq!(reward(fenced(&[table, function, setup].concat())), 1.0, "{setup}");
         assert_eq!(reward([fenced(&[table, function].concat()), fenced(setup)].join("\nThen:\n")), 1.0, "{setup}");
     }

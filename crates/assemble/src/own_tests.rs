@@ -38,6 +38,12 @@ pub(crate) fn unmet_expectation<'f>(function: &'f Function, call: &Execution) ->
     let is_met = match &call.outcome {
         // The output of a doctest also has what the call prints.
         _ if call.effects.prints && test.origin == Origin::Doctest => return None,
+        // A project may let its doctests ignore spaces.
+        Outcome::Return(repr)
+            if test.origin == Origin::Doctest && repr.split_whitespace().eq(source.split_whitespace()) =>
+        {
+            true
+        }
         Outcome::Return(repr) => meets(&as_literal(repr)?, &Literal::parse(source)?),
         Outcome::Error(_) => false,
         Outcome::Limit(_) => return None,
@@ -117,9 +123,9 @@ fn number(value: &Literal) -> Option<f64> {
     }
 }
 
-/// A docstring may show `0.33` for a third.
+/// A docstring may show `0.33` for a third. A float no longer knows its trailing zeros, so two decimals are assumed.
 fn is_near(result: f64, expected: f64) -> bool {
-    let decimals = expected.to_string().split_once('.').map_or(0, |(_, fraction)| fraction.len());
-    let is_rounded = decimals >= 2 && format!("{result:.decimals$}") == expected.to_string();
+    let decimals = expected.to_string().split_once('.').map_or(0, |(_, fraction)| fraction.len()).max(2);
+    let is_rounded = expected != 0.0 && format!("{result:.decimals$}") == format!("{expected:.decimals$}");
     is_rounded || (result - expected).abs() <= TOLERANCE * expected.abs().max(1.0)
 }

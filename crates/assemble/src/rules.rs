@@ -100,7 +100,10 @@ fn global_state(candidate: &SampleCandidate<'_>) -> Option<String> {
 
 fn unstable(candidate: &SampleCandidate<'_>) -> Option<String> {
     if candidate.executed.stable == Some(false) {
-        return Some("a second execution under other conditions gave other outcomes".to_owned());
+        return Some(
+            "a second execution gave other outcomes, with another order of sets and calls, seed, date and time zone"
+                .to_owned(),
+        );
     }
 
     let detail = interpreter_detail(&candidate.program.source)?;

@@ -51,7 +51,9 @@ pub(super) fn candidates_of(
     };
     // Runs of 0.9.0 and older mask secrets as soon as a rejection is made. Later runs do that only at the end.
     let masks_at_once = !settings.has_current_rules();
-    let source = Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once });
+    let has_binding_tests = settings.copies_exactly();
+    let source =
+        Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once, has_binding_tests });
 
     if source.raw.is_subject {
         return Ok(vec![subjects::seed_of(&source)]);

@@ -69,6 +69,11 @@ impl FunctionChecker<'_, '_> {
         }
 
         let context = match self.module.context_from_repository(definition, home.path(), &|path| home.load(path))? {
+            // Only the forbidden part of a module, such as `os.remove`, has a dot.
+            Ok(None) if message.contains('.') => {
+                let obstacle = Obstacle("the allowed imports lack that part of its module".to_owned());
+                return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle))));
+            }
             Ok(context) => context,
             Err(obstacle) => return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle)))),
         };

@@ -46,6 +46,8 @@ pub(super) struct EnclosingSource {
     /// Whether these secrets are masked as soon as a rejection is made, and not only at the end. The items of a run of
     /// 0.9.0 or older depend on that.
     pub masks_at_once: bool,
+    /// Whether its functions must pass the project's tests. That is not so in a run of 0.10.0 or older.
+    pub has_binding_tests: bool,
 }
 
 /// The hashes by which the duplicates of a function are found.
@@ -180,8 +182,10 @@ impl ParsedFunction {
         if !self.function.attributes().is_empty() {
             for call in &mut calls {
                 call.origin = Origin::Rules;
-                call.is_binding = false;
             }
+        }
+        for call in &mut calls {
+            call.is_binding &= self.source.has_binding_tests && call.origin.is_test();
         }
         self.function.calls.extend(calls);
     }

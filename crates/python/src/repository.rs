@@ -171,7 +171,7 @@ impl NameWalk {
 
         match file.meaning(&name, self.annotations) {
             None if stdlib::is_builtin(&name) => self.set_origin(name, "builtins".to_owned())?,
-            None => return Err(Obstacle::of(&name, "has no definition in its file")),
+            None => return Err(Obstacle::of(&name, "is no function, class or value of its file")),
             Some(BoundName::Unusable(why)) => return Err(Obstacle::of(&name, why)),
             Some(BoundName::Definition(definition)) => {
                 self.copy_definition(&path, &name, definition)?;
@@ -185,7 +185,7 @@ impl NameWalk {
             }
             // Copied code can replace `from module import name`, but not the import of a whole module.
             Some(BoundName::Import { import: Import { module: None, .. }, .. }) => {
-                return Err(Obstacle::of(&name, "is a whole module that is not allowed, or is the project's own"));
+                return Err(Obstacle::of(&name, "is a module of the project, or its import statement is not allowed"));
             }
             Some(BoundName::Import { index, import }) => {
                 self.pending_imports.push((path.clone(), import.clone()));

@@ -5,12 +5,13 @@
 //! one by one is passed through a function of the sandbox. That function reverses a set, and returns any other value as
 //! it is. All lines keep their numbers.
 
+use foldhash::HashSet;
 use ruff_python_ast::{self as ast, Expr, Operator, Stmt};
 use ruff_text_size::{Ranged, TextRange};
 
 use crate::{
-    Module,
-    presentation::syntax::{Nodes, edited, last_name, rewritten},
+    AllowedImports, Module, Statement, imports_of,
+    presentation::syntax::{Nodes, edited, last_name, rewritten, variable},
 };
 
 /// The runner's `set_order.py` adds this builtin.
@@ -20,8 +21,8 @@ const REVERSE: &str = "__reversed_set__";
 #[rustfmt::skip]
 const ITERATE_FIRST: &[&str] = &[
     "Counter", "OrderedDict", "accumulate", "batched", "combinations", "combinations_with_replacement", "cycle", "deque",
-    "dict", "enumerate", "extend", "extendleft", "from_iterable", "fromkeys", "groupby", "islice", "iter", "join",
-    "list", "mode", "multimode", "pairwise", "permutations", "repr", "sorted", "str", "sum", "tuple", "update",
+    "dict", "enumerate", "extend", "extendleft", "fromkeys", "groupby", "islice", "iter", "join",
+    "list", "mode", "multimode", "pairwise", "permutations", "sorted", "sum", "tuple", "update",
 ];
 
 /// These do so with their second argument.
@@ -29,33 +30,100 @@ const ITERATE_SECOND: &[&str] =
     &["array", "dropwhile", "filter", "filterfalse", "nlargest", "nsmallest", "reduce", "starmap", "takewhile"];
 
 /// These do so with all their arguments.
-const ITERATE_ALL: &[&str] = &["chain", "format", "product", "zip", "zip_longest"];
+const ITERATE_ALL: &[&str] = &["chain", "product", "zip", "zip_longest"];
+
+/// These also go through the sets inside their arguments.
+const ITERATE_DEEPLY: &[&str] = &["dumps", "format", "from_iterable", "repr", "str"];
 
 /// Returns the rewritten program. It stays as it is if it does not parse.
 pub fn with_reversed_sets(program: &str) -> String {
     rewritten(program, |module| {
         let nodes = Nodes::of_module(module);
-        let of_statements = nodes.statements.iter().copied().filter_map(iterated_by_statement);
-        let of_expressions = nodes.expressions.iter().flat_map(|expression| iterated_by(expression, module));
+        let own_names = OwnNames::of(module, &nodes);
+        let expressions = || nodes.expressions.iter().copied();
+
+        // `{name=}` also prints the source of its expression, which therefore must stay.
+        let fields = expressions().flat_map(fields_of).filter(|field| field.debug_text.is_some());
+        let quoted = Vec::from_iter(fields.map(Ranged::range));
 
         let mut edits = Vec::new();
-        let mut surround = |node: &Expr, before: String, after: String| {
-            edits.push((TextRange::empty(node.start()), before));
-            edits.push((TextRange::empty(node.end()), after));
+        let mut surround = |node: &Expr, before: &str, after: &str| {
+            if quoted.iter().any(|field| field.contains_range(node.range())) {
+                return;
+            }
+            // A keyword may stand directly before the node, as in `in{1, 2}`.
+            let follows_word = program[..node.start().to_usize()].ends_with(char::is_alphanumeric);
+            edits.push((TextRange::empty(node.start()), [if follows_word { " " } else { "" }, before].concat()));
+            edits.push((TextRange::empty(node.end()), after.to_owned()));
         };
+
+        let opening = format!("{REVERSE}((");
+        let of_statements = nodes.statements.iter().copied().filter_map(iterated_by_statement);
+        let of_expressions = expressions().flat_map(|expression| iterated_by(expression, &own_names));
         for iterated in of_statements.chain(of_expressions).filter(|iterated| may_be_set(iterated)) {
-            surround(iterated, format!(" {REVERSE}(("), "))".to_owned());
+            surround(iterated, &opening, "))");
         }
-        for function in nodes.expressions.iter().filter_map(|expression| mapped_builtin(expression)) {
-            surround(function, "(lambda __items__: ".to_owned(), format!("({REVERSE}(__items__)))"));
+
+        let printed = expressions().flat_map(|expression| printed_by(expression, &own_names));
+        for whole in printed.filter(|whole| !whole.is_literal_expr() && !is_only_an_argument(whole)) {
+            surround(whole, &opening, "), True)");
+        }
+
+        for function in expressions().filter_map(mapped_function).filter(|function| !own_names.has(function)) {
+            surround(function, "(lambda __items__: ", &format!("({REVERSE}(__items__)))"));
         }
         edited(program, edits)
     })
 }
 
+/// The callables of the program itself. They must get a set as it is, and their own loops are rewritten.
+struct OwnNames<'a> {
+    variables: HashSet<&'a str>,
+    methods: HashSet<&'a str>,
+}
+
+impl<'a> OwnNames<'a> {
+    fn of(module: &'a Module, nodes: &Nodes<'a>) -> Self {
+        let classes = nodes.statements.iter().filter_map(|statement| statement.as_class_def_stmt());
+        let members = classes.flat_map(|class| &class.body).filter_map(Stmt::as_function_def_stmt);
+        let methods: HashSet<&str> = members.map(|method| method.name.as_str()).collect();
+
+        let mut variables = HashSet::default();
+        for facts in module.statements.iter().map(Statement::facts) {
+            variables.extend(facts.bound_names.iter().map(|name| &**name));
+            // A local name does not count if the same statement also uses the builtin, or if it is that of a method.
+            let locals = facts.local_names.iter().map(|name| &**name);
+            variables.extend(locals.filter(|name| !facts.builtins.contains(*name) && !methods.contains(name)));
+        }
+        for (imported, _) in nodes.statements.iter().flat_map(|node| imports_of(node, &AllowedImports::all())) {
+            variables.remove(imported);
+        }
+        Self { variables, methods }
+    }
+
+    fn has(&self, callee: &Expr) -> bool {
+        match callee {
+            // The first argument of `set.update(a, b)` is the object itself.
+            Expr::Attribute(method) if variable(&method.value) == Some("set") => true,
+            Expr::Attribute(method) => self.methods.contains(method.attr.as_str()) && !method.value.is_literal_expr(),
+            _ => self.variables.contains(last_name(callee)),
+        }
+    }
+}
+
+fn fields_of(expression: &Expr) -> impl Iterator<Item = &ast::InterpolatedElement> {
+    let texts = expression.as_f_string_expr().into_iter();
+    texts.flat_map(|text| text.value.elements()).filter_map(|element| element.as_interpolation())
+}
+
 fn may_be_set(expression: &Expr) -> bool {
-    let is_other = matches!(expression, Expr::List(_) | Expr::Tuple(_) | Expr::Generator(_) | Expr::Starred(_));
-    !is_other && !expression.is_literal_expr()
+    let is_sequence = expression.is_list_expr() || expression.is_tuple_expr();
+    !is_sequence && !expression.is_literal_expr() && !is_only_an_argument(expression)
+}
+
+/// These forms cannot always be put in parentheses.
+fn is_only_an_argument(expression: &Expr) -> bool {
+    expression.is_generator_expr() || expression.is_starred_expr()
 }
 
 fn iterated_by_statement(statement: &Stmt) -> Option<&Expr> {
@@ -72,7 +140,7 @@ fn iterated_by_statement(statement: &Stmt) -> Option<&Expr> {
 }
 
 /// Returns the direct parts of an expression whose items it takes in order.
-fn iterated_by<'a>(expression: &'a Expr, module: &Module) -> Vec<&'a Expr> {
+fn iterated_by<'a>(expression: &'a Expr, own_names: &OwnNames) -> Vec<&'a Expr> {
     match expression {
         Expr::ListComp(ast::ExprListComp { generators, .. })
         | Expr::SetComp(ast::ExprSetComp { generators, .. })
@@ -80,20 +148,26 @@ fn iterated_by<'a>(expression: &'a Expr, module: &Module) -> Vec<&'a Expr> {
         | Expr::Generator(ast::ExprGenerator { generators, .. }) => generators.iter().map(|it| &it.iter).collect(),
         Expr::Starred(starred) if starred.ctx.is_load() => vec![&starred.value],
         Expr::YieldFrom(yielded) => vec![&yielded.value],
-        Expr::BinOp(formatting) if formatting.op == Operator::Mod && formatting.left.is_string_literal_expr() => {
-            formatting.right.as_tuple_expr().map_or(vec![&formatting.right], |values| values.iter().collect())
-        }
-        Expr::FString(text) => {
-            // `{name=}` also prints the source of the expression.
-            let fields = text.value.elements().filter_map(|element| element.as_interpolation());
-            fields.filter(|field| field.debug_text.is_none()).map(|field| &*field.expression).collect()
-        }
-        Expr::Call(call) => iterated_by_call(call, module),
+        Expr::Call(call) => iterated_by_call(call, own_names),
         _ => Vec::new(),
     }
 }
 
-fn iterated_by_call<'a>(call: &'a ast::ExprCall, module: &Module) -> Vec<&'a Expr> {
+/// Returns the direct parts of an expression that it goes through at any depth, as it does to make a text of them.
+fn printed_by<'a>(expression: &'a Expr, own_names: &OwnNames) -> Vec<&'a Expr> {
+    match expression {
+        Expr::BinOp(formatting) if formatting.op == Operator::Mod && formatting.left.is_string_literal_expr() => {
+            vec![&formatting.right]
+        }
+        Expr::FString(_) => fields_of(expression).map(|field| &*field.expression).collect(),
+        Expr::Call(call) if ITERATE_DEEPLY.contains(&last_name(expression)) && !own_names.has(&call.func) => {
+            call.arguments.args.iter().collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn iterated_by_call<'a>(call: &'a ast::ExprCall, own_names: &OwnNames) -> Vec<&'a Expr> {
     let name = last_name(&call.func);
     let arguments = &call.arguments.args[..];
 
@@ -107,12 +181,11 @@ fn iterated_by_call<'a>(call: &'a ast::ExprCall, module: &Module) -> Vec<&'a Exp
         _ => return Vec::new(),
     };
 
-    // A function of the program must get the set itself. Its own loops are rewritten.
-    if module.source.contains(&format!("def {name}(")) { Vec::new() } else { iterated.iter().collect() }
+    if own_names.has(&call.func) { Vec::new() } else { iterated.iter().collect() }
 }
 
 /// Returns the `list` of `map(list, sets)`.
-fn mapped_builtin(expression: &Expr) -> Option<&Expr> {
+fn mapped_function(expression: &Expr) -> Option<&Expr> {
     let call = expression.as_call_expr().filter(|call| last_name(&call.func) == "map")?;
     let [function, _] = &call.arguments.args[..] else { return None };
     (!function.is_call_expr() && matches!(last_name(function), "join" | "list" | "tuple")).then_some(function)

@@ -48,6 +48,11 @@ pub struct RepairRequest {
     pub keep: bool,
 }
 
+impl RepairRequest {
+    /// The `problem` starts with this if the function has run on all inputs, and has returned for none.
+    pub const ALL_FAILED: &str = "Every input failed:";
+}
+
 /// How example inputs were written: the request with its main settings, and the number of tokens.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Generation {

@@ -99,7 +99,7 @@ fn describe_total_failure(calls: &[Execution]) -> Option<String> {
         return None;
     }
 
-    Some(format!("Every input failed:\n{}", describe_failures(calls)))
+    Some(format!("{}\n{}", RepairRequest::ALL_FAILED, describe_failures(calls)))
 }
 
 /// Returns `None` if enough different inputs return, or raise an exception on purpose.

@@ -45,8 +45,8 @@ impl ModelWriter {
         let mut repaired = if keep { old.clone() } else { self.without_inputs(&old, seed) };
 
         let repair_seed = seed + SANDBOX_REPAIR_SEED_OFFSET + u64::from(old.repairs_left);
-        let failed =
-            FailedInputs { text: &old.examples, problem: &problem, has_crashed: !keep, cause_label: "sandbox" };
+        let has_crashed = problem.starts_with(RepairRequest::ALL_FAILED);
+        let failed = FailedInputs { text: &old.examples, problem: &problem, has_crashed, cause_label: "sandbox" };
         let fault = self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
 
         old.generation.prompt_tokens = repaired.generation.prompt_tokens;

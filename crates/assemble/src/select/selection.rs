@@ -2,8 +2,9 @@
 
 use crate::executed_example::ExecutedExample;
 
-/// Refusals are much of a prompt if it has this many, and if they are one in so many of its examples.
-const MANY_REFUSALS: usize = 3;
+/// Refusals are much of a prompt if it has at least this many, and if they are at least [`MIN_REFUSAL_SHARE`] of it.
+const MIN_REFUSALS: usize = 3;
+const MIN_REFUSAL_SHARE: f64 = 0.33;
 
 /// The examples of a sample. An example that is in neither list is left out.
 #[derive(Clone)]
@@ -32,6 +33,7 @@ impl ExampleSelection {
     pub fn lacks_tests_of_refusals(&self, examples: &[ExecutedExample]) -> bool {
         let count_refusals = |indices: &[usize]| indices.iter().filter(|&&index| !examples[index].returns()).count();
         let shown = count_refusals(&self.shown);
-        shown >= MANY_REFUSALS && shown * MANY_REFUSALS >= self.shown.len() && count_refusals(&self.tests) == 0
+        let are_many = shown >= MIN_REFUSALS && shown as f64 >= MIN_REFUSAL_SHARE * self.shown.len() as f64;
+        are_many && count_refusals(&self.tests) == 0
     }
 }

@@ -26,7 +26,9 @@ impl FileCalls {
         let body = || module.statements.iter().map(|statement| statement.node);
         body().for_each(|statement| scanner.visit_stmt(statement));
         scanner.read_definitions(module, body(), None);
-        scanner.finish()
+
+        let sets_up_folder = path.ends_with("conftest.py") && module.source.contains("autouse");
+        Self { sets_up_folder, ..scanner.finish() }
     }
 }
 

@@ -22,6 +22,8 @@ pub struct FileCalls {
     pub(super) functions: BTreeMap<String, CalleeSignature>,
     pub(super) calls: Vec<UnboundCall>,
     pub(super) secrets: Vec<String>,
+    /// Whether this is a `conftest.py` with a fixture that all tests in its folder get.
+    pub(super) sets_up_folder: bool,
 }
 
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use basics::parallel;
 use foldhash::{HashMap, HashSet};
-use records::{Function, KnownCall};
+use records::{Function, KnownCall, Origin};
 use ruff_python_ast::name::Name;
 
 use super::{
@@ -62,12 +62,24 @@ impl CallIndex {
 
 /// Finds the callee of each call, and groups the calls by the callee's module. `unbound` has the calls of each file.
 /// Calls that contain a secret of any file are left out.
-fn bind_calls(files: &[FileCalls], unbound: Vec<Vec<UnboundCall>>, threads: usize) -> HashMap<&str, CallsByCallee> {
+fn bind_calls<'f>(
+    files: &'f [FileCalls],
+    unbound: Vec<Vec<UnboundCall>>,
+    threads: usize,
+) -> HashMap<&'f str, CallsByCallee> {
     let project = ProjectModules::new(files);
     let all_secrets = files.iter().flat_map(|file| &file.secrets).map(String::as_str);
     let secrets: HashSet<&str> = all_secrets.filter(|secret| secret.len() >= MIN_SHARED_SECRET_BYTES).collect();
 
-    let bind_file = |(file, calls): (_, Vec<UnboundCall>)| {
+    let conftests = Vec::from_iter(files.iter().filter(|file| file.sets_up_folder));
+
+    let bind_file = |(file, mut calls): (&'f FileCalls, Vec<UnboundCall>)| {
+        let is_below =
+            |conftest: &&FileCalls| file.module.strip_prefix(&conftest.folder).is_some_and(|it| it.starts_with('/'));
+        if conftests.iter().any(is_below) {
+            calls.iter_mut().filter(|call| call.origin == Origin::Test).for_each(|call| call.is_binding = false);
+        }
+
         let mut resolver = Resolver::new(&project);
         let bound = calls.into_iter().filter_map(|call| resolver.bind(file, call));
         bound.filter(|(_, call)| !has_secret(call, &secrets)).collect::<Vec<_>>()

@@ -408,7 +408,7 @@ impl<'a> PieceSelector<'a> {
         if piece.kind == StatementKind::Import {
             return piece.binds.contains("*") && (required.lacks_names || is_in_required_block);
         }
-        if self.prepares_state(index, required) {
+        if !required.state.is_empty() && self.prepares_state(index, required) {
             return true;
         }
 
@@ -434,24 +434,36 @@ impl<'a> PieceSelector<'a> {
         runs_for_its_effect && !piece.reads_now.is_empty() && !piece.calls.contains("print") && !self.is_script(piece)
     }
 
-    /// Whether a piece calls code that can reach a changeable value which the function needs, as `size = fill(30)` does.
-    /// It may stand anywhere from the block of that value on, but not with a draft or in an example of use.
+    /// Whether a piece may change a value that the function needs: through a helper, as `size = fill(30)` and a
+    /// registering decorator do, or through another name, as `for row in table: row.sort()` does.
     fn prepares_state(&self, index: usize, required: &RequiredCode) -> bool {
         let piece = &self.pieces[index];
         let is_in_later_code = piece.block > self.final_block() && self.blocks[piece.block].kind == BlockKind::Code;
         let is_well_placed = is_in_later_code || required.blocks.contains(&piece.block);
-        let replaces_name = piece.binds.iter().any(|name| required.names.contains(name) || self.given.has(name));
+        let is_taken = |name: &String| required.names.contains(name) || self.given.has(name);
+        let replaces_name = !piece.source.starts_with("for ") && piece.binds.iter().any(is_taken);
 
-        let is_plain_statement = piece.kind == StatementKind::Other && !self.is_usage(index) && !self.is_script(piece);
-        if required.state.is_empty() || !is_plain_statement || !is_well_placed || replaces_name {
+        let is_code = matches!(piece.kind, StatementKind::Other | StatementKind::Definition);
+        if !is_code || !is_well_placed || replaces_name || self.is_usage(index) || self.is_script(piece) {
             return false;
         }
 
-        let helpers = piece.reads_now.iter().filter_map(|name| self.best_binder(name));
-        let helpers = helpers.filter(|helper| self.pieces[*helper].kind == StatementKind::Definition).collect();
-        let helpers = self.with_needs(helpers, Needs::Certain);
-        let mut reached = helpers.iter().chain([&index]).flat_map(|reader| &self.pieces[*reader].reads);
-        !helpers.is_empty() && reached.any(|name| required.state.contains(name))
+        // The function calls its own helpers when it needs to. Any other call of one shows how to use it.
+        let is_helper = |name: &String| {
+            let is_definition = |binder: usize| self.pieces[binder].kind == StatementKind::Definition;
+            !required.names.contains(name) && self.best_binder(name).is_some_and(is_definition)
+        };
+        // A later block that calls the function may change a table only to show its effect.
+        let is_demonstration = is_in_later_code && self.first_calls.contains_key(&piece.block);
+        let changes_directly = !piece.changes.is_empty() && !is_demonstration;
+        if !changes_directly && !piece.reads_now.iter().any(is_helper) {
+            return false;
+        }
+
+        let providers =
+            self.with_needs(piece.reads_now.iter().filter_map(|name| self.best_binder(name)).collect(), Needs::Certain);
+        let mut reached = providers.iter().flat_map(|provider| &self.pieces[*provider].reads).chain(&piece.reads_now);
+        reached.any(|name| required.state.contains(name))
     }
 
     /// Whether a piece does what a script does: it exits, runs tests or uses the function.

@@ -10,7 +10,13 @@ use super::{
     mutability::is_plain,
     walker::{ScopeId, Value, Walker},
 };
-use crate::presentation::syntax::{last_name, variable};
+use crate::{
+    Import,
+    presentation::syntax::{last_name, text_of, variable},
+};
+
+/// If more methods have one name, they count as unknown code. Following each call to all would take quadratic time.
+const MAX_NAMESAKES: usize = 16;
 
 /// The values that a call passes.
 #[derive(Clone, Default)]
@@ -42,6 +48,16 @@ impl<'a> Walker<'a> {
 
         match (path.as_deref(), &call.arguments.args[..]) {
             (Some("builtins.map"), [function, iterables @ ..]) => self.map(function, iterables, call.range()),
+            (Some("builtins.filter"), [test, iterable]) => {
+                let container = self.value(iterable);
+                let items = self.items_of(container, iterable);
+                if !test.is_none_literal_expr() {
+                    self.call_with(test, items);
+                }
+                let kept = self.container_of(items);
+                self.lazy(kept)
+            }
+            (Some("builtins.__import__" | "importlib.import_module"), [name, ..]) => self.import_by_name(name),
             (Some(path), _) if only_reads(path) => {
                 call.arguments.iter_source_order().for_each(|argument| self.read(argument.value()));
                 self.result_of_reading(path)
@@ -89,14 +105,14 @@ impl<'a> Walker<'a> {
             match keyword.arg.as_deref() {
                 // A key function gets the items, and its results are only compared.
                 Some("key") if keyword.value.is_lambda_expr() || self.is_function(&keyword.value) => {
-                    let items = self.items_of(arguments.positional.first().copied().flatten(), call);
+                    let items = self.items_of(arguments.positional.last().copied().flatten(), call);
                     self.call_with(&keyword.value, items);
                 }
                 Some(name) => {
                     let value = self.value(&keyword.value);
                     // Any other key may be a function that is not known here.
                     if name == "key" && value.is_some() && self.path_of(&keyword.value).is_none() {
-                        let items = self.items_of(arguments.positional.first().copied().flatten(), call);
+                        let items = self.items_of(arguments.positional.last().copied().flatten(), call);
                         self.expose(items, call);
                     }
                     arguments.keywords.push((name, value));
@@ -109,6 +125,14 @@ impl<'a> Walker<'a> {
             }
         }
         arguments
+    }
+
+    /// Returns the module, if its name is written out.
+    fn import_by_name(&mut self, name: &'a Expr) -> Value {
+        let Some(name) = text_of(name) else { return Some(self.heap.new_object()) };
+        let import = Import { level: 0, module: None, name: name.clone(), is_renamed: false, is_allowed: false };
+        self.imports.push(import);
+        Some(self.imported_object(name))
     }
 
     fn is_function(&self, expression: &'a Expr) -> bool {
@@ -209,7 +233,13 @@ impl<'a> Walker<'a> {
         let object = self.value(&method.value);
         let with_object = arguments.with_first(object);
 
-        let own_methods = self.methods.get(method.attr.as_str()).cloned().unwrap_or_default();
+        let own_methods = self.methods.get(method.attr.as_str()).map_or(&[][..], Vec::as_slice);
+        if own_methods.len() > MAX_NAMESAKES {
+            self.escape_methods(&method.attr, method);
+            return self.call_unknown(&with_object);
+        }
+
+        let own_methods = own_methods.to_vec();
         let mut any_result = match library::effect_of_method(&method.attr) {
             Some(effect) if !self.is_class(&method.value) => self.apply(effect, &with_object),
             _ if own_methods.is_empty() => self.call_unknown(&with_object),

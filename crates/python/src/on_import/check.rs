@@ -20,6 +20,9 @@ use crate::{
     star_imports::NUMERICAL_BUILTINS, statement::is_import, with_module,
 };
 
+/// No more files are followed for one module. Otherwise a package of any size would be read again for each of its modules.
+const MAX_FILES: usize = 1_000;
+
 /// The files that run when one module is imported: the module, its packages, and the files that any of them import.
 pub struct ImportedFiles {
     /// The module itself comes first.
@@ -61,6 +64,9 @@ impl ImportedFiles {
             for (imported_path, import_index) in names.imported_paths(&importer.path.clone(), load)? {
                 let import = import_index.map(|index| &names.on_import.imports[index]);
                 let mut index = indices.get(imported_path).copied();
+                if files.len() > MAX_FILES {
+                    return Ok(Self { files, header_lines });
+                }
                 if index.is_none()
                     && let Some(imported) = load(imported_path)?
                 {
@@ -88,6 +94,15 @@ impl ImportedFiles {
         if let Some(problem) = self.replaced_builtin(&needs) {
             return Some((Reason::UndefinedGlobal, problem));
         }
+        if self.files.len() > MAX_FILES
+            && let Some((name, _)) = needs.definitions.iter().rev().nth(1)
+        {
+            return Some((
+                Reason::ChangedGlobal,
+                format!("over {MAX_FILES} files run on import, and may change `{name}`"),
+            ));
+        }
+
         let mut changed_values = needs.definitions.iter().filter_map(|(name, it)| self.changed_value(name, *it));
         let problem = changed_values.next().or_else(|| self.changed_library(&needs.members))?;
         Some((Reason::ChangedGlobal, problem))

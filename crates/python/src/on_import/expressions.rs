@@ -147,11 +147,9 @@ impl<'a> Walker<'a> {
             _ => {}
         }
 
-        let methods = self.methods.get(name).cloned().unwrap_or_default();
-        for method in methods {
+        if self.methods.contains_key(name) {
             self.expose(object, attribute);
-            let result = self.result_of(method);
-            self.expose(Some(result), attribute);
+            self.escape_methods(name, attribute);
         }
 
         let of_class = self.class_attributes.get(name).copied();

@@ -27,10 +27,10 @@ impl Effect {
     }
 }
 
-/// These methods of builtin types and of loggers only read.
+/// These methods of builtin types, loggers and argument parsers only read.
 #[rustfmt::skip]
 const READING_METHODS: &[&str] = &[
-    "bit_length", "capitalize", "casefold", "center", "count", "critical", "date", "debug", "decode", "encode",
+    "add_argument", "bit_length", "capitalize", "casefold", "center", "count", "critical", "date", "debug", "decode", "encode",
     "endswith", "error", "exception", "expandtabs", "find", "findall", "finditer", "format", "format_map", "fullmatch",
     "group", "groupdict", "groups", "hex", "index", "info", "isalnum", "isalpha", "isdecimal", "isdigit", "isdisjoint",
     "islower", "isnumeric", "isoformat", "isspace", "issubset", "issuperset", "isupper", "join", "ljust", "lower",
@@ -87,13 +87,14 @@ pub(super) fn effect_of_method(name: &str) -> Option<Effect> {
 pub(super) fn effect_of_function(path: &str) -> Option<Effect> {
     let (module, name) = path.split_once('.')?;
     Some(match (module, name) {
-        ("builtins", "filter" | "frozenset" | "iter" | "list" | "reversed" | "set" | "sorted" | "tuple")
+        ("builtins", "frozenset" | "iter" | "list" | "reversed" | "set" | "sorted" | "tuple")
         | ("copy", "copy")
         | ("collections", "Counter" | "deque") => Effect::Copies,
         ("builtins", "enumerate" | "zip") => Effect::Pairs,
         ("builtins", "max" | "min" | "next") | ("random", "choice") => Effect::Selects,
         ("builtins", "dict" | "dict.fromkeys" | "sum")
         | ("collections", "OrderedDict" | "defaultdict")
+        | ("types", "MappingProxyType")
         | ("heapq", "merge" | "nlargest" | "nsmallest")
         | ("random", "choices" | "sample") => Effect::Mixes,
         ("builtins", "delattr" | "setattr") | ("heapq", _) | ("random", "shuffle") | ("struct", "pack_into") => {
@@ -101,12 +102,14 @@ pub(super) fn effect_of_function(path: &str) -> Option<Effect> {
         }
         ("bisect", _) if name.starts_with("insort") => Effect::Writes,
         ("builtins", "classmethod" | "getattr" | "memoryview" | "property" | "staticmethod")
-        | ("itertools", "accumulate" | "repeat" | "starmap")
+        | ("itertools", "accumulate" | "dropwhile" | "filterfalse" | "groupby" | "repeat" | "starmap" | "takewhile")
         | ("typing", "cast") => return None,
+        // An exception keeps its arguments.
+        ("builtins", _) if name.starts_with(char::is_uppercase) => return None,
         ("itertools", _) => Effect::Mixes,
         // A dotted name such as `list.append` is a method that gets its object as an argument.
         ("builtins", _) => return name.split_once('.').map_or(Some(Effect::Reads), |(_, it)| effect_of_method(it)),
-        ("bisect" | "random", _) | ("copy", "deepcopy") | ("collections", "namedtuple") => Effect::Reads,
+        ("bisect" | "matplotlib" | "random", _) | ("copy", "deepcopy") | ("collections", "namedtuple") => Effect::Reads,
         _ if READING_MODULES.contains(&module) => Effect::Reads,
         _ => return None,
     })

@@ -268,10 +268,16 @@ impl<'a> Walker<'a> {
     /// Code of a base class or a metaclass may run for each subclass, or ask for all of them.
     fn inherit(&mut self, class: &'a ast::StmtClassDef) {
         for base in class.bases() {
-            if self.source.contains("__init_subclass__") {
+            // An enum calls its constructor for each member.
+            let is_own = self.is_class(base) && self.class_features.has_enum;
+            let may_be_enum = is_own || ["Enum", "Flag"].iter().any(|ending| last_name(base).ends_with(ending));
+            if may_be_enum && ["__init__", "__new__"].iter().any(|name| self.methods.contains_key(name)) {
+                self.let_run(&class.name);
+            }
+            if self.class_features.has_init_subclass {
                 self.let_run(first_name(base));
             }
-            if self.source.contains("__subclasses__") {
+            if self.class_features.lists_subclasses {
                 let base_class = self.value(base);
                 self.write(base_class, None, class);
             }

@@ -29,6 +29,8 @@ pub(super) struct LocalScope<'a> {
     /// The name of the function whose body this is.
     pub function_name: &'a str,
     pub nested_functions: HashMap<&'a str, &'a StmtFunctionDef>,
+    /// The variables that have got a new value for the rest of the body.
+    pub rebound: HashMap<&'a str, Object>,
     /// What the innermost function returns.
     pub result: Value,
 }
@@ -47,6 +49,24 @@ pub(super) struct WatchedValue<'a> {
     pub origin: Value,
 }
 
+/// Whether a module mentions the features with which the definition of a class runs code, or changes its base.
+pub(super) struct ClassFeatures {
+    pub has_enum: bool,
+    pub has_init_subclass: bool,
+    pub lists_subclasses: bool,
+}
+
+impl ClassFeatures {
+    fn of(source: &str) -> Self {
+        let has = |word: &str| memchr::memmem::find(source.as_bytes(), word.as_bytes()).is_some();
+        Self {
+            has_enum: has("Enum"),
+            has_init_subclass: has("__init_subclass__"),
+            lists_subclasses: has("__subclasses__"),
+        }
+    }
+}
+
 pub(super) struct Walker<'a> {
     pub source: &'a str,
     pub globals: GlobalScope<'a>,
@@ -54,6 +74,9 @@ pub(super) struct Walker<'a> {
     pub heap: Heap,
     /// The methods of all classes of the module, by name.
     pub methods: HashMap<&'a str, Vec<&'a StmtFunctionDef>>,
+    /// The names of the methods whose results unknown code may get.
+    escaped_methods: HashSet<&'a str>,
+    pub class_features: ClassFeatures,
     /// The mutable values in the bodies of all classes, by name.
     pub class_attributes: HashMap<&'a str, Object>,
     pub watched: Vec<WatchedValue<'a>>,
@@ -89,6 +112,8 @@ impl<'a> Walker<'a> {
             globals: GlobalScope::of(module),
             scope: LocalScope::default(),
             methods: HashMap::default(),
+            escaped_methods: HashSet::default(),
+            class_features: ClassFeatures::of(module.source),
             class_attributes: HashMap::default(),
             watched: Vec::new(),
             imported: HashMap::default(),
@@ -173,13 +198,36 @@ impl<'a> Walker<'a> {
                 names: facts.local_names.iter().filter(|name| !is_global(name)).map(ToString::to_string).collect(),
                 function_name: &def.name,
                 nested_functions: nested.map(|inner| (inner.name.as_str(), inner)).collect(),
+                rebound: HashMap::default(),
                 result: Some(self.result_of(def)),
             };
             if self.scope.names.contains("cls") {
                 let class = self.variable("cls");
                 self.heap.merge(class, self.any_class);
             }
-            self.visit_body(&def.body);
+            self.follow_body(&def.body);
+        }
+    }
+
+    /// After `items = list(items)`, the name no longer means the argument. That is certain only for a statement directly
+    /// in the body, and only if no inner code may read the variable later.
+    fn follow_body(&mut self, body: &'a [Stmt]) {
+        let has_inner_code =
+            || Nodes::of(body).expressions.iter().any(|it| it.is_lambda_expr() || it.is_generator_expr());
+        let mut may_rebind = None;
+
+        for statement in body {
+            match assignment(statement) {
+                Some((name, assigned))
+                    if self.variables.contains_key(&(self.scope.id, name))
+                        && *may_rebind
+                            .get_or_insert_with(|| self.scope.nested_functions.is_empty() && !has_inner_code()) =>
+                {
+                    let value = self.value(assigned).unwrap_or_else(|| self.heap.new_object());
+                    self.scope.rebound.insert(name, value);
+                }
+                _ => self.visit_stmt(statement),
+            }
         }
     }
 
@@ -203,8 +251,21 @@ impl<'a> Walker<'a> {
         }
     }
 
+    /// Notes that unknown code may call the methods of this name, and change what they return.
+    pub fn escape_methods(&mut self, name: &'a str, place: &impl Ranged) {
+        if self.escaped_methods.insert(name) {
+            for method in self.methods.get(name).cloned().unwrap_or_default() {
+                let result = self.result_of(method);
+                self.expose(Some(result), place);
+            }
+        }
+    }
+
     /// Returns the object that a name refers to at the current place.
     pub fn variable(&mut self, name: &'a str) -> Object {
+        if let Some(object) = self.scope.rebound.get(name) {
+            return *object;
+        }
         let scope = if self.scope.names.contains(name) { self.scope.id } else { None };
         self.variable_in(scope, name)
     }

@@ -10,16 +10,18 @@ if TYPE_CHECKING:
 
 MAX_PARTS = 10_000
 CONTAINERS = (list, tuple, set, frozenset)
+PLAIN_TYPES = (int, float, bool, str, bytes, complex)
+PLAIN_MODULES = ("datetime", "decimal", "fractions")
 
 
 def hides_fields(result: object, text: str) -> bool:
-    """Whether an object of the program's classes holds a number or a string that does not occur in `text`."""
+    """Whether an object of the program's classes holds a number, a string or a date that does not occur in `text`."""
     pending: list[tuple[Any, bool]] = [(result, False)]
     seen: dict[int, object] = {}
     while pending and len(seen) < MAX_PARTS:
         value, is_in_object = pending.pop()
         cls = type(value)
-        if cls in (int, float, bool, str):
+        if cls in PLAIN_TYPES or cls.__module__ in PLAIN_MODULES:
             if is_in_object and not is_shown(value, text):
                 return True
         elif id(value) not in seen and not isinstance(value, type):
@@ -37,7 +39,8 @@ def is_own_class(cls: type) -> bool:
 def is_shown(value: Any, text: str) -> bool:
     if type(value) is float and value.is_integer():
         return str(int(value)) in text or repr(value) in text
-    return str(value) in text or repr(value)[1:-1] in text and type(value) is str
+    escaped = repr(value)[1:-1] if type(value) is str else repr(value)
+    return escaped in text or str(value) in text
 
 
 def parts_of(value: Any, is_own: bool) -> list[object]:

@@ -25,11 +25,11 @@ def change_machine(source: str) -> None:
         posix.environ[name] = value
     __import__("time").tzset()
 
-    if "platform" in source and "sys" in source:
+    if "sys.platform" in source or "from sys import platform" in source:
         vars(sys)["platform"] = "darwin" if "darwin" in source else "win32"
     os: Any = sys.modules.get("os")
     if os is not None and "linesep" in source:
         os.linesep = "\r\n"
     # `pathlib` would choose other classes, which only Windows has.
-    if os is not None and "os.name" in source and "pathlib" not in source:
+    if os is not None and (" os.name" in source or "(os.name" in source) and "pathlib" not in source:
         os.name = "nt"

@@ -10,6 +10,16 @@ if TYPE_CHECKING:
     from typing import Any
 
 NAME = "__reversed_set__"
+MAX_DEPTH = 4
+
+
+def reordered(items: Any) -> list[object]:
+    """Reverses the items. The middle one would keep its place, so it changes places with the next."""
+    order = [*items][::-1]
+    middle = len(order) // 2
+    if len(order) % 2 and middle:
+        order[middle : middle + 2] = order[middle + 1], order[middle]
+    return order
 
 
 class ReversedSet:
@@ -22,7 +32,7 @@ class ReversedSet:
 
     def __iter__(self) -> Iterator[object]:
         # The set's own iterator runs along, so that it raises its error if the set changes meanwhile.
-        pairs = zip(self.items, [*self.items][::-1])
+        pairs = zip(self.items, reordered(self.items))
         return map(tuple.__getitem__, pairs, [1] * len(self.items))
 
     def __len__(self) -> int:
@@ -42,8 +52,23 @@ class ReversedSet:
         return last
 
 
-def reversed_set(value: object) -> object:
-    return ReversedSet(value) if type(value) is set or type(value) is frozenset else value
+def reversed_set(value: Any, is_deep: bool = False) -> object:
+    if type(value) is set or type(value) is frozenset:
+        return ReversedSet(value)
+    return with_reversed_sets(value, MAX_DEPTH) if is_deep else value
+
+
+def with_reversed_sets(container: Any, depth: int) -> object:
+    """Returns a copy with stand-ins for its sets, or the container itself if it has none."""
+    cls = type(container)
+    if cls not in (list, tuple, dict) or not depth:
+        return reversed_set(container)
+
+    parts = [*container.values()] if cls is dict else container
+    new_parts = [with_reversed_sets(part, depth - 1) for part in parts]
+    if all(new is old for new, old in zip(new_parts, parts)):
+        return container
+    return dict(zip(container, new_parts)) if cls is dict else cls(new_parts)
 
 
 def add_reversing_builtin(program: str) -> None:
