@@ -299,6 +299,19 @@ mod tests {
         Ok(())
     }
 
+    #[test]
+    fn only_a_function_that_takes_records_gets_the_hint_about_them() -> anyhow::Result<()> {
+        let template = PromptTemplate::load("write-inputs", None)?;
+        for (body, has_hint) in [("rate * 2 + x", false), ("sum(row.price for row in x) * rate", true)] {
+            let extraction =
+                Some(Box::new(records::Extraction { notes: "self.rate = 3".into(), ..Default::default() }));
+            let code = format!("def double(rate, x):\n    return {body}\n");
+            let prompt = template.render(&Function { code, extraction, ..easy_function() }, Default::default())?;
+            assert_eq!(prompt.contains("Build records"), has_hint, "{prompt}");
+        }
+        Ok(())
+    }
+
     /// Their caches hold answers to these texts.
     #[test]
     fn the_questions_of_the_releases_can_still_be_worded() -> anyhow::Result<()> {

@@ -99,6 +99,17 @@ fn a_class_constant_that_changes_on_import_becomes_a_parameter() {
 }
 
 #[test]
+fn code_that_can_tell_a_method_or_a_branch_from_its_copy_is_rejected() {
+    let method = "class A:\n    def twice(self, n):\n        return 2 * n\n    def subject(self, n):\n        \
+                  return n * 3 + 1 if hasattr(self.twice, '__self__') else n\n";
+    assert!(collect_subject(&[("main.py", method)], "").is_err_and(|it| it.starts_with("needs_self")));
+
+    let branch = "    def subject(n):\n        return n * 3 + 1\n";
+    let branches = format!("import sys\nif sys.version_info < (3,):\n{branch}else:\n{branch}");
+    assert!(collect_subject(&[("main.py", &branches)], "").is_err_and(|it| it.contains("another definition")));
+}
+
+#[test]
 fn a_setting_of_a_library_counts_wherever_it_is_made() {
     let subject = "from decimal import Decimal\ndef subject(n):\n    return str(Decimal(n) / 7 + 1)\n";
     let rejection = |files: &[(&str, &str)]| collect_subject(files, "").err().unwrap_or_default();

@@ -23,6 +23,9 @@ use super::{
 const REASONS_OF_CONTEXT: [Reason; 5] =
     [Reason::UndefinedGlobal, Reason::ContextTooLong, Reason::ReadsOutside, Reason::ChangedGlobal, Reason::TooLong];
 
+/// Code with these words may notice that an extracted method has become a function.
+const SIGNS_OF_METHODS: [&str; 4] = ["MethodType", "__func__", "__self__", "ismethod"];
+
 /// Extracts and checks the functions of one module.
 pub(super) struct Extractor<'m, 'a> {
     checker: &'m FunctionChecker<'m, 'a>,
@@ -187,6 +190,13 @@ impl<'m, 'a> Extractor<'m, 'a> {
         }
 
         let settings = self.checker.settings;
+        if settings.copies_exactly()
+            && found.is_method()
+            && let Some(word) = SIGNS_OF_METHODS.iter().find(|word| function.program().contains(*word))
+        {
+            return Err((Reason::NeedsSelf, format!("uses `{word}`, which tells a method from its copy")));
+        }
+
         let problem = match settings.copies_exactly() {
             _ if !settings.is_enabled(Reason::ChangedGlobal) => return Ok(()),
             true if self.outline.has_alternative(found) => {

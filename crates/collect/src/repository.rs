@@ -5,7 +5,7 @@
 
 use std::{
     collections::{HashMap, HashSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 use parking_lot::Mutex;
@@ -67,7 +67,9 @@ struct ParsedFiles {
 struct ParsedFile {
     /// The names that the file defines, with their code.
     names: Arc<RepositoryFile>,
-    license: Option<String>,
+    source: Arc<str>,
+    /// Found on demand, because most files are read only to see what they change on import.
+    license: Arc<OnceLock<Option<String>>>,
 }
 
 /// A file of a repository.
@@ -178,8 +180,8 @@ impl Repository {
 
     /// Puts a file into the cache, and returns its entry. It has no `names` if it is not valid Python.
     fn remember(&self, path: &str, names: Option<RepositoryFile>, source: &str) -> Option<ParsedFile> {
-        let license = self.license_of(path, source);
-        let file = names.map(|names| ParsedFile { names: Arc::new(names), license });
+        let file =
+            names.map(|names| ParsedFile { names: Arc::new(names), source: source.into(), license: Arc::default() });
 
         let mut parsed = self.parsed.lock();
         if parsed.source_bytes > MAX_PARSED_BYTES {
@@ -191,7 +193,11 @@ impl Repository {
     }
 
     /// Returns the licence of a file in the form in which it is compared with that of other files.
-    fn license_of(&self, path: &str, source: &str) -> Option<String> {
+    fn license_of<'f>(&self, path: &str, file: &'f ParsedFile) -> Option<&'f str> {
+        file.license.get_or_init(|| self.find_license(path, &file.source)).as_deref()
+    }
+
+    fn find_license(&self, path: &str, source: &str) -> Option<String> {
         let license = match self.origin_of(path) {
             Some(origin) => origin.license_of(source)?,
             None => self.rows.licenses.get(path)?.clone(),
@@ -225,7 +231,9 @@ impl RepositoryPath {
 
         // If the other file defines nothing itself, no code is copied from it, and its licence does not matter.
         if other.names.has_definitions() {
-            let has_same_license = repository.load(path)?.is_some_and(|file| file.license == other.license);
+            let other_license = repository.license_of(other_path, &other);
+            let has_same_license =
+                repository.load(path)?.is_some_and(|file| repository.license_of(path, &file) == other_license);
             if !has_same_license {
                 return Ok(None);
             }

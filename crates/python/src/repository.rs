@@ -13,15 +13,12 @@ use super::{
     copied_code::CopiedCode,
     imports::Import,
     optional_annotations::Annotations,
-    repository_file::{BoundName, CopyableDefinition, MAX_LINES, RepositoryFile},
+    repository_file::{BoundName, CopyableDefinition, LoadFile, MAX_LINES, RepositoryFile},
     stdlib,
 };
 
 /// The search gives up when it has seen more names than this. That limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
-
-/// Returns the file of a repository with this path, or `None` if there is no such file or it is not valid Python.
-pub type LoadFile<'l, E> = dyn Fn(&str) -> Result<Option<Arc<RepositoryFile>>, E> + 'l;
 
 /// Says which name keeps a function from being copied, and why.
 pub struct Obstacle(pub String);

@@ -7,10 +7,10 @@ use foldhash::{HashMap, HashSet};
 use ruff_text_size::Ranged;
 
 use super::{
-    AllowedImports, LoadFile, Module, SyntaxError,
+    AllowedImports, Module, SyntaxError,
     dependencies::postpones_annotations,
     imports::{Import, imports_of},
-    on_import::{Extent, ModuleChanges},
+    on_import::changes::{Extent, ModuleChanges},
     optional_annotations::{Annotations, names_in, removals},
     presentation::syntax::{edited, rewritten},
     scope::defined_names,
@@ -26,6 +26,9 @@ pub(super) const MAX_LINES: usize = 400;
 /// to one of these packages says what kind of argument the function needs, so it is never left out.
 const PACKAGES_WITH_VALUES: [&str; 10] =
     ["jax", "numpy", "pandas", "pathlib", "polars", "scipy", "sympy", "tensorflow", "torch", "xarray"];
+
+/// Returns the file of a repository with this path, or `None` if there is no such file or it is not valid Python.
+pub type LoadFile<'l, E> = dyn Fn(&str) -> Result<Option<Arc<RepositoryFile>>, E> + 'l;
 
 /// The names that a file offers to the other files of its repository.
 #[derive(Clone, Debug)]

@@ -70,7 +70,9 @@ impl WorkerProcess {
 
     /// Adds the flags that every worker has to those of its stage.
     pub fn with_flags(command: Command) -> Command {
-        let command = WorkerArgs::augment_args(command);
+        // Each group of flags replaces the description with its own doc comment.
+        let about = command.get_about().cloned().unwrap_or_default();
+        let command = WorkerArgs::augment_args(command).about(about).long_about(None);
         command.version(env!("CARGO_PKG_VERSION")).max_term_width(100)
     }
 
