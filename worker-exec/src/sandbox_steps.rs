@@ -54,6 +54,9 @@ impl SandboxStepRunner {
             SandboxStep::Compare { sample, answer, fresh } => {
                 Ok(Event::Compared(self.compare(&sample, &answer, &fresh).await?))
             }
+            SandboxStep::CheckQuestions(questions) => {
+                Ok(Event::Checked(require_result(self.referee().check_questions(&questions).await)?))
+            }
             SandboxStep::Score(samples) => Ok(Event::Scored(self.first_mismatch(&samples).await?)),
         }
     }

@@ -147,6 +147,7 @@ fn write_inputs((program, name): (&str, &str)) -> Option<String> {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: Default::default(),
     };

@@ -5,7 +5,9 @@
 //! that write inputs without a model. A function is either *collected* from existing code, or *derived* from such code
 //! by the model. A derived function can have *switches*, flags that turn parts of it on or off.
 
-use assemble::review::is_hopeless;
+use std::collections::BTreeSet;
+
+use assemble::{Task, review::is_hopeless};
 use llm::{budget::estimated_tokens, price::Tokens};
 use records::{Function, review::Listing};
 use runtime::error::Failure;
@@ -78,6 +80,13 @@ const SWITCHED: Experience = Experience {
     accepted: 0.95,
 };
 
+/// The share of the collected functions that give a deduction, and of those that give an abduction.
+const SHARE_WITH_DEDUCTION: f64 = 0.4;
+const SHARE_WITH_ABDUCTION: f64 = 0.3;
+
+/// Each further rendering of a question needs another good call. This share of the functions has one more.
+const SHARE_WITH_FURTHER_CALL: f64 = 0.9;
+
 /// Most providers cache the start of a prompt only if it has at least this many tokens.
 const MIN_CACHED_TOKENS: u64 = 1_024;
 
@@ -85,6 +94,39 @@ const MIN_CACHED_TOKENS: u64 = 1_024;
 pub(crate) fn answers_per_function() -> f64 {
     let Experience { writing, review, attempt, questions, .. } = COLLECTED;
     writing.share + (review.share + attempt.share + questions.share)
+}
+
+/// The samples that a run makes of each function.
+#[derive(Clone, Debug)]
+pub struct WantedSamples {
+    /// The value of `--task`.
+    pub tasks: BTreeSet<Task>,
+    /// The value of `--renderings`.
+    pub renderings: u32,
+    /// The value of `--variants`.
+    pub variants: u32,
+}
+
+impl Default for WantedSamples {
+    fn default() -> Self {
+        Self { tasks: [Task::Induction].into(), renderings: 1, variants: 0 }
+    }
+}
+
+impl WantedSamples {
+    /// The likely number of samples from a function. `accepted` is the share of such functions that give an induction.
+    fn likely_count(&self, function: &Function, accepted: f64) -> f64 {
+        let questions = (1.0 - SHARE_WITH_FURTHER_CALL.powf(self.renderings.into())) / (1.0 - SHARE_WITH_FURTHER_CALL);
+        let of_task = |task: &Task| match task {
+            Task::Induction if function.has_long_context => 0.0,
+            Task::Induction => accepted * f64::from(self.renderings),
+            // A model writes its functions so that they give samples.
+            _ if function.lineage.is_some() => accepted * questions,
+            Task::Deduction => SHARE_WITH_DEDUCTION * questions,
+            Task::Abduction => SHARE_WITH_ABDUCTION * questions,
+        };
+        self.tasks.iter().map(of_task).sum::<f64>() * f64::from(self.variants.max(1))
+    }
 }
 
 /// The length of a prompt.
@@ -155,8 +197,7 @@ pub struct Estimate {
     /// `None` for the builtin writer, which has no prompts.
     prompts: Option<Prompts>,
     settings: WriterSettings,
-    /// The value of `--variants`.
-    variants: u32,
+    wanted: WantedSamples,
     /// The run's random seed.
     seed: u64,
     /// The requests that experience suggests.
@@ -171,12 +212,12 @@ impl Estimate {
     ///
     /// # Errors
     /// [`Failure::Usage`] for a wrong template.
-    pub fn new(settings: &WriterSettings, seed: u64, variants: u32) -> Result<Self, Failure> {
+    pub fn new(settings: &WriterSettings, seed: u64, wanted: WantedSamples) -> Result<Self, Failure> {
         let has_model = settings.output.writer != WriterKind::Builtin;
         Ok(Self {
             prompts: if has_model { Some(Prompts::load(settings)?) } else { None },
             settings: settings.clone(),
-            variants,
+            wanted,
             seed,
             likely: TotalsByRole::default(),
             at_most: TotalsByRole::default(),
@@ -215,27 +256,29 @@ impl Estimate {
                 experience: experience.writing,
             });
         }
-        if self.settings.output.review != ReviewMode::Off && (is_seed || !is_hopeless(&function)) {
+        if self.settings.output.review != ReviewMode::Off
+            && (is_seed || !(is_hopeless(&function) || function.has_long_context))
+        {
             steps.extend(self.steps_of_review(prompts, &function, &experience)?);
         }
 
         for step in steps {
             self.add_step(&step, is_seed);
         }
-        self.likely_samples += experience.accepted * f64::from(self.variants.max(1));
+        self.likely_samples += self.wanted.likely_count(&function, experience.accepted);
         Ok(first_prompt.map(|prompt| prompt.text))
     }
 
     fn experience_with(&self, function: &Function) -> Experience {
         match function.lineage {
             None => COLLECTED,
-            Some(_) if self.variants == 0 => DERIVED,
+            Some(_) if self.wanted.variants == 0 => DERIVED,
             Some(_) => SWITCHED,
         }
     }
 
     fn prompt_for_deriving(&self, prompts: &Prompts, seed: &Function) -> Result<FirstPrompt, Failure> {
-        let template = if self.variants > 0 { &prompts.switches } else { &prompts.derive };
+        let template = if self.wanted.variants > 0 { &prompts.switches } else { &prompts.derive };
         let text = derive::prompt(template, seed, PromptVariables::default(), self.seed)
             .map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")))?;
 
@@ -280,7 +323,7 @@ impl Estimate {
     ) -> Result<[ExpectedStep; 3], Failure> {
         // The function has no calls yet, so the prompts are rendered without them, and their usual length is added.
         let listing = Listing { program: function.program(), ..Listing::default() };
-        let added_tokens = if self.variants > 0 { CALL_TOKENS + SWITCH_TOKENS } else { CALL_TOKENS };
+        let added_tokens = if self.wanted.variants > 0 { CALL_TOKENS + SWITCH_TOKENS } else { CALL_TOKENS };
         let tokens_of = |template: &PromptTemplate| -> Result<PromptTokens, Failure> {
             let prompt = questions::prompt(template, &function.name, &listing, PromptVariables::default())
                 .map_err(|error| Failure::Usage(error.to_string()))?;
@@ -288,10 +331,10 @@ impl Estimate {
             Ok(PromptTokens { total: estimated_tokens(&prompt) + added_tokens, fixed: estimated_tokens(fixed_start) })
         };
 
-        let review = tokens_of(if self.variants > 0 { &prompts.review_switches } else { &prompts.review })?;
+        let review = tokens_of(if self.wanted.variants > 0 { &prompts.review_switches } else { &prompts.review })?;
         let attempt = PromptTokens { total: added_tokens + estimated_tokens(questions::QUESTIONS), fixed: 0 };
         let questions =
-            tokens_of(if self.variants > 0 { &prompts.clarify_switches } else { &prompts.review_questions })?;
+            tokens_of(if self.wanted.variants > 0 { &prompts.clarify_switches } else { &prompts.review_questions })?;
         Ok([
             ExpectedStep { role: Role::Reviewer, calls: 1, prompt: review, experience: experience.review },
             ExpectedStep { role: Role::Reader, calls: 1, prompt: attempt, experience: experience.attempt },

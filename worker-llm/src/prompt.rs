@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use crate::{compat::releases, known_calls};
 
 /// Name and text of the built-in templates.
-const BUILTIN_TEMPLATES: [(&str, &str); 12] = [
+const BUILTIN_TEMPLATES: [(&str, &str); 13] = [
     ("switches", include_str!("../../prompts/switches.jinja")),
     ("review-switches", include_str!("../../prompts/review-switches.jinja")),
     ("clarify-switches", include_str!("../../prompts/clarify-switches.jinja")),
@@ -26,6 +26,7 @@ const BUILTIN_TEMPLATES: [(&str, &str); 12] = [
     ("repair", include_str!("../../prompts/repair.jinja")),
     ("write-inputs", include_str!("../../prompts/write-inputs.jinja")),
     ("write-inputs-json", include_str!("../../prompts/write-inputs-json.jinja")),
+    ("write-inputs-questions", include_str!("../../prompts/write-inputs-questions.jinja")),
     ("write-inputs-zero-shot", include_str!("../../prompts/write-inputs-zero-shot.jinja")),
 ];
 
@@ -130,6 +131,11 @@ impl PromptTemplate {
         let template = Self { name: name.to_owned(), sha256, own_text, environment };
         template.check()?;
         Ok(template)
+    }
+
+    /// Whether this is the built-in template `name`, or an unchanged copy of it.
+    pub(crate) fn is_builtin(&self, name: &str) -> bool {
+        self.name == name && self.own_text.as_ref().is_none_or(|text| BUILTIN_TEMPLATES.contains(&(name, text)))
     }
 
     /// Renders the template for a made-up function, so that a wrong template fails before the run begins.

@@ -55,8 +55,14 @@ impl Prompts {
             Ok::<_, Failure>(template)
         };
 
+        // A template that the user has chosen or changed serves all tasks.
+        let mut python = load(&settings.output.prompt)?;
+        if settings.output.asks_questions && python.is_builtin("write-inputs") {
+            python = load("write-inputs-questions")?;
+        }
+
         Ok(Self {
-            python: load(&settings.output.prompt)?,
+            python,
             json: load(&settings.output.structured_prompt)?,
             repair: load(&settings.output.repair_prompt)?,
             review: load("review")?,

@@ -10,6 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use assemble::Task;
 use clap::{Args, ValueEnum};
 use llm::{
     budget::{Budget, Usage},
@@ -93,7 +94,7 @@ pub struct WriterOutput {
     #[arg(long)]
     pub frugal: bool,
     /// Let the model review each function and its calls, clean up the answer, and attempt the finished prompt. This
-    /// works in `run` and in a fleet. The reference profile sets it to `off`
+    /// works in `run` and in a fleet. It is `off` for the reference profile, and without the task `induction`
     #[arg(long, value_enum, default_value_t = ReviewMode::Auto)]
     pub review: ReviewMode,
     /// Whether prompts are as bare as the paper's: without the calls that people wrote, and without the allowed
@@ -104,6 +105,10 @@ pub struct WriterOutput {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub packages: Vec<String>,
+    /// Whether the run makes deductions or abductions, for which the writer has a prompt of its own.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub asks_questions: bool,
     /// Name of the prompt template
     #[arg(long, value_name = "NAME", default_value = "write-inputs")]
     pub prompt: String,
@@ -212,6 +217,15 @@ impl WriterSettings {
         Self { output, ..self }.without_auto()
     }
 
+    /// Adapts the settings to the tasks of a run. Only an induction needs a review.
+    pub fn fit_to_tasks(&mut self, tasks: &[Task]) {
+        self.output.asks_questions = tasks.iter().any(|task| task.is_question()) && !self.output.ignores_calls;
+        if !tasks.contains(&Task::Induction) {
+            self.output.review = ReviewMode::Off;
+            self.own_models.clear();
+        }
+    }
+
     /// Replaces [`WriterKind::Auto`], which needs a sandbox to decide, with the writer that always asks the model.
     pub fn without_auto(mut self) -> Self {
         if self.output.writer == WriterKind::Auto {
@@ -240,8 +254,9 @@ impl WriterSettings {
         if let Some(fields) = identity.as_object_mut() {
             // In an identity, the key `inputs` is already used for the input files, so `--inputs` is called
             // `added_inputs`.
-            // The other three fields follow from settings that the identity has elsewhere.
-            fields.retain(|name, _| !["inputs", "ignores_calls", "templates", "packages"].contains(&name.as_str()));
+            // The other fields follow from settings that the identity has elsewhere.
+            let left_out = ["inputs", "ignores_calls", "templates", "packages", "asks_questions"];
+            fields.retain(|name, _| !left_out.contains(&name.as_str()));
         }
 
         identity["added_inputs"] = json!(self.output.inputs);

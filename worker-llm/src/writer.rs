@@ -91,7 +91,9 @@ impl Writer {
             }
         };
         let mut written = match decision {
-            StageDecision::Pass(written) if written.declined.is_none() => written,
+            StageDecision::Pass(written) if written.declined.is_none() || self.has_inputs_for_questions(&written) => {
+                written
+            }
             rejected_or_declined => return Ok(rejected_or_declined),
         };
 
@@ -106,6 +108,10 @@ impl Writer {
 
         self.metrics.written.with_label_values(&[&written.generation.method.to_string()]).inc();
         Ok(StageDecision::Pass(written))
+    }
+
+    fn has_inputs_for_questions(&self, written: &GeneratedInputs) -> bool {
+        self.settings.output.asks_questions && written.generation.method.write != WriteMethod::Builtin
     }
 
     /// Lets [`review::writing`] decide what the task needs. If rules write the inputs, the step already has them.

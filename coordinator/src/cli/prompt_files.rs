@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use assemble::Task;
 use clap::ArgMatches;
 use runtime::settings::suggestion;
 
@@ -42,6 +43,7 @@ const BUILT_IN: &[(&str, &str)] = with_texts![
     "unclear.txt",
     "variant.jinja",
     "write-inputs-json.jinja",
+    "write-inputs-questions.jinja",
     "write-inputs-zero-shot.jinja",
     "write-inputs.jinja",
 ];
@@ -108,8 +110,14 @@ fn used_templates(command: &str, given: &ArgMatches) -> Vec<String> {
         names.extend(value("repair_prompt"));
     }
 
-    if command == "run" && value("review") != Some("off") && value("profile") != Some("reference") {
-        names.extend(REVIEW_TEMPLATES);
+    if command == "run" && value("profile") != Some("reference") {
+        let tasks = Vec::from_iter(given.try_get_many::<Task>("task").ok().flatten().into_iter().flatten());
+        if tasks.iter().any(|task| task.is_question()) && value("prompt") == Some("write-inputs") {
+            names.push("write-inputs-questions");
+        }
+        if value("review") != Some("off") && tasks.contains(&&Task::Induction) {
+            names.extend(REVIEW_TEMPLATES);
+        }
     }
     if is_above_zero("derive") {
         names.push("derive");

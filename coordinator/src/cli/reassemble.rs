@@ -10,12 +10,12 @@ use std::{
 };
 
 use anyhow::Context as _;
-use assemble::{AssembleSettings, Assembler};
+use assemble::{AssembleSettings, Assembler, Task};
 use dataset::{
     input::{self, Dataset},
     output::{
         Layout,
-        counts::{RunManifest, is_snapshot},
+        counts::{RunManifest, has_task, is_snapshot},
         read,
     },
     shard::{ShardEntry, ShardSummary},
@@ -32,7 +32,7 @@ use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use crate::{
-    identity,
+    compat, identity,
     progress::run_status::{RunStatus, unix_time},
     sink::{
         assembly::{self, Assembly, ItemEntry},
@@ -59,6 +59,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     // Building an assembler reports invalid settings before anything is written.
     new_assembler(settings, seed)?;
     warn_of_dropped_settings(&run.identity, settings);
+    note_missing_checks(&run.identity, settings);
 
     let layout = Layout::of(settings).for_run(&run.identity);
     let record_files = stages::outcome_parts(from)?;
@@ -141,6 +142,23 @@ fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
     }
     if !dropped.is_empty() {
         tracing::warn!("the run had {}; `assemble` takes the defaults unless you repeat that", dropped.join(", "));
+    }
+}
+
+/// Says what the run has not done for the tasks that this command adds. Its summary counts the unchecked abductions.
+fn note_missing_checks(run: &Identity, settings: &AssembleSettings) {
+    let is_added = |task: Task| settings.task.contains(&task) && !has_task(run, task);
+
+    if is_added(Task::Induction) {
+        print_note!("the run was made for other tasks, so no review and no blind reader has checked the inductions");
+    }
+    if is_added(Task::Deduction) {
+        print_note!(
+            "the run was made for other tasks, so results with objects were not checked, and give no deductions"
+        );
+    }
+    if settings.task.iter().any(|task| task.is_question()) && compat::run_settings::treats_all_tasks_alike(run) {
+        print_note!("an older release has begun the run, so calls may lack the steps by which questions are chosen");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Lets `case2code run` accept the flags of older releases, and join runs in parts that they have begun.
 
 use assemble::AssembleSettings;
-use collect::CollectSettings;
+use collect::{CollectSettings, ItemRules};
 use runtime::manifest::Identity;
 use serde_json::json;
 
@@ -19,4 +19,10 @@ pub fn skip_moved_filter(assemble: &AssembleSettings, collect: &mut CollectSetti
 pub fn with_format_of_older_parts(identity: Identity, collect: &CollectSettings) -> anyhow::Result<Identity> {
     // A new part collects by the rules of the other parts. So older rules show that such a release began them.
     if collect.is_older() { identity.with(json!({ "first_format": 7 })) } else { Ok(identity) }
+}
+
+/// Whether 0.10.0 or an older release has begun the run. Those collected and asked in the same way for all tasks, and the
+/// run goes on so, because its items are numbered and its answers paid for.
+pub fn treats_all_tasks_alike(run: &Identity) -> bool {
+    ItemRules::of_run(run) < ItemRules::V6
 }

@@ -84,6 +84,17 @@ impl RunArgs {
         Ok(self)
     }
 
+    /// Lets the collector and the writer do what the run's tasks need. The steps for variants are the same for all tasks.
+    pub(super) fn fit_to_tasks(&mut self) {
+        if self.shared.variants > 0 {
+            return;
+        }
+
+        let tasks = &self.assemble.task;
+        self.writer.fit_to_tasks(tasks);
+        self.collect.keeps_long_contexts = tasks.iter().any(|task| task.is_question()) && !self.derives();
+    }
+
     /// Fails if the flags contradict each other.
     pub(super) fn check(&self) -> Result<(), Failure> {
         if self.derives() && self.writer.output.writer == WriterKind::Builtin {

@@ -8,7 +8,10 @@ use collect::{CollectSettings, Collector, Index, Input, Item};
 use llm::budget::Usage;
 use records::{UnreadFiles, reason::Reason};
 use runtime::error::Failure;
-use worker_llm::{estimate::Estimate, settings::WriterSettings};
+use worker_llm::{
+    estimate::{Estimate, WantedSamples},
+    settings::WriterSettings,
+};
 
 use super::forecast::Forecast;
 
@@ -19,7 +22,7 @@ pub fn estimate(
     paths: &[PathBuf],
     collect: &CollectSettings,
     writer: &WriterSettings,
-    variants: u32,
+    wanted: WantedSamples,
     forecast: Forecast,
 ) -> Result<String, Failure> {
     // A dry run reports the same invalid settings as a real one.
@@ -28,8 +31,8 @@ pub fn estimate(
 
     let mut dry_run = DryRun {
         collect,
-        variants,
-        model_estimate: Estimate::new(writer, collect.seed, variants)?,
+        wanted: wanted.clone(),
+        model_estimate: Estimate::new(writer, collect.seed, wanted)?,
         forecast,
         prompts: Vec::new(),
         functions: 0,
@@ -59,8 +62,7 @@ pub fn estimate(
 /// What a dry run has learned from the items so far.
 struct DryRun<'a> {
     collect: &'a CollectSettings,
-    /// The value of `--variants`.
-    variants: u32,
+    wanted: WantedSamples,
     /// The calls, tokens and cost.
     model_estimate: Estimate,
     /// The CPU time, files and disk.
@@ -101,8 +103,8 @@ impl DryRun<'_> {
         let kind = if self.collect.derive > 0 { "functions to derive" } else { "functions to write inputs for" };
         let mut text = format!("{} items; {} of them are {kind}\n", self.items(), self.functions);
 
-        if self.variants > 0 {
-            let max_variants = self.functions * u64::from(self.variants);
+        if self.wanted.variants > 0 {
+            let max_variants = self.functions * u64::from(self.wanted.variants);
             text += &format!("they give up to {max_variants} variants, which cost no further tokens\n");
         }
 
@@ -117,7 +119,7 @@ impl DryRun<'_> {
     /// far. `model_estimate` must be scaled by that factor already.
     fn describe_needs(&mut self, factor: f64) -> Result<String, Failure> {
         let model_needs = self.model_estimate.describe()?;
-        let machine_needs = self.forecast.describe(factor, self.collect, self.variants)?;
+        let machine_needs = self.forecast.describe(factor, self.collect, &self.wanted)?;
         Ok(model_needs + &machine_needs)
     }
 

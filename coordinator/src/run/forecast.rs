@@ -9,6 +9,7 @@ use dataset::output::{
     parts::{self, ROW_GROUP_ROWS},
 };
 use records::{RawRejection, Rejection, json_size};
+use worker_llm::estimate::WantedSamples;
 
 use crate::sharding::Sharding;
 
@@ -119,12 +120,17 @@ impl Forecast {
     }
 
     /// Returns the lines to print for an input that is `factor` times as large as the counted items.
-    pub fn describe(&mut self, factor: f64, collect: &CollectSettings, variants: u32) -> anyhow::Result<String> {
+    pub fn describe(
+        &mut self,
+        factor: f64,
+        collect: &CollectSettings,
+        wanted: &WantedSamples,
+    ) -> anyhow::Result<String> {
         self.measure_group()?;
 
-        let hours = self.cpu_hours(factor, collect, variants);
+        let hours = self.cpu_hours(factor, collect, wanted.variants);
         let files = self.files(factor, collect.validation.is_some());
-        let bytes = self.content_bytes(factor, collect, variants) + files as f64 * FILE_BYTES;
+        let bytes = self.content_bytes(factor, collect, wanted) + files as f64 * FILE_BYTES;
         Ok(format!(
             "{:<19}{hours:>12.2}\n{:<19}{files:>12}\n{:<19}{:>12.3}\n",
             "CPU hours",
@@ -144,10 +150,11 @@ impl Forecast {
     }
 
     /// The size of all rows, records, manifests and indexes.
-    fn content_bytes(&self, factor: f64, collect: &CollectSettings, variants: u32) -> f64 {
+    fn content_bytes(&self, factor: f64, collect: &CollectSettings, wanted: &WantedSamples) -> f64 {
         let items = factor * self.items as f64;
         let functions = factor * self.functions as f64;
-        let samples = functions * f64::from(variants.max(1));
+        let records = functions * f64::from(wanted.variants.max(1));
+        let samples = records * wanted.tasks.len() as f64 * f64::from(wanted.renderings);
 
         let compression = self.measured_file_bytes as f64 / self.measured_json_bytes.max(1) as f64;
         let mut bytes = factor * self.rejected_json_bytes as f64 * compression;
@@ -158,7 +165,7 @@ impl Forecast {
         // The run's state always has the manifests, and `stages/` has a second copy of them.
         bytes += items * MANIFEST_BYTES;
         if self.keeps_stages {
-            bytes += samples * RECORD_BYTES + items * MANIFEST_BYTES;
+            bytes += records * RECORD_BYTES + items * MANIFEST_BYTES;
         }
 
         if collect.near_duplicates.is_some() || collect.validation.is_some() {

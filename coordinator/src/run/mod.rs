@@ -25,8 +25,10 @@ mod pipeline;
 mod rounds;
 mod setup;
 
+use assemble::AssembleSettings;
 use dataset::output::Layout;
 use runtime::{error::Failure, output_folder::Command};
+use worker_llm::estimate::WantedSamples;
 
 pub(crate) use self::args::RunArgs;
 use self::{
@@ -36,6 +38,7 @@ use self::{
 };
 use crate::{
     command::{Context, print, run_blocking},
+    compat,
     destination::local_folder,
     part::Part,
     restart::{self, Places},
@@ -54,6 +57,7 @@ impl RunArgs {
         // `--exclude` reads unfinished runs through temporary snapshots, which exist until this value is dropped.
         let _snapshots = snapshot::of_excluded(&mut args.collect)?;
         if args.dry_run {
+            args.fit_to_tasks();
             return args.print_estimate(context).await;
         }
 
@@ -80,14 +84,15 @@ impl RunArgs {
         let sharding = Sharding::of(&self.shared.identity(None)?);
         let keeps_stages = !self.stages.no_stages;
         let forecast = Forecast::new(sharding, Layout::of(&self.assemble), keeps_stages);
+        let AssembleSettings { task, renderings, .. } = self.assemble.clone();
+        let wanted = WantedSamples { tasks: task.into_iter().collect(), renderings, variants: self.shared.variants };
 
-        let estimate =
-            move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants, forecast);
+        let estimate = move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, wanted, forecast);
         print(&run_blocking(estimate, &context.stop).await?)
     }
 
     /// Opens the work folder and the output, makes the part, and uploads what is left in the work folder.
-    async fn run_part(&self, part: Part, monitor: &RunMonitor, context: &Context) -> Result<(), Failure> {
+    async fn run_part(&mut self, part: Part, monitor: &RunMonitor, context: &Context) -> Result<(), Failure> {
         let work_folder = local_folder(&self.out, self.work_dir.as_deref(), &work_name(part), part);
         if self.fleet.fleet {
             let waiting = restart::wait_until_free(&work_folder, self.fleet.startup_wait);
@@ -96,6 +101,12 @@ impl RunArgs {
 
         let job = PartJob::begin(&self.parts, &self.out, &work_folder).await?;
         let places = Places::open(&self.out, work_folder, part, Command::Run).await?;
+
+        // `PartRun` reports it if the saved identity cannot be read.
+        let earlier = places.saved_identity().ok().flatten().or_else(|| job.earlier_identity());
+        if !earlier.is_some_and(|run| compat::run_settings::treats_all_tasks_alike(&run)) {
+            self.fit_to_tasks();
+        }
 
         let part_run = PartRun { args: self, places: &places, job: &job, monitor, context };
         let result = part_run.run().await;

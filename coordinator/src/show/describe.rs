@@ -68,7 +68,7 @@ fn describe_outcomes(executed: &ExecutedFunction) -> String {
 
 /// One line with a call and its outcome.
 fn describe_call(execution: &Execution) -> String {
-    let Execution { input, outcome, lines, origin, mark, .. } = execution;
+    let Execution { input, outcome, lines, steps, origin, mark, questions, .. } = execution;
     let mut text = match outcome {
         Outcome::Return(repr) => format!("{input} -> {repr}"),
         Outcome::Error(error) => format!("{input} raises {}: {}", error.class, error.message),
@@ -83,6 +83,12 @@ fn describe_call(execution: &Execution) -> String {
     }
     if let Some(lines) = lines {
         text += &format!("   lines {lines:?}");
+    }
+    if let Some(steps) = steps {
+        text += &format!("   {steps} steps");
+    }
+    if questions.beats_lazy_calls == Some(false) {
+        text += "   a lazy call returns the same";
     }
     text + "\n"
 }

@@ -81,12 +81,14 @@ fn busy_sandboxes_are_named_and_finish_begun_functions_first() {
     let fleet = Fleet::new(scene_with(FUNCTIONS));
     let _workers = [fleet.llm_worker("--concurrency 4"), fleet.worker("worker-exec", "--slots 1")];
     let _run = fleet.start("run corpus --fleet --out out --writer openai --review on --mutants 0");
-    wait_for_limit(&fleet, "sandboxes");
 
+    // The run goes on while `status` is asked, so the functions are counted first.
     let is_one_done = || crate::process::journaled_outcomes(&fleet.scene.path().join("out")) > 0;
     wait_until("a function is finished", DEADLINE, is_one_done);
     let begun = fleet.scene.asked("inputs").len();
     assert!(begun < FUNCTIONS as usize / 2, "{begun} functions have begun");
+
+    wait_for_limit(&fleet, "sandboxes");
 }
 
 #[test]

@@ -13,13 +13,14 @@ use super::{
 };
 
 /// `--skip-filters` accepts these reasons in addition to those in the module `rules`.
-const FURTHER_SKIPPABLE_REASONS: [Reason; 9] = [
+const FURTHER_SKIPPABLE_REASONS: [Reason; 10] = [
     Reason::Buggy,
     Reason::FailsOwnTest,
     Reason::NeedsObjects,
     Reason::Undetermined,
     Reason::NotInferable,
     Reason::WeakTests,
+    Reason::NoQuestion,
     Reason::PromptTooLong,
     Reason::Unreviewed,
     Reason::AnswerMismatch,
@@ -76,6 +77,26 @@ impl Assembler {
     /// The settings, with the tasks sorted and without repeats.
     pub fn settings(&self) -> &AssembleSettings {
         &self.settings
+    }
+
+    /// Whether the run makes inductions.
+    pub fn asks_for_functions(&self) -> bool {
+        self.settings.task.contains(&Task::Induction)
+    }
+
+    /// Whether the run makes deductions or abductions.
+    pub fn asks_questions(&self) -> bool {
+        self.question_tasks().next().is_some()
+    }
+
+    pub(crate) fn question_tasks(&self) -> impl Iterator<Item = Task> {
+        self.settings.task.iter().copied().filter(|task| task.is_question())
+    }
+
+    /// Whether a model's verdict also costs a function its deductions and abductions. The other verdicts only say that
+    /// nobody could or should work the function out from examples.
+    pub fn rejects_questions_for(&self, verdict: Reason) -> bool {
+        verdict == Reason::NeedsObjects && self.is_strict() && !self.skips(verdict)
     }
 
     /// The seed of the run.

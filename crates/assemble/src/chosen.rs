@@ -16,8 +16,8 @@ use super::{
     finish::{SampleDesign, finish},
     program::PreparedProgram,
     program_samples::sample_id,
+    questions::{self, Choice},
     render::{self, Rendered},
-    select,
     settings::Task,
     text::code_block,
 };
@@ -60,10 +60,10 @@ pub fn samples(
 
     let mut samples = Vec::new();
     for &task in &settings.task {
-        for rendering in 0..settings.renderings {
-            if let Some(sample) = writer.write(task, rendering) {
-                samples.push(sample);
-            }
+        if task.is_question() {
+            samples.extend(writer.questions(task));
+        } else {
+            samples.extend((0..settings.renderings).filter_map(|rendering| writer.induction(rendering)));
         }
     }
     samples
@@ -79,18 +79,9 @@ struct ChosenSampleWriter<'a, F> {
 }
 
 impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
-    /// Returns `None` if the prompt is too long, or if no example is left to ask about.
-    fn write(&self, task: Task, rendering: u32) -> Option<Sample> {
-        let SampleCandidate { executed, program, examples, .. } = self.candidate;
-        let Assembler { settings, seed, .. } = self.assembler;
-        let id = sample_id(&executed.function.id, task, rendering, settings);
-        let mut random = Random::new(*seed, &id);
-
-        let (shown_indices, rendered) = match task {
-            Task::Induction => self.induction(&mut random),
-            Task::Deduction | Task::Abduction => self.question(task, rendering, &mut random)?,
-        };
-
+    /// Finishes a sample that shows the examples with these indices. Returns `None` if the prompt is too long.
+    fn write(&self, id: String, task: Task, shown_indices: Vec<usize>, rendered: Rendered) -> Option<Sample> {
+        let SampleCandidate { program, examples, .. } = self.candidate;
         let unfinished = Sample {
             id,
             task: task.as_str().to_owned(),
@@ -104,12 +95,19 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
             ..Sample::default()
         };
         let design = SampleDesign::testing_the_rest(shown_indices, examples.len());
-        finish(unfinished, &self.candidate, design, settings).ok()
+        finish(unfinished, &self.candidate, design, &self.assembler.settings).ok()
     }
 
-    /// Writes the text of a sample that asks for the function. Also returns the indices of the shown examples, the
-    /// shortest first.
-    fn induction(&self, random: &mut Random) -> (Vec<usize>, Rendered) {
+    /// Returns the id of a sample, and the source of its random choices.
+    fn begin(&self, task: Task, rendering: u32) -> (String, Random) {
+        let id = sample_id(&self.candidate.executed.function.id, task, rendering, &self.assembler.settings);
+        let random = Random::new(self.assembler.seed, &id);
+        (id, random)
+    }
+
+    /// Writes a sample that asks for the function. It shows the shortest examples first.
+    fn induction(&self, rendering: u32) -> Option<Sample> {
+        let (id, mut random) = self.begin(Task::Induction, rendering);
         let SampleCandidate { program, examples, .. } = self.candidate;
         let mut shown_indices: Vec<usize> = (0..self.shown.count).collect();
         shown_indices.sort_by_key(|&index| examples[index].size_bytes);
@@ -118,11 +116,11 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
         let parts = PromptParts {
             function_name: &program.function_name,
             signature: &program.signature.text,
-            examples: &self.write_examples(&shown, random),
+            examples: &self.write_examples(&shown, &mut random),
         };
 
-        let prompt = (self.write_prompt)(parts, random);
-        (shown_indices, Rendered { prompt, completion: code_block(&program.answer) })
+        let prompt = (self.write_prompt)(parts, &mut random);
+        self.write(id, Task::Induction, shown_indices, Rendered { prompt, completion: code_block(&program.answer) })
     }
 
     fn write_examples(&self, shown: &[&ExecutedExample], random: &mut Random) -> String {
@@ -137,16 +135,20 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
         render::examples(program, shown, wording, random)
     }
 
-    /// Writes the text of a sample that asks about one call. Also returns the index of that call, as the only shown
-    /// example.
-    fn question(&self, task: Task, rendering: u32, random: &mut Random) -> Option<(Vec<usize>, Rendered)> {
-        let SampleCandidate { executed, program, examples, .. } = self.candidate;
-        // A *variant* is a version of the function with changed behaviour. The caller has put the calls that these
-        // changes affect at the start of the list, and the question is about one of those calls.
-        let first_examples = &examples[..self.shown.count];
-        let asked = select::asked_example(first_examples, &executed.function.id, task, rendering, self.assembler.seed)?;
+    /// Writes the samples that ask about one call each.
+    fn questions(&self, task: Task) -> Vec<Sample> {
+        let SampleCandidate { program, examples, .. } = self.candidate;
+        let Assembler { settings, wording, skipped_rules, .. } = self.assembler;
+        // A variant's changed behaviour affects its first calls, so a question is about one of those.
+        let choice = Choice::new(&self.candidate, self.assembler, skipped_rules).among_first(self.shown.count);
 
-        let rendered = render::question(task, program, &examples[asked], &self.assembler.wording, random);
-        Some((vec![asked], rendered))
+        let write = |(rendering, asked): (u32, usize)| {
+            let (id, mut random) = self.begin(task, rendering);
+            let rendered = render::question(task, program, &examples[asked], wording, &mut random);
+            let mut sample = self.write(id, task, vec![asked], rendered)?;
+            questions::note_call(&mut sample, task, &self.candidate, asked);
+            Some(sample)
+        };
+        (0..settings.renderings).zip(choice.askable(task).unwrap_or_default()).filter_map(write).collect()
     }
 }

@@ -123,6 +123,8 @@ fn to_execution(example: &Example) -> Option<Execution> {
         literal: example.output.as_deref().is_some_and(is_literal),
         lines: None,
         context_lines: Vec::new(),
+        steps: None,
+        questions: Default::default(),
         killed: Vec::new(),
         origin: None,
         mark: None,

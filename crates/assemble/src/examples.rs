@@ -283,6 +283,8 @@ mod tests {
                 literal: false,
                 lines: None,
                 context_lines: Vec::new(),
+                steps: None,
+                questions: Default::default(),
                 killed: Vec::new(),
                 origin: None,
                 mark: None,

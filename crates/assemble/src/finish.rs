@@ -12,7 +12,7 @@ use records::{Example, Measures, Sample, reason::Reason};
 
 use super::{
     candidate::SampleCandidate, executed_example::ExecutedExample, published_columns::published_columns,
-    select::ExampleSelection, settings::AssembleSettings,
+    rules::FailedCheck, select::ExampleSelection, settings::AssembleSettings,
 };
 
 pub(crate) const MAX_PROMPT_CHARS: usize = 32_768;
@@ -38,16 +38,17 @@ impl SampleDesign {
         Self { given: String::new(), selection, mutants: Vec::new(), episodes_only: false }
     }
 
+    /// Like [`Self::testing_the_rest`], but all mutants count.
+    pub fn showing(shown: Vec<usize>, candidate: &SampleCandidate) -> Self {
+        let mutants = (0..candidate.program.mutants.len() as u32).collect();
+        Self { mutants, ..Self::testing_the_rest(shown, candidate.examples.len()) }
+    }
+
     /// Counts the mutants of the design that are killed by the examples with these indices.
     fn count_killed(&self, example_indices: &[usize], examples: &[ExecutedExample]) -> u32 {
         let is_killed = |mutant: &u32| example_indices.iter().any(|&index| examples[index].killed.contains(mutant));
         self.mutants.iter().filter(|mutant| is_killed(mutant)).count() as u32
     }
-}
-
-/// A prompt has more than [`MAX_PROMPT_CHARS`] characters.
-pub(crate) struct PromptTooLong {
-    pub chars: usize,
 }
 
 /// Fills in the examples and the measurements of a sample that has its prompt. If the sample has examples already, they
@@ -57,7 +58,7 @@ pub(crate) fn finish(
     candidate: &SampleCandidate,
     design: SampleDesign,
     settings: &AssembleSettings,
-) -> Result<Sample, PromptTooLong> {
+) -> Result<Sample, FailedCheck> {
     check_prompt_length(&sample.prompt, settings)?;
 
     // The sample has only the examples of the design, so `shown` must refer to their positions among those.
@@ -86,11 +87,15 @@ pub(crate) fn finish(
     Ok(sample)
 }
 
-fn check_prompt_length(prompt: &str, settings: &AssembleSettings) -> Result<(), PromptTooLong> {
+fn check_prompt_length(prompt: &str, settings: &AssembleSettings) -> Result<(), FailedCheck> {
     let chars = prompt.chars().count();
     let allows_any_length = settings.skip_filters.iter().any(|rule| rule == Reason::PromptTooLong.as_str());
 
-    if chars > MAX_PROMPT_CHARS && !allows_any_length { Err(PromptTooLong { chars }) } else { Ok(()) }
+    if chars > MAX_PROMPT_CHARS && !allows_any_length {
+        let detail = format!("the prompt has {chars} characters; {MAX_PROMPT_CHARS} are allowed");
+        return Err(FailedCheck { reason: Reason::PromptTooLong, detail });
+    }
+    Ok(())
 }
 
 /// Marks the sample as *masked* if the function's original name was replaced in it, and records the original name.

@@ -5,7 +5,7 @@
 //! mutant if the mutant has another outcome for it.
 //!
 //! [`assemble`] is in `samples`, which chooses between the original function, its mended version and its rewrite.
-//! `program_samples` then takes these steps for the chosen program:
+//! [`questions`] makes deductions and abductions. For an induction, `program_samples` takes these steps:
 //!
 //! 1. `examples` drops calls that show nothing, such as repeated inputs.
 //! 2. `program` parses the function and prepares the text of the answer.
@@ -56,6 +56,7 @@ mod program_samples;
 mod provenance;
 pub mod published;
 mod published_columns;
+pub mod questions;
 mod readable;
 mod render;
 pub mod review;

@@ -1,8 +1,5 @@
-//! Makes the samples of one program: applies the rules, and writes a sample for each task and rendering.
-//!
-//! A *rule* is a check that can reject the function. A *task* is what a sample asks for, and the task *induction* asks
-//! for the function. The *design* of a sample says which code and examples its prompt shows, and which examples test an
-//! answer. A *rendering* is one of the `--renderings` samples that a function gets for the same task.
+//! Applies the rules to one program, and writes its inductions. A *rendering* is one of the `--renderings` samples that a
+//! function gets for the same task.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +12,7 @@ use super::{
     candidate::SampleCandidate,
     examples::{all_examples, useful_examples},
     executed_example::{ExecutedExample, values_with_code},
-    finish::{MAX_PROMPT_CHARS, PromptTooLong, SampleDesign, finish},
+    finish::{SampleDesign, finish},
     induction,
     program::PreparedProgram,
     provenance::provenance,
@@ -32,13 +29,29 @@ pub(crate) struct AssembledSample {
     pub execution_indices: Vec<usize>,
 }
 
-/// Makes the samples of one program, which is either the collected code or the reviewer's rewrite of it. `imports` has
-/// the import statements needed by the arguments of the calls.
-pub(crate) fn samples_of(
+/// Makes the inductions of one program, which is either the collected code or the reviewer's rewrite of it. `imports`
+/// has the import statements needed by the arguments of the calls.
+pub(crate) fn inductions_of(
     executed: &ExecutedFunction,
     imports: &str,
     assembler: &Assembler,
 ) -> Result<Vec<AssembledSample>, Box<Rejection>> {
+    let all_rules = |_, _: &SampleCandidate| true;
+    let written = with_candidate(executed, imports, assembler, all_rules, |candidate, skipped| {
+        InductionWriter { candidate, assembler, skipped }.write_all()
+    });
+    written.map_err(|failed| failed.rejecting(executed))
+}
+
+/// Prepares a program and its examples, and checks the rules that `applies` selects. If they pass, `work` gets the
+/// candidate and the reasons that later checks must skip.
+pub(crate) fn with_candidate<T>(
+    executed: &ExecutedFunction,
+    imports: &str,
+    assembler: &Assembler,
+    applies: impl Fn(Reason, &SampleCandidate) -> bool,
+    work: impl FnOnce(&SampleCandidate, &[Reason]) -> Result<T, FailedCheck>,
+) -> Result<T, FailedCheck> {
     let settings = &assembler.settings;
     let (examples, dropped) = match settings.profile {
         Profile::Strict => useful_examples(executed, imports, settings.max_output_chars),
@@ -52,9 +65,8 @@ pub(crate) fn samples_of(
     }
     let candidate = SampleCandidate { dropped, ..SampleCandidate::new(executed, &program, &examples) };
 
-    let reject = |failed: FailedCheck| Box::new(Rejection::of(executed, failed.reason, failed.detail));
-    let skipped = apply_rules(&candidate, assembler).map_err(reject)?;
-    SampleWriter { candidate: &candidate, assembler, skipped: &skipped }.write_all().map_err(reject)
+    let skipped = apply_rules(&candidate, assembler, applies)?;
+    work(&candidate, &skipped)
 }
 
 /// Returns the id of a sample. It is the id of the function if the run makes only one sample of each function.
@@ -64,7 +76,11 @@ pub(crate) fn sample_id(function_id: &str, task: Task, rendering: u32, settings:
 }
 
 /// Checks the rules of the profile. If the function passes, returns the reasons that the later checks must skip.
-fn apply_rules(candidate: &SampleCandidate, assembler: &Assembler) -> Result<Vec<Reason>, FailedCheck> {
+fn apply_rules(
+    candidate: &SampleCandidate,
+    assembler: &Assembler,
+    applies: impl Fn(Reason, &SampleCandidate) -> bool,
+) -> Result<Vec<Reason>, FailedCheck> {
     let mut skipped = assembler.skipped_rules.clone();
     let ignores_mutation_score = assembler.skips(Reason::Undetermined) || assembler.settings.min_mutation_score == 0.0;
     // These two checks rest on mutants too, so they are switched off together with the mutation score.
@@ -72,7 +88,7 @@ fn apply_rules(candidate: &SampleCandidate, assembler: &Assembler) -> Result<Vec
         skipped.extend([Reason::NotInferable, Reason::Unmeasured]);
     }
 
-    for rule in rules_of(assembler.settings.profile) {
+    for rule in rules_of(assembler.settings.profile).iter().filter(|rule| applies(rule.reason, candidate)) {
         let Some(detail) = (rule.check)(candidate) else { continue };
         if !skipped.contains(&rule.reason) {
             return Err(FailedCheck { reason: rule.reason, detail });
@@ -94,82 +110,65 @@ fn also_skipped_with(broken_rule: Reason) -> &'static [Reason] {
             Reason::Unmeasured,
             Reason::NotInferable,
             Reason::WeakTests,
+            Reason::NoQuestion,
         ],
         _ => &[],
     }
 }
 
-/// Why a task and a rendering have no sample.
-enum MissingSample {
-    /// No choice of examples passes the checks.
-    FailedCheck(FailedCheck),
-    PromptTooLong(PromptTooLong),
-    /// The task asks about a single call, and no suitable example is left for this rendering.
-    NothingToAsk,
+/// Returns a sample that still lacks its examples and its measurements.
+pub(crate) fn unfinished_sample(
+    id: String,
+    task: Task,
+    rendered: Rendered,
+    candidate: &SampleCandidate,
+    seed: u64,
+) -> Sample {
+    Sample {
+        id,
+        task: task.as_str().to_owned(),
+        prompt: rendered.prompt,
+        completion: rendered.completion,
+        function_name: candidate.program.function_name.clone(),
+        code: candidate.program.source.clone(),
+        meta: candidate.executed.function.meta.clone(),
+        provenance: provenance(candidate.executed, seed),
+        ..Sample::default()
+    }
 }
 
-/// Writes the samples of a function that has passed the rules.
-struct SampleWriter<'a> {
+/// Writes the inductions of a function that has passed the rules.
+struct InductionWriter<'a> {
     candidate: &'a SampleCandidate<'a>,
     assembler: &'a Assembler,
     /// The checks with these reasons do not apply.
     skipped: &'a [Reason],
 }
 
-impl SampleWriter<'_> {
-    /// Writes a sample for each task and rendering. Fails only if not a single sample can be written.
+impl InductionWriter<'_> {
+    /// Writes a sample for each rendering. Fails only if not a single one can be written.
     fn write_all(&self) -> Result<Vec<AssembledSample>, FailedCheck> {
-        let settings = &self.assembler.settings;
         let mut samples = Vec::new();
-        let mut last_failed_check = None;
-        let mut longest_refused_prompt = None;
-
-        for &task in &settings.task {
-            for rendering in 0..settings.renderings {
-                match self.write_one(task, rendering) {
-                    Ok(sample) => samples.push(sample),
-                    Err(MissingSample::FailedCheck(failed)) => last_failed_check = Some(failed),
-                    Err(MissingSample::PromptTooLong(PromptTooLong { chars })) => {
-                        longest_refused_prompt = longest_refused_prompt.max(Some(chars));
-                    }
-                    Err(MissingSample::NothingToAsk) => {}
-                }
+        let mut failure = None;
+        for rendering in 0..self.assembler.settings.renderings {
+            match self.write_one(rendering) {
+                Ok(sample) => samples.push(sample),
+                Err(failed) => failure = Some(failed),
             }
         }
-
-        if samples.is_empty() {
-            return Err(why_no_sample(last_failed_check, longest_refused_prompt));
-        }
-        Ok(samples)
+        failure.filter(|_| samples.is_empty()).map_or(Ok(samples), Err)
     }
 
-    fn write_one(&self, task: Task, rendering: u32) -> Result<AssembledSample, MissingSample> {
-        let SampleCandidate { executed, program, examples, .. } = self.candidate;
+    fn write_one(&self, rendering: u32) -> Result<AssembledSample, FailedCheck> {
+        let SampleCandidate { executed, examples, .. } = self.candidate;
         let Assembler { settings, seed, .. } = self.assembler;
-        let id = sample_id(&executed.function.id, task, rendering, settings);
-        let mut random = Random::new(*seed, &id);
+        let id = sample_id(&executed.function.id, Task::Induction, rendering, settings);
 
-        let (design, rendered) = match task {
-            Task::Induction => self.induction(&mut random).map_err(MissingSample::FailedCheck)?,
-            Task::Deduction | Task::Abduction => {
-                self.question(task, rendering, &mut random).ok_or(MissingSample::NothingToAsk)?
-            }
-        };
-
-        let unfinished = Sample {
-            id,
-            task: task.as_str().to_owned(),
-            prompt: rendered.prompt,
-            completion: rendered.completion,
-            function_name: program.function_name.clone(),
-            code: program.source.clone(),
-            meta: executed.function.meta.clone(),
-            provenance: provenance(executed, *seed),
-            ..Sample::default()
-        };
+        let (design, rendered) = self.induction(&mut Random::new(*seed, &id))?;
         let execution_indices = design.selection.all().into_iter().map(|chosen| examples[chosen].index).collect();
-        let sample = finish(unfinished, self.candidate, design, settings).map_err(MissingSample::PromptTooLong)?;
-        Ok(AssembledSample { sample, execution_indices })
+
+        let unfinished = unfinished_sample(id, Task::Induction, rendered, self.candidate, *seed);
+        Ok(AssembledSample { sample: finish(unfinished, self.candidate, design, settings)?, execution_indices })
     }
 
     /// Designs and writes a sample that shows examples and asks for the function.
@@ -179,7 +178,9 @@ impl SampleWriter<'_> {
 
         let mut design = match settings.profile {
             Profile::Strict => self.strict_design(random)?,
-            Profile::Reference => self.design_showing(select::reference(examples, settings.is_of_older_run, random)),
+            Profile::Reference => {
+                SampleDesign::showing(select::reference(examples, settings.is_of_older_run, random), self.candidate)
+            }
         };
 
         let mut program = PreparedProgram::clone(program);
@@ -207,39 +208,6 @@ impl SampleWriter<'_> {
             Ok(seeded) if seeded.episodes_only == unseeded.episodes_only => Ok(seeded),
             _ => Ok(unseeded),
         }
-    }
-
-    /// Designs and writes a sample that asks about one call. Returns `None` if no example is left for this rendering.
-    fn question(&self, task: Task, rendering: u32, random: &mut Random) -> Option<(SampleDesign, Rendered)> {
-        let SampleCandidate { executed, program, examples, .. } = self.candidate;
-        let asked = select::asked_example(examples, &executed.function.id, task, rendering, self.assembler.seed)?;
-
-        let rendered = render::question(task, program, &examples[asked], &self.assembler.wording, random);
-        Some((self.design_showing(vec![asked]), rendered))
-    }
-
-    /// Returns a design in which all examples that are not `shown` are tests, and in which all mutants count.
-    fn design_showing(&self, shown: Vec<usize>) -> SampleDesign {
-        let mutants = (0..self.candidate.program.mutants.len() as u32).collect();
-        SampleDesign { mutants, ..SampleDesign::testing_the_rest(shown, self.candidate.examples.len()) }
-    }
-}
-
-/// Chooses the rejection for a function that has passed the rules, and still has no sample.
-fn why_no_sample(failed_check: Option<FailedCheck>, longest_refused_prompt: Option<usize>) -> FailedCheck {
-    if let Some(failed_check) = failed_check {
-        return failed_check;
-    }
-
-    match longest_refused_prompt {
-        Some(chars) => FailedCheck {
-            reason: Reason::PromptTooLong,
-            detail: format!("the prompt has {chars} characters; {MAX_PROMPT_CHARS} are allowed"),
-        },
-        None => FailedCheck {
-            reason: Reason::TooFewExamples,
-            detail: "no example can be asked about: none returns a literal for literals".into(),
-        },
     }
 }
 

@@ -3,12 +3,12 @@
 //! prompt writes its examples.
 
 use basics::random::Random;
-use python::presentation::Signature;
+use python::{literals::repr, presentation::Signature};
 use records::Function;
 
 use super::{
     executed_example::ExecutedExample,
-    notation::{Notation, suits, write_arguments, write_outcome},
+    notation::{Notation, suits, write_arguments},
     program::PreparedProgram,
     settings::Task,
     text::{code_block, fill_template},
@@ -155,7 +155,7 @@ pub(crate) fn question(
     let name = program.function_name.as_str();
     let input = write_arguments(example, ArgumentForm::Named, Quoting::Python);
     let call = format!("{name}({input})");
-    let output = write_outcome(example, Quoting::Python);
+    let output = repr::to_expression(example.result.unwrap_or_default());
     let values = [("name", name), ("call", &call), ("input", &input), ("output", &output)];
 
     let phrases = if task == Task::Deduction { &wording.deduction } else { &wording.abduction };

@@ -22,7 +22,7 @@ use super::{
     program::PreparedProgram,
     readable::make_readable,
     rules::rules_of,
-    samples::assemble_calls,
+    samples::assemble_inductions,
     settings::Task,
 };
 pub use super::{
@@ -52,7 +52,7 @@ pub fn is_hopeless(function: &Function) -> bool {
 
 /// Whether the function may become a sample with other calls or with a rewrite.
 pub fn is_worth_reviewing(executed: &ExecutedFunction, assembler: &Assembler) -> bool {
-    if !assembler.is_strict() {
+    if !assembler.is_strict() || executed.function.has_long_context {
         return false;
     }
 
@@ -140,8 +140,10 @@ pub fn useful_call_indices(executed: &ExecutedFunction, assembler: &Assembler) -
 /// Returns the prompt and the plan of the first sample that asks for the function, or `None` if there is no such
 /// sample. The prompt goes to the *blind reader*, a model that tries to answer it without having seen the function.
 pub fn draft(executed: &ExecutedFunction, assembler: &Assembler) -> Option<(String, PromptPlan)> {
-    let samples = assemble_calls(executed.clone().in_use(), assembler).ok()?;
-    let induction = samples.into_iter().find(|assembled| assembled.sample.task == Task::Induction.as_str())?;
+    if !assembler.asks_for_functions() {
+        return None;
+    }
+    let induction = assemble_inductions(executed.clone().in_use(), assembler).ok()?.into_iter().next()?;
 
     // The sample was made without the dropped calls, but the plan refers to the whole record.
     let indices_in_record = executed.used_indices();

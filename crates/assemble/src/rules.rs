@@ -10,7 +10,7 @@ use python::{
     literals::{is_literal, repr},
     presentation::{has_stand_in, interpreter_detail, triviality, unused_parameters},
 };
-use records::{Outcome, reason::Reason};
+use records::{ExecutedFunction, Outcome, Rejection, reason::Reason};
 
 use super::{
     candidate::SampleCandidate, executed_example::ExecutedExample, program::PreparedProgram, settings::MIN_EXAMPLES,
@@ -28,6 +28,12 @@ pub(crate) struct RejectionRule {
 pub(crate) struct FailedCheck {
     pub reason: Reason,
     pub detail: String,
+}
+
+impl FailedCheck {
+    pub fn rejecting(self, executed: &ExecutedFunction) -> Box<Rejection> {
+        Box::new(Rejection::of(executed, self.reason, self.detail))
+    }
 }
 
 /// The rules of the strict profile, without those that depend on what a prompt shows.
@@ -49,6 +55,19 @@ const STRICT: [RejectionRule; 13] = [
 
 /// The only rule of the published dataset.
 const REFERENCE: [RejectionRule; 1] = [RejectionRule { reason: Reason::NothingReturned, check: nothing_returned }];
+
+/// A call of a `trivial` function with up to this many steps leaves nothing to follow.
+const MAX_TRIVIAL_STEPS: u32 = 2;
+
+/// Whether the rule for this reason also rejects the deductions and abductions of a function.
+pub(crate) fn applies_to_questions(reason: Reason, candidate: &SampleCandidate<'_>) -> bool {
+    match reason {
+        Reason::HiddenFields | Reason::SideEffects | Reason::GuessedInputs | Reason::Unmeasured => false,
+        // A wrapper of a helper has as much to follow as the helper.
+        Reason::Trivial => candidate.executed.executions.iter().all(|call| call.steps <= Some(MAX_TRIVIAL_STEPS)),
+        _ => true,
+    }
+}
 
 pub(crate) fn rules_of(profile: Profile) -> &'static [RejectionRule] {
     match profile {

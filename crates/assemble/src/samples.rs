@@ -15,9 +15,10 @@ use super::{
     finish::with_imports_of_results,
     own_tests::failed_own_test,
     program::mask_name,
-    program_samples::{AssembledSample, samples_of},
+    program_samples::{AssembledSample, inductions_of},
+    questions,
     readable::make_readable,
-    settings::{AnswerForm, Task},
+    settings::AnswerForm,
 };
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
@@ -33,15 +34,59 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
 
     reject_if_own_test_fails(&executed, assembler)?;
     reject_if_own_answer_failed(&executed, assembler)?;
-    let samples = assemble_calls(executed.in_use(), assembler)?;
-    Ok(samples.into_iter().map(|assembled| assembled.sample).collect())
+
+    let executed = executed.in_use();
+    if !assembler.asks_questions() {
+        return inductions(executed, assembler);
+    }
+    let questions = questions(&executed, assembler);
+    if !assembler.asks_for_functions() || executed.function.has_long_context {
+        return questions;
+    }
+
+    match (inductions(executed, assembler), questions) {
+        (Err(of_induction), Err(of_questions)) => Err(with_both_details(of_induction, &of_questions)),
+        (inductions, questions) => Ok(inductions.into_iter().chain(questions).flatten().collect()),
+    }
 }
 
-/// Makes the samples of a record whose dropped calls have been removed.
-pub(crate) fn assemble_calls(
+fn inductions(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+    Ok(assemble_inductions(executed, assembler)?.into_iter().map(|assembled| assembled.sample).collect())
+}
+
+fn questions(executed: &ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+    if let Some(review) = &executed.review
+        && review.fault.as_ref().is_some_and(|fault| assembler.rejects_questions_for(fault.reason))
+    {
+        reject_if_reviewer_found_fault(executed, review, assembler)?;
+    }
+
+    let mut samples = questions::samples(executed.clone(), assembler).map_err(|failed| failed.rejecting(executed))?;
+    let is_rewritten = false;
+    let traits = Traits { episodes_only: false, ..traits_of(executed, is_rewritten) };
+    for sample in &mut samples {
+        sample.traits = Traits { masked: sample.traits.masked, ..traits.clone() };
+    }
+    Ok(samples)
+}
+
+/// Returns the rejection of a function's induction, which also says why it gives no question.
+fn with_both_details(mut of_induction: Box<Rejection>, of_questions: &Rejection) -> Box<Rejection> {
+    if of_induction.reason != of_questions.reason {
+        of_induction.detail += &format!("; {}: {}", of_questions.reason, of_questions.detail);
+    }
+    of_induction
+}
+
+/// Makes the inductions of a record whose dropped calls have been removed.
+pub(crate) fn assemble_inductions(
     mut executed: ExecutedFunction,
     assembler: &Assembler,
 ) -> Result<Vec<AssembledSample>, Box<Rejection>> {
+    if executed.function.has_long_context && !assembler.skips(Reason::ContextTooLong) {
+        let detail = "it needs more other code than examples can show";
+        return Err(Box::new(Rejection::of(&executed, Reason::NotInferable, detail)));
+    }
     forget_stale_choice_of_examples(&mut executed, assembler);
     compat::convert_marks_of_format_4(&mut executed);
 
@@ -52,7 +97,7 @@ pub(crate) fn assemble_calls(
 
     let imports = if assembler.is_strict() { make_readable(&mut executed) } else { String::new() };
     let samples = match rewritten {
-        None => samples_of(&executed, &imports, assembler)?,
+        None => inductions_of(&executed, &imports, assembler)?,
         Some(rewritten) => {
             let samples = samples_from_rewrite(&executed, rewritten, assembler)?;
             match with_original_code(samples, &executed, &imports) {
@@ -164,7 +209,7 @@ fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
         behaviour: executed.behaviour.clone(),
         prints: executed.executions.iter().any(|call| call.effects.prints),
         changes_arguments: executed.executions.iter().any(|call| !call.effects.changes.is_empty()),
-        reviewed: review.is_some(),
+        reviewed: review.is_some_and(|review| !review.is_by_writer),
         rewritten: is_rewritten,
         mended: lineage.is_some_and(|lineage| lineage.is_mended),
         blind_attempt: review.map(|review| review.attempt).unwrap_or_default(),
@@ -206,7 +251,7 @@ fn samples_from_rewrite(
 ) -> Result<Vec<AssembledSample>, Box<Rejection>> {
     let imports = make_readable(&mut rewritten);
 
-    samples_of(&rewritten, &imports, assembler).map_err(|rejection| {
+    inductions_of(&rewritten, &imports, assembler).map_err(|rejection| {
         let detail = format!("as the review has rewritten it: {}", rejection.detail);
         Box::new(Rejection::of(original, rejection.reason, detail))
     })
@@ -246,16 +291,15 @@ fn assemble_without_rewrite(
     assembler: &Assembler,
 ) -> Result<Vec<AssembledSample>, Box<Rejection>> {
     executed.review = Some(Box::new(Review { rewrite: None, ..review }));
-    assemble_calls(executed, assembler)
+    assemble_inductions(executed, assembler)
 }
 
 /// Gives each sample the traits of its function. A sample keeps what its own design has decided: whether its name is
 /// masked, and whether it is fit only for episodes.
 fn with_traits(mut samples: Vec<AssembledSample>, function_traits: &Traits) -> Vec<AssembledSample> {
     for AssembledSample { sample, .. } in &mut samples {
-        let is_ambiguous_induction = function_traits.episodes_only && sample.task == Task::Induction.as_str();
         sample.traits = Traits {
-            episodes_only: sample.traits.episodes_only || is_ambiguous_induction,
+            episodes_only: sample.traits.episodes_only || function_traits.episodes_only,
             masked: sample.traits.masked,
             ..function_traits.clone()
         };

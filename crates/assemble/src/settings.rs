@@ -58,6 +58,11 @@ pub enum Task {
 }
 
 impl Task {
+    /// Whether a sample shows the code, and asks about one call.
+    pub fn is_question(self) -> bool {
+        self != Self::Induction
+    }
+
     /// The task's name in the column `task` and in sample ids.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -185,7 +190,7 @@ pub struct AssembleSettings {
     /// Kinds of samples to make from each function, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', default_value = "induction", value_name = "TASK,…")]
     pub task: Vec<Task>,
-    /// Make K samples of each kind from a function, with different wording
+    /// Make up to K samples of each kind from a function. Inductions differ in their wording, and the others in their calls
     #[arg(long, default_value_t = 1, value_name = "K")]
     pub renderings: u32,
     /// Show up to N examples in a prompt, or N..M examples. The reference profile ignores this and shows 3 or more

@@ -127,15 +127,18 @@ impl FunctionChecker<'_, '_> {
 
         let mut context = String::new();
         let mut dependencies = None;
+        let mut has_long_context = false;
         if let Some(bindings) = &self.bindings {
             let needed = bindings.needs(definition, MAX_SEARCHED_STATEMENTS);
             context = self.checked_context(definition, bindings, &needed)?;
+            has_long_context =
+                self.settings.keeps_long_contexts && self.check_context_length(definition, &needed).is_err();
             dependencies = Some(needed);
         }
 
         let hashes = Hashes::of(self.module, definition, dependencies.as_ref(), self.benchmarks, self.settings)?;
         let Definition { name, parameters, code, .. } = definition.clone();
-        Ok((Function { name, parameters, code, context, ..Function::default() }, hashes))
+        Ok((Function { name, parameters, code, context, has_long_context, ..Function::default() }, hashes))
     }
 
     /// The first requirement that a function fails is the reason for its rejection. The message lists all of them.
@@ -236,12 +239,8 @@ impl FunctionChecker<'_, '_> {
             return Err((Reason::TooLong, format!("{chars} characters, over --max-code-chars {max_code_chars}")));
         }
 
-        let (code_statements, context_statements) = self.module.statement_counts(definition, dependencies);
-        let max_context_statements = (MAX_CONTEXT_RATIO * code_statements).min(MAX_CONTEXT_STATEMENTS);
-        if context_statements > max_context_statements && self.settings.is_enabled(Reason::ContextTooLong) {
-            let hint = [Rejection::FLAG_HINT, "--without-screens context_too_long"].concat();
-            let message = format!("{context_statements} statements of context for {code_statements} of code{hint}");
-            return Err((Reason::ContextTooLong, message));
+        if !self.settings.keeps_long_contexts {
+            self.check_context_length(definition, dependencies)?;
         }
 
         if min_lines > 0 {
@@ -249,6 +248,17 @@ impl FunctionChecker<'_, '_> {
             if lines < min_lines {
                 return Err((Reason::TooShort, format!("{lines} lines of code, under --min-lines {min_lines}")));
             }
+        }
+        Ok(())
+    }
+
+    fn check_context_length(&self, definition: &Definition, dependencies: &Dependencies) -> Result<(), Problem> {
+        let (code_statements, context_statements) = self.module.statement_counts(definition, dependencies);
+        let max_context_statements = (MAX_CONTEXT_RATIO * code_statements).min(MAX_CONTEXT_STATEMENTS);
+        if context_statements > max_context_statements && self.settings.is_enabled(Reason::ContextTooLong) {
+            let hint = [Rejection::FLAG_HINT, "--without-screens context_too_long"].concat();
+            let message = format!("{context_statements} statements of context for {code_statements} of code{hint}");
+            return Err((Reason::ContextTooLong, message));
         }
         Ok(())
     }

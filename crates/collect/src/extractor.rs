@@ -57,6 +57,10 @@ impl<'m, 'a> Extractor<'m, 'a> {
                 let extracted = self.extract(found, ExtractionCause::CopyRejected)?;
                 Ok(extracted.or(Err((reason, message))))
             }
+            Some(Ok((copy, hashes))) if self.may_extract() && copy.has_long_context => {
+                let extracted = self.extract(found, ExtractionCause::CopyRejected)?;
+                Ok(extracted.or(Ok((copy, hashes))))
+            }
             Some(checked) => Ok(checked),
             None => self.check_without_copy(found),
         }
@@ -116,7 +120,10 @@ impl<'m, 'a> Extractor<'m, 'a> {
             return Ok(with_needed_annotations);
         }
         let with_all_annotations = self.check_extract(found, &extract, Annotations::All)?;
-        Ok(with_all_annotations.or(with_needed_annotations))
+        Ok(match with_all_annotations {
+            Ok((function, hashes)) if !function.has_long_context => Ok((function, hashes)),
+            _ => with_needed_annotations,
+        })
     }
 
     /// Takes a function out of its surroundings, and runs the checks that need no context.

@@ -146,6 +146,10 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub derive: u32,
+    /// Whether the run has tasks that show the code. A function with too long a context is then marked, and not rejected.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_long_contexts: bool,
     /// Whether files are listed as before 0.5.0: with stale shards, and without the folders that a URL's pattern matches.
     #[arg(skip)]
     #[serde(skip)]
@@ -187,7 +191,7 @@ pub enum ItemRules {
 
 impl ItemRules {
     /// Returns the rules with which a run began. The identity of a run of 0.6.0 or older does not name any.
-    fn of_run(identity: &Identity) -> Self {
+    pub fn of_run(identity: &Identity) -> Self {
         match identity.settings().get(ITEM_RULES) {
             None => Self::V1,
             Some(number) if number == 2 => Self::V2,

@@ -58,6 +58,7 @@ fn size_bytes(function: &Function) -> usize {
         lineage: _,
         extraction: _,
         is_mendable: _,
+        has_long_context: _,
     } = function;
 
     let arguments = calls.iter().flat_map(|call| &call.arguments).flat_map(|(name, source)| [name, source]);

@@ -72,6 +72,7 @@ fn executed_function(row: Value, location: &str) -> Result<ExecutedFunction, Str
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta,
     };
@@ -134,6 +135,8 @@ fn execution(input: &str, outcome: &PublishedOutcome) -> Result<Execution, Strin
         literal,
         lines: None,
         context_lines: Vec::new(),
+        steps: None,
+        questions: Default::default(),
         killed: Vec::new(),
         origin: None,
         mark: None,

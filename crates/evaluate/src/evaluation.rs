@@ -26,7 +26,7 @@ use super::{
     outcome::Outcome,
     runner::ProgramRunner,
     score::Scoring,
-    scoreboard::Scoreboard,
+    scoreboard::{Scoreboard, ScoredTask},
     summary::Summary,
     verdict::{JudgedItem, Verdict, judge},
     verdict_file::{self, VerdictRow, outcome_of},
@@ -197,7 +197,7 @@ impl Evaluation {
                 let outcome = self.outcome(judged, verdict, position);
                 rows.push((position, VerdictRow::new(&item.id, outcome, Cow::Borrowed(verdict))));
             }
-            board.add_task(SPLIT, &item.id, rows[first..].iter().map(|(_, row)| row.outcome));
+            board.add_task(as_task(&item.id), rows[first..].iter().map(|(_, row)| row.outcome));
         }
 
         for id in &self.refused {
@@ -207,7 +207,7 @@ impl Evaluation {
                     VerdictRow::new(id, Outcome::Refused, Cow::Owned(Verdict::unasked(id, index))),
                 ));
             }
-            board.add_task(SPLIT, id, vec![Outcome::Refused; answers.per_item]);
+            board.add_task(as_task(id), vec![Outcome::Refused; answers.per_item]);
         }
 
         rows.sort_by_key(|(position, _)| *position);
@@ -235,4 +235,9 @@ impl Evaluation {
         folder.write("report.html", &page)?;
         Ok(())
     }
+}
+
+/// All items of a test set are inductions, and no lazy answer is tried on them.
+fn as_task(id: &str) -> ScoredTask<'_> {
+    ScoredTask { id, task: assemble::Task::Induction.as_str(), split: SPLIT, lazy_wins: None }
 }

@@ -1,6 +1,9 @@
 //! The outcome that an answer must have, for rewards and for clean verdicts.
 
-use python::{equality::Equality, literals::Value};
+use python::{
+    equality::{Equality, is_library_value},
+    literals::{Value, is_literal},
+};
 use records::{ExampleCall, Outcome};
 
 /// Starts the message of a `TypeError` that the call raised, not the body of the function.
@@ -26,6 +29,11 @@ pub enum Expected {
 }
 
 impl Expected {
+    pub(super) fn value(repr: &str, has_own_classes: bool) -> Self {
+        let is_builtin = is_literal(repr) || (!has_own_classes && is_library_value(repr));
+        Self::Value { repr: repr.to_owned(), is_builtin }
+    }
+
     pub(super) fn error(class: &str, message: &str, function_name: &str) -> Self {
         let is_wrong_call = message.trim_start().starts_with(&format!("{function_name}() "));
         Self::Error { class: without_module(class).to_owned(), is_wrong_call }

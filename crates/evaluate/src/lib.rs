@@ -19,7 +19,7 @@
 //! The other modules stand beside these steps:
 //!
 //! - [`compare`] compares two evaluations, and [`make_test`] builds a test set from samples.
-//! - [`reward`] scores one answer for reinforcement learning.
+//! - [`reward`] scores one answer for reinforcement learning, and `lazy` tries the answers that need no work.
 //! - [`comparison`] tests an answer on fresh calls of the true function, which the [`oracle`] makes.
 //! - In an [`episode`], a model may call the true function before it answers. [`make_episodes`] writes the rows for that.
 //! - [`format`](mod@format) stores the settings of an evaluation, and `compat` converts what earlier releases stored.
@@ -40,6 +40,7 @@ mod html_report;
 pub mod item;
 pub mod json_lines;
 pub mod judge;
+mod lazy;
 pub mod make_episodes;
 pub mod make_test;
 pub mod model;

@@ -178,6 +178,7 @@ mod tests {
             lineage: None,
             extraction: None,
             is_mendable: false,
+            has_long_context: false,
             calls: hint.map(call).into_iter().collect(),
             meta: Default::default(),
         };

@@ -271,6 +271,7 @@ mod tests {
             lineage: None,
             extraction: None,
             is_mendable: false,
+            has_long_context: false,
             calls: Vec::new(),
             meta: Default::default(),
         };

@@ -24,6 +24,10 @@ pub struct Execution {
     /// The lines of [`Function::context`](crate::Function::context) that ran during the call, counted from 1.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub context_lines: Vec<u32>,
+    /// How many lines of the program the call has executed, counting each repetition. Counting stops at 1,000. Null if
+    /// lines were not measured, and in records before format 12.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub steps: Option<u32>,
     /// Indices of the [mutants](Mutant) that this input kills, which means that their result differs. In old records,
     /// which have no `origin`, a mutant may be missing from the list if five earlier inputs have already killed it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -38,6 +42,9 @@ pub struct Execution {
     /// What the review has decided about the call. Null for an ordinary call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<Mark>,
+    /// What the sandbox has found out about questions on this call.
+    #[serde(default, skip_serializing_if = "QuestionChecks::is_empty")]
+    pub questions: QuestionChecks,
 }
 
 impl Execution {
@@ -80,6 +87,24 @@ pub enum Mark {
     /// The call was added only because the blind attempt differs on it. Since format 5, only a record in review has
     /// this mark.
     Counterexample,
+}
+
+/// Whether a call makes a fair deduction and a fair abduction. `None` means that this was not checked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct QuestionChecks {
+    /// Whether the result, written as code, builds an equal value. Only results with objects need this check.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is_rebuilt: Option<bool>,
+    /// Whether all lazy calls are known to return something else.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub beats_lazy_calls: Option<bool>,
+}
+
+impl QuestionChecks {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// What a call does that its result does not show.

@@ -73,6 +73,9 @@ pub struct Function {
     /// only while the function travels between the workers. Stored outcomes never have it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_mendable: bool,
+    /// Whether the function needs too much other code for an induction. Only a run with other tasks collects it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub has_long_context: bool,
 }
 
 /// How a function differs from the code in its file.

@@ -26,7 +26,8 @@ pub struct GeneratedInputs {
     /// too.
     #[serde(default, skip_serializing_if = "is_false")]
     pub wants_review: bool,
-    /// Why the model has declined to write inputs. If this is set, `examples` comes from the builtin writer.
+    /// Why the model has declined the function. `examples` then comes from the builtin writer, unless the model has written
+    /// inputs for the run's deductions and abductions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub declined: Option<Fault>,
 }

@@ -48,7 +48,8 @@ pub use evaluation::{
 };
 pub use executed::ExecutedFunction;
 pub use execution::{
-    Effects, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, RaisedError, SandboxInfo,
+    Effects, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, QuestionChecks, RaisedError,
+    SandboxInfo,
 };
 pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};

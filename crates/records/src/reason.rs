@@ -119,7 +119,8 @@ reasons! {
     /// The function and its context are longer than `--max-code-chars`.
     Collect TooLong "too_long",
     /// The function needs more than 40 statements of other code, or more than three times its own number of statements. An
-    /// answer would consist mostly of code that the examples do not show.
+    /// answer would consist mostly of code that the examples do not show. A run with deductions or abductions keeps it for
+    /// those.
     Collect ContextTooLong "context_too_long",
     /// The function has fewer lines of code than `--min-lines`.
     Collect TooShort "too_short",
@@ -211,6 +212,9 @@ reasons! {
     /// The answer does not follow from the prompt: it has statements that no shown example runs, constants that nothing
     /// reveals, or more logic than a prompt can show. The reviewer can also give this verdict.
     Assemble NotInferable "not_inferable",
+    /// No call makes a good deduction or abduction: a lazy answer wins, many calls share the result, or it cannot be worked
+    /// out by hand.
+    Assemble NoQuestion "no_question",
     /// The rendered prompt is longer than 32,768 characters.
     Assemble PromptTooLong "prompt_too_long",
     /// The sample's own answer fails its examples. That is a bug in case2code, so please report it.

@@ -183,6 +183,8 @@ pub struct Measures {
     pub killed: u32,
     /// Number of mutants that the shown examples kill together.
     pub killed_by_shown: u32,
+    /// For a deduction or an abduction, the [steps](crate::Execution::steps) of its call.
+    pub steps: Option<u32>,
 }
 
 /// What a function does besides returning, and what its review has done. Older releases recorded none of this.

@@ -7,7 +7,7 @@
 //! The *reviewer* is the model that judges a function. The *mended* function is the function with the fix applied.
 //! The *collector* is the stage that extracts functions from source files and checks them.
 
-use assemble::{Assembler, assemble};
+use assemble::{Assembler, Task, assemble};
 use python::{AllowedImports, CanonicalFunction};
 use records::{Call, ExecutedFunction, Function, GeneratedInputs, Origin, reason::Reason, review::Opinion};
 
@@ -135,7 +135,9 @@ fn check_mended(mended: &ExecutedFunction, assembler: &Assembler) -> Result<(), 
     // `assemble` falls back on the original if a mended function gives no sample, so the original is removed here.
     // `lacks_verdict` is cleared because a missing review gets its own message below.
     let on_its_own = ExecutedFunction { original: None, lacks_verdict: false, ..mended.clone() };
-    if let Err(rejection) = assemble(on_its_own, assembler) {
+    // Deductions and abductions need no fix, so only an induction makes up for changing real code.
+    let tasks = vec![Task::Induction];
+    if let Err(rejection) = assemble(on_its_own, &assembler.for_tasks(tasks)) {
         return Err(format!("{}: {}", rejection.reason, rejection.detail));
     }
 

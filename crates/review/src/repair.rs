@@ -56,7 +56,9 @@ pub fn request_for(
         return Some(request_to_replace(format!("No sample can show these inputs. {remedy}")));
     }
 
-    let problem = problem_of(executed, inputs.wants_review)?;
+    // A reviewer adds inputs itself, and only an induction needs inputs that kill the mutants.
+    let needs_kills = !inputs.wants_review && assembler.asks_for_functions();
+    let problem = problem_of(executed, needs_kills)?;
     let some_input_works = executed.executions.iter().any(|call| returned_value(call).is_some());
     Some(RepairRequest { inputs: inputs.clone(), problem, keep: some_input_works })
 }
@@ -71,7 +73,7 @@ pub fn request_for_missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> 
 
 /// Says what is wrong with the inputs: all have failed, too few are useful, or too many mutants survive them. Returns
 /// `None` if the inputs are good enough, or if asking for new inputs cannot help.
-fn problem_of(executed: &ExecutedFunction, review_follows: bool) -> Option<String> {
+fn problem_of(executed: &ExecutedFunction, needs_kills: bool) -> Option<String> {
     let calls = &executed.executions;
     let outputs: Vec<&str> = calls.iter().filter_map(returned_value).collect();
     if outputs.is_empty() {
@@ -85,8 +87,7 @@ fn problem_of(executed: &ExecutedFunction, review_follows: bool) -> Option<Strin
     if let Some(problem) = describe_too_few_useful_inputs(calls) {
         return Some(problem);
     }
-    // A reviewer adds inputs itself, so surviving mutants need no request of their own before a review.
-    if review_follows { None } else { describe_surviving_mutants(executed) }
+    if needs_kills { describe_surviving_mutants(executed) } else { None }
 }
 
 /// Describes calls of which none has returned. Returns `None` if the function is at fault in all of them.
@@ -304,14 +305,14 @@ mod tests {
         let changes = [(2, "pass"), (2, "a = a - 1"), (2, "a = a + 2"), (3, "pass")];
         executed.mutants = Some(changes.map(mutant).to_vec());
         assert_eq!(
-            problem_of(&executed, false).as_deref(),
+            problem_of(&executed, true).as_deref(),
             Some(
                 "These inputs give the same results if a line of the function is changed:\n- a = a + 1\n+ pass\n\n\
                  - return a\n+ pass\nInputs are needed for which such changes lead to other results."
             )
         );
-        assert_eq!(problem_of(&executed, true), None);
-        executed.executions[0].killed = vec![0, 1, 2, 3];
         assert_eq!(problem_of(&executed, false), None);
+        executed.executions[0].killed = vec![0, 1, 2, 3];
+        assert_eq!(problem_of(&executed, true), None);
     }
 }

@@ -7,6 +7,7 @@
 
 use std::ops::Range;
 
+use assemble::{Task, questions::QuestionsToCheck};
 use inputs::search::Extent;
 use records::{
     Comparison, Draws, Example, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, RepairRequest,
@@ -52,7 +53,7 @@ impl Record {
             | Phase::RunningRewrite(_)
             | Phase::RunningRewriteOnReaderCalls(_) => "rewrite",
             Phase::RunningReaderCalls(_) => "questions",
-            Phase::ScoringOwnAnswers => "proof",
+            Phase::CheckingQuestions(_) | Phase::ScoringOwnAnswers => "proof",
         }
     }
 }
@@ -95,6 +96,8 @@ pub enum Phase {
     /// The fix runs. Its results will be compared with these results of the original.
     #[strum(serialize = "Mending")]
     RunningFix(Vec<Execution>),
+    /// The calls that deductions and abductions may ask about are tried. Each has its task and the index of its execution.
+    CheckingQuestions(Vec<(Task, usize)>),
     /// The answers of the finished samples are scored on their own examples. Functions without a review get here too.
     #[strum(serialize = "Proving")]
     ScoringOwnAnswers,
@@ -199,6 +202,8 @@ pub enum Event {
     Fresh(Vec<Example>),
     /// The result of [`SandboxStep::Compare`].
     Compared(Comparison),
+    /// The result of [`SandboxStep::CheckQuestions`]: for each call, whether it makes a fair question.
+    Checked(Vec<bool>),
     /// The result of [`SandboxStep::Score`]: where an answer fails, if one does. A timeout is no failure.
     Scored(Option<String>),
 }
@@ -253,6 +258,8 @@ pub enum SandboxStep {
         /// The fresh calls, on which the two are compared besides the examples.
         fresh: Vec<Example>,
     },
+    /// Try the lazy answers to possible abductions, and build the results of possible deductions.
+    CheckQuestions(Box<QuestionsToCheck>),
     /// Score the completion of each of these samples, as `serve` would.
     Score(Vec<Sample>),
 }

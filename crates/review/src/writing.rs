@@ -105,7 +105,9 @@ pub fn take_answer(
     seed: u64,
 ) -> StageDecision<GeneratedInputs> {
     match answer {
-        StageDecision::Pass(inputs) if inputs.declined.is_some() => inputs_for_declined_function(inputs, seed),
+        StageDecision::Pass(inputs) if inputs.declined.is_some() && inputs.examples.is_empty() => {
+            inputs_for_declined_function(inputs, seed)
+        }
         StageDecision::Reject(rejection) if let Some(mut fallback) = fallback => {
             let [prompt_tokens, completion_tokens] = rejection.tokens;
             fallback.generation.prompt_tokens += prompt_tokens;
@@ -166,7 +168,7 @@ mod tests {
     #[test]
     fn a_declined_function_keeps_its_tokens() {
         let fault = Fault { reason: Reason::Trivial, sentence: "It only multiplies.".into() };
-        let mut declined = GeneratedInputs { declined: Some(fault), ..paid_inputs() };
+        let mut declined = GeneratedInputs { declined: Some(fault), examples: String::new(), ..paid_inputs() };
         assert_eq!(tokens_of(take_answer(StageDecision::Pass(declined.clone()), None, 0)), [700, 30]);
 
         // The rules cannot write inputs for a function without parameters.

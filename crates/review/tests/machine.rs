@@ -172,6 +172,7 @@ impl Script {
                     self.jobs.borrow_mut().push(fresh.iter().map(|it| it.input["x=".len()..].to_owned()).collect());
                     ("compare", record, Event::Compared(self.comparisons.remove(0)))
                 }
+                Step::Run(_, SandboxStep::CheckQuestions(_)) => panic!("no test here has abductions"),
                 Step::Run(record, SandboxStep::Score(samples)) => {
                     self.scored.borrow_mut().extend(samples);
                     step = machine.next(record, Event::Scored(self.mismatch.clone()));

@@ -37,6 +37,8 @@ pub struct Call {
     pub canonical: String,
     /// Lines of the program that the call executed. Only a second run records them.
     pub lines: Vec<u32>,
+    /// The number of executed lines, with repetitions. Only a second run records it.
+    pub steps: Option<u32>,
     /// What the call did besides returning. Only a second run records it.
     pub effects: Effects,
     /// Whether the process reported a result.
@@ -65,6 +67,7 @@ impl Call {
             is_literal: false,
             canonical: String::new(),
             lines: Vec::new(),
+            steps: None,
             effects: Effects::default(),
             is_finished: false,
         }

@@ -151,7 +151,7 @@ impl SampleSet {
 /// Applies `--max-per-behaviour`.
 pub(crate) struct TwinLimit {
     limit: Option<NonZeroU32>,
-    /// The number of kept samples, by the hash of their behaviour.
+    /// The number of kept samples, by the hash of their behaviour and their task.
     kept: HashMap<u64, u32>,
     removed: u64,
     /// The number of samples without a behaviour. They are all kept.
@@ -170,7 +170,7 @@ impl TwinLimit {
             self.unmeasured += 1;
             return true;
         }
-        let kept = self.kept.entry(hash(&[&sample.traits.behaviour])).or_default();
+        let kept = self.kept.entry(hash(&[&sample.traits.behaviour, &sample.task])).or_default();
         let has_room = *kept < limit.get();
         if has_room {
             *kept += 1;

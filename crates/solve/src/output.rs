@@ -10,7 +10,11 @@ use dataset::{
     input::{SPLIT, split_name},
     output::Layout,
 };
-use evaluate::{outcome::Outcome, scoreboard::Scoreboard, source::AnswerSource};
+use evaluate::{
+    outcome::Outcome,
+    scoreboard::{Scoreboard, ScoredTask},
+    source::AnswerSource,
+};
 use futures_util::{StreamExt as _, stream};
 use llm::store::AnswerStore;
 use records::{Rejection, Sample, reason::Reason};
@@ -154,7 +158,9 @@ impl Output<'_> {
         // Each sample gets exactly `attempts` outcomes, even if it had fewer answers.
         let missing = if solved.problem.is_some() { Outcome::NotScoreable } else { Outcome::Unanswered };
         let outcomes = solved.outcomes.iter().copied().chain(std::iter::repeat(missing));
-        files.scoreboard.add_task(part.split, &solved.sample.id, outcomes.take(attempts as usize));
+        let Sample { id, task, .. } = &solved.sample;
+        let scored = ScoredTask { id, task, split: part.split, lazy_wins: solved.lazy_wins };
+        files.scoreboard.add_task(scored, outcomes.take(attempts as usize));
 
         let rejection = self.rejection(&solved, part);
         files.add(solved, rejection)?;

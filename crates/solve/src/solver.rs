@@ -63,6 +63,8 @@ pub(crate) struct Solved {
     pub problem: Option<String>,
     /// The outcomes of the attempts at the original prompt.
     pub outcomes: Vec<Outcome>,
+    /// Whether a lazy answer wins at the original prompt, if that is known.
+    pub lazy_wins: Option<bool>,
     pub answers: Vec<ScoredAnswer>,
     pub demonstrations: Vec<Demonstration>,
     pub preferences: Vec<Preference>,
@@ -100,6 +102,7 @@ impl Solver<'_> {
             original: can_improve.then_some(&original),
             fresh: Default::default(),
         };
+        solved.lazy_wins = judge.referee.lazy_answer_wins(&original).await?;
         let AllRounds { attempts, final_round } = self.run_rounds(&mut solved, &original, &judge, log).await?;
 
         let final_attempts: Vec<&RoundAnswer> =
@@ -334,6 +337,7 @@ impl Solved {
             sample,
             problem,
             outcomes: Vec::new(),
+            lazy_wins: None,
             answers: Vec::new(),
             demonstrations: Vec::new(),
             preferences: Vec::new(),

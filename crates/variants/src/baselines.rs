@@ -1,5 +1,6 @@
 //! Answers that need no model.
 
+use assemble::Task;
 use python::literals::repr;
 use records::Sample;
 
@@ -7,6 +8,11 @@ use crate::samples::without_rules;
 
 /// Returns the name and the answer of each baseline that suits the task.
 pub fn answers(task: &Sample) -> Vec<(&'static str, String)> {
+    // These answers are functions, which only an induction asks for.
+    if task.task != Task::Induction.as_str() {
+        return Vec::new();
+    }
+
     let baselines = [("table of the examples", memorised_examples(task)), ("all rules off", without_rules(task))];
     baselines.into_iter().filter_map(|(name, code)| Some((name, format!("```python\n{}\n```", code?)))).collect()
 }

@@ -192,6 +192,8 @@ fn as_executed(id: &str, switched: &Switched, variant: &Variant) -> ExecutedFunc
         literal: true,
         lines: None,
         context_lines: Vec::new(),
+        steps: None,
+        questions: Default::default(),
         killed: Vec::new(),
         origin: Some(Origin::Generator),
         effects: Default::default(),

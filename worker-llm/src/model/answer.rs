@@ -72,7 +72,12 @@ pub(super) struct InputsAnswer<'t> {
 impl InputsAnswer<'_> {
     /// Returns why the function is of no use, if the model says so in place of inputs.
     pub fn declined(&self) -> Option<Fault> {
-        if self.inputs.is_ok() || !self.reply.is_complete() {
+        self.verdict().filter(|_| self.inputs.is_err())
+    }
+
+    /// Returns why the function is of no use, if the model says so. It may have written inputs all the same.
+    pub fn verdict(&self) -> Option<Fault> {
+        if !self.reply.is_complete() {
             return None;
         }
         opinion::declined(&without_reasoning(&self.reply.text))

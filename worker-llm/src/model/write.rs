@@ -89,6 +89,10 @@ impl ModelWriter {
             };
 
             let declined = answers.iter().find_map(InputsAnswer::declined);
+            // In a run with further tasks, the model declines only the induction, and still writes inputs.
+            if may_decline && self.settings.output.asks_questions && round == 0 {
+                record.declined = answers.iter().find_map(InputsAnswer::verdict);
+            }
             let unusable = add_answers(&mut record, answers);
             first_unusable = first_unusable.or(unusable);
 

@@ -77,6 +77,7 @@ fn function(source: Option<FunctionSource>) -> Function {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: Map::new(),
     }

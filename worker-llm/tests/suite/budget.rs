@@ -32,6 +32,7 @@ fn function(id: &str) -> Function {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }
@@ -114,7 +115,7 @@ async fn no_request_is_sent_after_the_limit() {
 #[test]
 fn an_estimate_needs_no_server() {
     let flags = ["--rounds", "2", "--max-tokens", "10", "--price", "1,2", "--review", "off"];
-    let mut estimate = Estimate::new(&settings(&flags), 0, 0).expect("the settings are valid");
+    let mut estimate = Estimate::new(&settings(&flags), 0, Default::default()).expect("the settings are valid");
     let prompt = estimate.add(&function("x")).expect("it renders").expect("a prompt");
     assert!(prompt.contains("return a + 1"), "{prompt}");
     let tokens = 2 * prompt.chars().count().div_ceil(4);
@@ -126,12 +127,13 @@ fn an_estimate_needs_no_server() {
     let rows = ["calls", "prompt tokens", "completion tokens"].map(|name| row(&text, name));
     assert_eq!(rows, [[2.0; 2], [tokens as f64; 2], [20.0; 2]]);
     assert!((row(&text, "cost")[1] - (tokens as f64 + 40.0) / 1e6).abs() < 1e-4, "{text}");
-    let mut reviewing = Estimate::new(&settings(&flags[..6]), 0, 0).expect("the settings are valid");
+    let mut reviewing = Estimate::new(&settings(&flags[..6]), 0, Default::default()).expect("the settings are valid");
     reviewing.add(&function("x")).expect("it renders");
     let text = reviewing.describe().expect("the price is valid");
     assert_eq!([row(&text, "calls")[1], row(&text, "completion tokens")[1]], [5.0, 80.0]);
     assert!(row(&text, "cost")[0] < row(&text, "cost")[1] && row(&text, "cost for a sample")[0] > 0.0, "{text}");
-    let mut builtin = Estimate::new(&settings(&["--writer", "builtin"]), 0, 0).expect("the settings are valid");
+    let mut builtin =
+        Estimate::new(&settings(&["--writer", "builtin"]), 0, Default::default()).expect("the settings are valid");
     assert_eq!(builtin.add(&function("x")).expect("nothing to render"), None);
     assert!(builtin.describe().expect("there is no price").contains("no calls"));
 }

@@ -41,6 +41,7 @@ fn function(id: &str, code: &str) -> Function {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta,
     }

@@ -42,6 +42,7 @@ async fn write_with(writer: &Arc<Writer>, id: &str) -> GeneratedInputs {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };

@@ -35,6 +35,7 @@ pub(crate) fn function(id: &str) -> Function {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

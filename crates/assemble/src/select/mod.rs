@@ -23,7 +23,7 @@ use super::{
     candidate::SampleCandidate,
     executed_example::{ExecutedExample, ORDINARY_VALUE},
     facts::RevealedFacts,
-    settings::{MIN_EXAMPLES, ShownRange, Task},
+    settings::{MIN_EXAMPLES, ShownRange},
 };
 
 /// How many examples a prompt of the reference profile shows. The maximum applies only to runs that an older release
@@ -89,27 +89,6 @@ pub(crate) fn reference(examples: &[ExecutedExample], has_maximum: bool, random:
     random.shuffle(&mut shown);
     shown.truncate(count);
     shown
-}
-
-/// Chooses the example that a deduction or an abduction asks about. Its arguments and its output must be literals.
-///
-/// A deduction asks for an output, and an abduction for an input. A *rendering* is one of several samples for the same
-/// task, and each rendering gets a different example. Returns `None` if none is left for this rendering.
-pub(crate) fn asked_example(
-    examples: &[ExecutedExample],
-    function_id: &str,
-    task: Task,
-    rendering: u32,
-    run_seed: u64,
-) -> Option<usize> {
-    let is_askable = |example: &ExecutedExample| {
-        example.returns() && example.has_literal_output && example.has_literal_arguments && !example.is_wide()
-    };
-    let mut askable: Vec<usize> = (0..examples.len()).filter(|&index| is_askable(&examples[index])).collect();
-
-    // The order does not depend on the rendering, so no two renderings pick the same example.
-    Random::new(run_seed, &format!("{function_id}/{}", task.as_str())).shuffle(&mut askable);
-    askable.get(rendering as usize).copied()
 }
 
 /// Returns a number from `min` to `max`, including both.

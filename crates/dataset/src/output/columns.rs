@@ -69,10 +69,10 @@ pub const fn column(name: &'static str, column_type: ColumnType, description: &'
 }
 
 /// The columns of `data/`. They are the fields of [`records::Sample`].
-pub const SAMPLES: [Column; 38] = samples(ColumnType::Text, ColumnType::Text);
+pub const SAMPLES: [Column; 39] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
-pub const CHAT_SAMPLES: [Column; 38] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+pub const CHAT_SAMPLES: [Column; 39] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
 /// The further columns of `data/` with `--legacy-columns`.
 pub const LEGACY: [Column; 2] = [
@@ -88,7 +88,7 @@ pub const DIFFICULTY: [Column; 3] = [
 ];
 
 /// Returns the columns of samples, with these types for the prompt and the completion.
-const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
+const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 39] {
     [
         column(
             "id",
@@ -142,6 +142,13 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         ),
         column("killed", ColumnType::Count, "number of mutants that have another result for at least one example"),
         column("killed_by_shown", ColumnType::Count, "number of mutants that have another result for a shown example"),
+        column(
+            "steps",
+            ColumnType::OptionalCount,
+            "for a deduction or an abduction, how many lines its call executes, counting each repetition; null for an \
+             induction, and if not measured",
+        )
+        .since(12),
         column(
             "behaviour",
             ColumnType::Text,

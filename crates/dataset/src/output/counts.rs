@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use assemble::Task;
 use records::{
     SkippedRows,
     reason::{Reason, StageName},
@@ -22,6 +23,19 @@ pub fn is_snapshot(identity: &runtime::manifest::Identity) -> bool {
     identity.settings().contains_key(SNAPSHOT)
 }
 
+/// Whether the run with this identity makes samples for a task. One that names no tasks makes inductions.
+pub fn has_task(identity: &runtime::manifest::Identity, task: Task) -> bool {
+    match identity.settings().get("task").and_then(|tasks| tasks.as_array()) {
+        Some(tasks) => tasks.iter().any(|name| name == task.as_str()),
+        None => task == Task::Induction,
+    }
+}
+
+/// Lets serde leave out a count that most runs do not have.
+pub(crate) fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 /// What has become of the items of a run. [`crate::shard::ShardSummary`] explains the fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -38,6 +52,8 @@ pub struct RunCounts {
     #[serde(skip_serializing_if = "Funnel::is_empty")]
     pub by_step: Funnel,
     pub without_model: u64,
+    #[serde(skip_serializing_if = "is_zero")]
+    pub unchecked_abductions: u64,
     pub prompt_tokens: u64,
     pub completion_tokens: u64,
     pub executed_by_maker: BTreeMap<String, u64>,
@@ -56,6 +72,7 @@ impl RunCounts {
         self.rejected += other.rejected;
         self.samples += other.samples;
         self.without_model += other.without_model;
+        self.unchecked_abductions += other.unchecked_abductions;
         self.prompt_tokens += other.prompt_tokens;
         self.completion_tokens += other.completion_tokens;
 

@@ -6,6 +6,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
+use assemble::Task;
 use records::{Example, Origin, Sample};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -22,16 +23,16 @@ struct HistogramDefinition {
     measure: fn(&Sample) -> Option<usize>,
 }
 
-const HISTOGRAMS: [HistogramDefinition; 5] = [
+const HISTOGRAMS: [HistogramDefinition; 6] = [
     HistogramDefinition {
         name: "examples_shown",
         lower_bounds: &[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11],
-        measure: |sample| Some(sample.shown.len()),
+        measure: |sample| is_induction(sample).then_some(sample.shown.len()),
     },
     HistogramDefinition {
         name: "examples_held_out",
         lower_bounds: &[0, 2, 5, 10, 20, 30],
-        measure: |sample| Some(sample.examples.len().saturating_sub(sample.shown.len())),
+        measure: |sample| is_induction(sample).then(|| sample.examples.len().saturating_sub(sample.shown.len())),
     },
     HistogramDefinition {
         name: "prompt_chars",
@@ -47,10 +48,20 @@ const HISTOGRAMS: [HistogramDefinition; 5] = [
         name: "mutation_score_percent",
         lower_bounds: &[0, 50, 60, 70, 80, 90, 100],
         measure: |sample| {
-            (sample.measures.killed_by_shown as usize * 100).checked_div(sample.measures.mutants as usize)
+            let score = (sample.measures.killed_by_shown as usize * 100).checked_div(sample.measures.mutants as usize);
+            score.filter(|_| is_induction(sample))
         },
     },
+    HistogramDefinition {
+        name: "steps",
+        lower_bounds: &[0, 3, 6, 12, 25, 50, 100],
+        measure: |sample| sample.measures.steps.map(|steps| steps as usize),
+    },
 ];
+
+fn is_induction(sample: &Sample) -> bool {
+    sample.task == Task::Induction.as_str()
+}
 
 impl HistogramDefinition {
     /// Returns the index of the bin into which a sample falls.
@@ -86,6 +97,10 @@ pub struct Bin {
 pub struct Distributions {
     /// The number of samples.
     pub samples: u64,
+    /// Whether some sample has the column `steps`.
+    pub has_steps: bool,
+    /// The ids of the functions that have an induction.
+    with_induction: BTreeSet<String>,
     /// For each of the [`HISTOGRAMS`], the count of each bin that is not empty, by the bin's index.
     histograms: [BTreeMap<usize, u64>; HISTOGRAMS.len()],
     /// Types of the outputs of all examples.
@@ -102,6 +117,10 @@ impl Distributions {
     pub fn add(&mut self, sample: &Sample) {
         self.samples += 1;
         self.variety.add(sample);
+        self.has_steps |= sample.measures.steps.is_some();
+        if is_induction(sample) {
+            self.with_induction.insert(sample.function_id().to_owned());
+        }
 
         let behaviour = &sample.traits.behaviour;
         if !behaviour.is_empty() {
@@ -131,6 +150,11 @@ impl Distributions {
         let output_types = self.output_types.iter().map(|(name, count)| Bin { label: (*name).into(), count: *count });
         distributions.push(("output_types", output_types.collect()));
         distributions
+    }
+
+    /// The number of functions that have an induction.
+    pub fn functions_with_induction(&self) -> usize {
+        self.with_induction.len()
     }
 
     /// The number of examples of each origin.

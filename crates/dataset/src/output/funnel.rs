@@ -75,12 +75,13 @@ pub(crate) struct ModelObjection {
 impl ModelObjection {
     /// Returns `None` if no model has objected to the function.
     pub(crate) fn to(executed: &ExecutedFunction) -> Option<Self> {
-        let reason = executed.review.as_ref()?.fault.as_ref()?.reason;
+        let review = executed.review.as_ref()?;
+        let reason = review.fault.as_ref()?.reason;
 
         // A function that the writer has declined runs with built-in inputs, and no reviewer sees it.
         let generation = &executed.generation;
         let is_declined = generation.method.write == WriteMethod::Builtin && generation.reviewer.is_none();
-        let step = if is_declined { FunnelStep::Writing } else { FunnelStep::Review };
+        let step = if is_declined || review.is_by_writer { FunnelStep::Writing } else { FunnelStep::Review };
         Some(Self { step, reason })
     }
 }

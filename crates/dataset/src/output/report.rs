@@ -6,12 +6,13 @@
 
 use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
+use assemble::Task;
 use records::{FlagCounts, Rejection, Sample, reason::Reason};
 use runtime::random::Random;
 use serde_json::{Value, json};
 
 use super::{
-    counts::{RunCounts, RunManifest, is_snapshot},
+    counts::{RunCounts, RunManifest, has_task, is_snapshot},
     distributions::{Bin, Distributions},
     pages,
     rows::Row,
@@ -51,6 +52,7 @@ pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> 
     let values = json!({
         "is_snapshot": is_snapshot(&run.identity),
         "is_derived": run.identity.derive > 0,
+        "has_inductions": has_task(&run.identity, Task::Induction),
         "counts": counts,
         "model": run.identity.model,
         "version": run.version,
@@ -106,6 +108,8 @@ fn with_samples_of(mut values: Value, tables: &[TableFile]) -> anyhow::Result<Va
 
     values["samples"] = json!(samples);
     values["counted_samples"] = json!(distributions.samples);
+    values["counted_inductions"] = json!(distributions.functions_with_induction());
+    values["has_steps"] = json!(distributions.has_steps);
     values["charts"] = distributions.bins().iter().map(|(name, bins)| chart(name, bins)).collect();
     values["origins"] = json!(shares(&distributions.origins()));
     values["derived"] = distributions.derived();

@@ -2,20 +2,34 @@
 
 use std::collections::BTreeMap;
 
+use assemble::Task;
 use runtime::manifest::WorkerCount;
 use serde_json::Value;
 
 use super::{
     card::changed_models,
-    counts::{RunCounts, RunManifest},
+    counts::{RunCounts, RunManifest, has_task},
 };
 
 /// Returns one line for each thing that makes the samples less uniform or less checked than the user expects.
 pub fn about(run: &RunManifest) -> Vec<String> {
     let mut lines = Vec::from_iter(changed_models(&run.usage));
     lines.extend(mixed_workers(&run.workers));
-    lines.extend(missing_reviews(&run.counts));
+    if has_task(&run.identity, Task::Induction) {
+        lines.extend(missing_reviews(&run.counts));
+    }
+    lines.extend(unchecked_abductions(run.counts.unchecked_abductions));
     lines
+}
+
+/// Returns a line about so many abductions whose lazy calls were not tried, unless there are none.
+pub fn unchecked_abductions(count: u64) -> Option<String> {
+    (count > 0).then(|| {
+        format!(
+            "No sandbox has tried lazy calls on {count} abductions, so some may be won by passing the output back. Only \
+             `run --task abduction` checks that, for functions without switches."
+        )
+    })
 }
 
 /// Returns a line for each kind of worker that took part with more than one set of settings.

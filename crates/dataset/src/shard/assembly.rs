@@ -6,6 +6,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use assemble::{Assembler, assemble};
+use assemble::{Task, questions::is_unchecked};
 use records::{
     ExecutedFunction, Function, Generation, ItemOutcome, Rejection, Sample, WriteMethod,
     reason::{Reason, StageName},
@@ -138,7 +139,11 @@ fn count_as_accepted(counts: &mut ShardSummary, samples: &[Sample], tokens: u64)
     counts.accepted = 1;
     counts.samples = samples.len() as u64;
     counts.review.mended = samples.iter().any(|sample| sample.traits.mended).into();
-    counts.review.accepted_unreviewed = (counts.review.reviewed == 0).into();
+    counts.unchecked_abductions = samples.iter().filter(|sample| is_unchecked(sample)).count() as u64;
+
+    // Only an induction needs a review.
+    let has_induction = samples.iter().any(|sample| sample.task == Task::Induction.as_str());
+    counts.review.accepted_unreviewed = (has_induction && counts.review.reviewed == 0).into();
 }
 
 /// Names the model, the prompt and the Python version with which a function was executed.

@@ -42,6 +42,9 @@ pub struct ShardSummary {
     /// Executed functions whose inputs come from the built-in writer alone. Those that a model has rejected do not count.
     #[serde(default)]
     pub without_model: u64,
+    /// Abductions on which no sandbox has tried the lazy calls.
+    #[serde(default, skip_serializing_if = "crate::output::counts::is_zero")]
+    pub unchecked_abductions: u64,
     /// Prompt tokens that were needed for the executed functions.
     pub prompt_tokens: u64,
     /// Completion tokens that were needed for the executed functions.
@@ -89,6 +92,7 @@ impl ShardSummary {
             rejected_by_benchmark: self.rejected_by_benchmark.clone(),
             by_step: self.by_step.clone(),
             without_model: self.without_model,
+            unchecked_abductions: self.unchecked_abductions,
             prompt_tokens: self.prompt_tokens,
             completion_tokens: self.completion_tokens,
             executed_by_maker: self.made_by.clone(),
@@ -124,6 +128,7 @@ impl ShardSummary {
         self.accepted += other.accepted;
         self.samples += other.samples;
         self.without_model += other.without_model;
+        self.unchecked_abductions += other.unchecked_abductions;
         self.prompt_tokens += other.prompt_tokens;
         self.completion_tokens += other.completion_tokens;
 

@@ -124,7 +124,7 @@ pub(super) fn inputs_of(message: &Value, signature: &Signature) -> Result<(Strin
         return Err(format!("the input is longer than {MAX_INPUT_BYTES} bytes"));
     }
 
-    let Arguments { call, imports } =
+    let Arguments { call, imports, .. } =
         Arguments::parse(&input).ok_or("the input must hold the arguments of one call, such as \"7, 'a b'\"")?;
     let imports =
         imports.ok_or("the arguments must be values, without variables, objects, lambdas or comprehensions")?;

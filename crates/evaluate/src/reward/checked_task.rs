@@ -7,9 +7,9 @@
 use std::collections::HashSet;
 
 use python::{
-    answer::{Arguments, AskedCall, Program, final_arguments, final_value},
+    answer::{Arguments, AskedCall, AskedFunction, Program, ProgramNames, final_value},
     dict_of,
-    equality::{Equality, is_library_value},
+    equality::Equality,
     examples_code,
     literals::is_literal,
     with_module,
@@ -32,6 +32,8 @@ use crate::{
 const MAX_SHOWN_CHARS: usize = 200;
 /// Longest CPU time that a task can allow for each call.
 const MAX_TIMEOUT_S: f64 = 60.0;
+/// The function that returns the answer to a deduction. No program has this name.
+const IDENTITY: &str = "__answer__";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Question {
@@ -247,25 +249,31 @@ impl CheckedTask<'_> {
     /// Builds the trial for a deduction. The answer's value is passed to a function that simply returns it, so that the
     /// value is compared like any other result.
     fn deduction_trial(&self) -> Result<Trial<'_>, String> {
-        let Task { completion, function_name, .. } = self.task;
+        let Task { completion, function_name, given, code, .. } = self.task;
         let (TestCase { input, output, .. }, _) = self.examples[0];
-        let asked = AskedCall { name: function_name, input, output: output.as_deref().unwrap_or_default() };
+        let program = with_given(given, code);
+        let names = &ProgramNames::of(&program);
+        let asked = AskedCall { name: function_name, input, output: output.as_deref().unwrap_or_default(), names };
 
         let value = final_value(&asked, completion).ok_or("the answer holds no literal value")?;
-        let inputs = inputs_from_answer(value)?;
-        Ok(Trial { function_name: "identity", program: "def identity(value): return value\n".into(), inputs })
+        let definitions = if value.needs_program { program.as_str() } else { "" };
+        let program = format!("{definitions}\ndef {IDENTITY}(value): return value\n");
+        Ok(Trial { function_name: IDENTITY, program, inputs: inputs_from_answer(value)? })
     }
 
     /// Builds the trial for an abduction, in which the sample's function runs on the answer's arguments.
     fn abduction_trial(&self) -> Result<Trial<'_>, String> {
         let Task { completion, function_name, given, code, .. } = self.task;
         let (example, _) = self.examples[0];
-        let arguments = final_arguments(function_name, completion).ok_or("the answer holds no call")?;
+        let program = with_given(given, code);
+        let asked = AskedFunction::of(&program, function_name);
+        let arguments = asked.final_arguments(completion).ok_or("the answer holds no call")?;
 
         // The sample's own input is trusted, even if it is code.
-        let is_sample_input = Arguments::parse(&example.input).as_ref() == Some(&arguments);
-        let inputs = if is_sample_input { self.inputs.clone() } else { inputs_from_answer(arguments)? };
-        Ok(Trial { function_name, program: with_given(given, code), inputs })
+        let is_sample_input = Arguments::parse(&example.input).is_some_and(|own| own.call == arguments.call);
+        let inputs =
+            if is_sample_input && !arguments.is_data() { self.inputs.clone() } else { inputs_from_answer(arguments)? };
+        Ok(Trial { function_name, program, inputs })
     }
 
     /// Gives the reward 0 to an answer that has no program to run.
@@ -304,7 +312,7 @@ impl CheckedTask<'_> {
 }
 
 /// Returns Python code that builds the list `examples` from arguments that a model wrote. Fails if they are not plain data.
-fn inputs_from_answer(Arguments { call, imports }: Arguments) -> Result<String, &'static str> {
+fn inputs_from_answer(Arguments { call, imports, .. }: Arguments) -> Result<String, &'static str> {
     let imports = imports.ok_or("the arguments must be data, not code")?;
     Ok(imports + &examples_code([dict_of(&call)]))
 }
@@ -312,10 +320,7 @@ fn inputs_from_answer(Arguments { call, imports }: Arguments) -> Result<String, 
 /// The outcome that passes a test. `None` if the example has none.
 fn expected(example: &TestCase, function_name: &str, has_own_classes: bool) -> Option<Expected> {
     match (&example.output, &example.error) {
-        (Some(output), _) => {
-            let is_builtin = is_literal(output) || (!has_own_classes && is_library_value(output));
-            Some(Expected::Value { repr: output.clone(), is_builtin })
-        }
+        (Some(output), _) => Some(Expected::value(output, has_own_classes)),
         (None, Some(error)) => {
             let (class, message) = error.split_once(':').unwrap_or((error, ""));
             Some(Expected::error(class, message, function_name))

@@ -63,6 +63,11 @@ type ScorecardRow<'a> = VerdictRow<'a, AttemptDetails<'a>>;
 struct AttemptDetails<'a> {
     index: usize,
     split: &'static str,
+    /// The column `task`.
+    task: &'a str,
+    /// Whether a lazy answer wins the task. Only the model's first row has this.
+    #[serde(skip)]
+    lazy_wins: Option<bool>,
     /// The name of the model or of a baseline.
     player: &'a str,
     /// The number of rules that are switched on, if the task is a variant.
@@ -76,7 +81,14 @@ struct AttemptDetails<'a> {
 
 fn row<'a>(task: &'a Sample, split: &'static str, player: &'a str, index: usize, attempt: Attempt) -> ScorecardRow<'a> {
     let outcome = outcome_of(&attempt);
-    let mut details = AttemptDetails { index, split, player, rules: task.traits.rules, ..AttemptDetails::default() };
+    let mut details = AttemptDetails {
+        index,
+        split,
+        task: &task.task,
+        player,
+        rules: task.traits.rules,
+        ..AttemptDetails::default()
+    };
     if let Ok(judged) = attempt {
         details.finish_reason = Some(judged.ending.name());
         if !judged.finding.passes() {
@@ -174,6 +186,11 @@ impl<'a> Scorecard<'a> {
             scored.extend(
                 attempts.into_iter().enumerate().map(|(index, attempt)| row(task, split, name, index, attempt)),
             );
+            if let PreparedTask::Prompt = prepared
+                && let Some(first) = scored.first_mut()
+            {
+                first.details.lazy_wins = self.referee.lazy_answer_wins(task).await?;
+            }
         }
 
         for (name, text) in (self.baselines)(task) {

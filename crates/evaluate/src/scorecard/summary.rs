@@ -9,8 +9,8 @@ use dataset::output::pages;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::ScorecardRow;
-use crate::scoreboard::{MeanScore, Scoreboard, Totals};
+use super::{AttemptDetails, ScorecardRow};
+use crate::scoreboard::{MeanScore, Scoreboard, ScoredTask, Totals};
 
 /// The content of `summary.json`.
 #[derive(Serialize)]
@@ -58,7 +58,11 @@ fn totals<'a>(rows: impl Iterator<Item = &'a ScorecardRow<'a>>, old_answers: u64
     let mut board = Scoreboard::default();
     // The rows of a task follow each other, and the first has the index 0.
     for attempts in Vec::from_iter(rows).chunk_by(|_, next| next.details.index > 0) {
-        board.add_task(attempts[0].details.split, attempts[0].id, attempts.iter().map(|row| row.outcome));
+        let AttemptDetails { task, split, lazy_wins, .. } = attempts[0].details;
+        board.add_task(
+            ScoredTask { id: attempts[0].id, task, split, lazy_wins },
+            attempts.iter().map(|row| row.outcome),
+        );
     }
     board.totals(old_answers)
 }

@@ -5,6 +5,7 @@ use records::Call;
 use ruff_python_ast::{self as ast, Expr, Number, Operator, UnaryOp};
 use ruff_text_size::Ranged;
 
+use super::names::ProgramNames;
 use crate::{dict_of, with_module};
 
 /// The names that data may use. Each row has some names, separated by spaces, and the import that they need.
@@ -17,7 +18,7 @@ const NAMES: [(&str, &str); 10] = [
     ("decimal.Decimal", "import decimal\n"),
     ("fractions.Fraction", "import fractions\n"),
     ("Fraction", "from fractions import Fraction\n"),
-    ("datetime.date datetime.time datetime.datetime datetime.timedelta", "import datetime\n"),
+    ("datetime.date datetime.time datetime.datetime datetime.timedelta datetime.timezone.utc", "import datetime\n"),
     ("np.array np.inf np.nan", "import numpy as np\n"),
 ];
 
@@ -29,19 +30,28 @@ pub struct Arguments {
     pub call: Call,
     /// The imports that the arguments need. `None` unless they are data.
     pub imports: Option<String>,
+    /// Whether the data uses names of the program.
+    pub needs_program: bool,
 }
 
-/// Whether data may contain operators, as `[0] * 3` does.
+/// What data stands for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Arithmetic {
-    Allowed,
-    Forbidden,
+pub(super) enum Purpose {
+    /// Arguments may have operators, as `[0] * 3` does, and may pass the program's variables and functions.
+    Arguments,
+    /// A result must be worked out, so it may have neither.
+    Result,
 }
 
 impl Arguments {
     /// Reads what stands between the parentheses of a call.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::read(text, Arithmetic::Allowed)
+        Self::parse_for(text, &ProgramNames::default())
+    }
+
+    /// Like [`Self::parse`], but data may also use these names.
+    pub fn parse_for(text: &str, names: &ProgramNames) -> Option<Self> {
+        Self::read(text, Purpose::Arguments, names)
     }
 
     /// Returns the arguments without the parentheses that `parse` has put around the source of each keyword argument.
@@ -56,19 +66,25 @@ impl Arguments {
         dict_of(&self.call)
     }
 
-    pub(super) fn is_data(&self) -> bool {
+    /// Whether all values are written out.
+    pub fn is_data(&self) -> bool {
         self.imports.is_some()
     }
 
-    pub(super) fn read(text: &str, arithmetic: Arithmetic) -> Option<Self> {
+    pub(super) fn read(text: &str, purpose: Purpose, names: &ProgramNames) -> Option<Self> {
         let source = format!("f({text}\n)");
         with_expression(&source, |expression| {
             // A text such as `1)(2` makes the callee something other than `f`.
             let call = expression.as_call_expr().filter(|call| call.func.is_name_expr())?;
 
-            let mut check = DataCheck { source: &source, arithmetic, imports: String::new() };
+            let mut check = DataCheck { source: &source, purpose, names, imports: String::new(), needs_program: false };
             let is_data = check.are_data(argument_values(&call.arguments));
-            Some(Self { call: named_sources(&call.arguments, &source), imports: is_data.then_some(check.imports) })
+            let DataCheck { imports, needs_program, .. } = check;
+            Some(Self {
+                call: named_sources(&call.arguments, &source),
+                imports: is_data.then_some(imports),
+                needs_program,
+            })
         })
     }
 }
@@ -107,8 +123,10 @@ pub(super) fn is_expression(source: &str) -> bool {
 /// Checks whether expressions are data, and collects the imports that they need on the way.
 struct DataCheck<'a> {
     source: &'a str,
-    arithmetic: Arithmetic,
+    purpose: Purpose,
+    names: &'a ProgramNames,
     imports: String,
+    needs_program: bool,
 }
 
 impl DataCheck<'_> {
@@ -117,7 +135,7 @@ impl DataCheck<'_> {
     }
 
     fn is_data(&mut self, expression: &Expr) -> bool {
-        let allows_arithmetic = self.arithmetic == Arithmetic::Allowed;
+        let allows_arithmetic = self.purpose == Purpose::Arguments;
         match expression {
             Expr::List(list) => self.are_data(&list.elts),
             Expr::Tuple(tuple) => self.are_data(&tuple.elts),
@@ -128,16 +146,35 @@ impl DataCheck<'_> {
             Expr::BinOp(binary) => {
                 (allows_arithmetic || is_complex_number(binary)) && self.are_data([&*binary.left, &*binary.right])
             }
-            Expr::Call(call) => self.is_data(&call.func) && self.are_data(argument_values(&call.arguments)),
+            Expr::Call(call) => self.is_type_or_constant(&call.func) && self.are_data(argument_values(&call.arguments)),
             Expr::Name(_) | Expr::Attribute(_) => {
-                let Some(import) = import_for(&self.source[expression.range()]) else { return false };
-                if !self.imports.contains(import) {
-                    self.imports.push_str(import);
-                }
-                true
+                self.is_value_of_program(expression) || self.is_type_or_constant(expression)
             }
             other => other.is_literal_expr(),
         }
+    }
+
+    /// Whether the expression names something of the program that data may hold, but not call.
+    fn is_value_of_program(&mut self, expression: &Expr) -> bool {
+        let name = &self.source[expression.range()];
+        let is_value =
+            self.names.is_member(name) || (self.purpose == Purpose::Arguments && self.names.is_passable(name));
+        self.needs_program |= is_value;
+        is_value
+    }
+
+    fn is_type_or_constant(&mut self, expression: &Expr) -> bool {
+        let name = &self.source[expression.range()];
+        if self.names.is_type_or_constant(name) {
+            self.needs_program = true;
+            return true;
+        }
+
+        let Some(import) = import_for(name) else { return false };
+        if !self.imports.contains(import) {
+            self.imports.push_str(import);
+        }
+        true
     }
 }
 

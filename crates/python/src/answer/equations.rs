@@ -11,6 +11,7 @@ use ruff_text_size::Ranged;
 use super::{
     data::with_expression,
     lexing::{bracketed, code_offsets, offsets_outside_brackets, starts_with_any},
+    names::ProgramNames,
 };
 use crate::literals::{Literal, repr::canonical};
 
@@ -34,6 +35,8 @@ pub struct AskedCall<'a> {
     pub input: &'a str,
     /// The `repr` of the result. Only its types are used, to read JSON.
     pub output: &'a str,
+    /// The names of the program that the result may use.
+    pub names: &'a ProgramNames,
 }
 
 /// A call of the function, with what the text says that it equals.

@@ -1,5 +1,4 @@
-//! Finds a model's final answer to a task. In a *deduction*, the model predicts the result of a given call, the *asked
-//! call*. In an *abduction*, it finds arguments that give a certain result.
+//! Finds the block that has a model's final answer, and reads the answer to a deduction: the result of the asked call.
 //!
 //! A *block* is the text between two code fences or tags. A *turn* is a part of the answer that ends when a tool is
 //! used. A *box* is LaTeX's `\boxed{...}`. A *claim* is an equation that gives a value for the asked call.
@@ -7,7 +6,7 @@
 use super::{
     blocks::{Block, BlockKind, blocks},
     data::Arguments,
-    equations::{AskedCall, CallInText, Equation, calls_of, equations, may_be_same, other_sentences},
+    equations::{AskedCall, Equation, equations, may_be_same, other_sentences},
     lexing::{code_offsets, contains_any},
     notation::{BOX, boxed, field, last_object, with_plain_boxes, with_types_of},
     values::{MAX_TRIES, RESULT_LEADS, last_value, result_in_sentence, undecorated, value, values_of},
@@ -25,20 +24,13 @@ const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mist
 /// `Arguments`, as their only argument.
 pub fn final_value(asked: &AskedCall, answer: &str) -> Option<Arguments> {
     let blocks = blocks(answer);
-    let answer_has_claim = blocks.iter().any(|block| equations(asked, &block.text).iter().any(is_claim));
+    let answer_has_claim =
+        blocks.iter().any(|block| equations(asked, &block.text).iter().any(|equation| is_claim(equation, asked)));
     last_answer(&with_python_in_boxes(blocks), |text| value_in_text(asked, text, answer_has_claim))
 }
 
-/// Returns the arguments of the final call of `name` in an answer. Without a call, the answer may be the arguments
-/// alone.
-pub fn final_arguments(name: &str, answer: &str) -> Option<Arguments> {
-    let blocks = with_python_in_boxes(blocks(answer));
-    let called_or_announced = |text: &str| arguments_of_last_call(name, text).or_else(|| announced_arguments(text));
-    last_answer(&blocks, called_or_announced).or_else(|| last_answer(&blocks, bare_arguments))
-}
-
 /// Turns the LaTeX in the boxes of the blocks into Python.
-fn with_python_in_boxes(mut blocks: Vec<Block>) -> Vec<Block> {
+pub(super) fn with_python_in_boxes(mut blocks: Vec<Block>) -> Vec<Block> {
     for block in &mut blocks {
         block.text = with_plain_boxes(&block.text);
     }
@@ -46,7 +38,7 @@ fn with_python_in_boxes(mut blocks: Vec<Block>) -> Vec<Block> {
 }
 
 /// Returns the answer of the last turn that has one. `read` finds an answer in a text.
-fn last_answer(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
+pub(super) fn last_answer(blocks: &[Block], read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
     let turns = blocks.chunk_by(|block, next| block.turn == next.turn);
     turns.rev().find_map(|turn| answer_in_turn(turn, &read))
 }
@@ -94,14 +86,14 @@ fn start_of_announcement(prose: &str) -> Option<usize> {
 }
 
 /// Whether the equation is a *claim*: it gives a value for the asked call.
-fn is_claim(equation: &Equation) -> bool {
-    equation.is_asked && !values_of(equation).is_empty()
+fn is_claim(equation: &Equation, asked: &AskedCall) -> bool {
+    equation.is_asked && !values_of(equation, asked.names).is_empty()
 }
 
 /// Reads the result of the asked call from the last JSON object or claim of `text`, or else from its last value.
 fn value_in_text(asked: &AskedCall, text: &str, answer_has_claim: bool) -> Option<Arguments> {
     let equations = equations(asked, text);
-    let last_claim = equations.iter().rfind(|equation| is_claim(equation));
+    let last_claim = equations.iter().rfind(|equation| is_claim(equation, asked));
 
     if let Some(object) = last_object(text, "output")
         && last_claim.is_none_or(|claim| object.start > claim.line.start)
@@ -109,7 +101,7 @@ fn value_in_text(asked: &AskedCall, text: &str, answer_has_claim: bool) -> Optio
         return value_in_object(asked, &object.value);
     }
     if let Some(claim) = last_claim {
-        return later_summary(asked, &text[claim.line.end..]).or_else(|| only_value_of(claim));
+        return later_summary(asked, &text[claim.line.end..]).or_else(|| only_value_of(claim, asked));
     }
 
     // If the answer has a claim elsewhere, a comparison in this text does not replace it.
@@ -117,7 +109,7 @@ fn value_in_text(asked: &AskedCall, text: &str, answer_has_claim: bool) -> Optio
     if answer_has_claim && code_offsets(&rest).any(|offset| rest[offset..].starts_with("==")) {
         return None;
     }
-    last_value(&rest)
+    last_value(&rest, asked.names)
 }
 
 /// Reads the field `output` of a JSON object, unless its field `input` shows that it is about another call.
@@ -135,7 +127,7 @@ fn value_in_object(asked: &AskedCall, object: &Literal) -> Option<Arguments> {
         Some(output) if nested_outputs(object) > nested_outputs(&expected) => output,
         _ => object,
     };
-    value(&with_types_of(result, &expected).source())
+    value(&with_types_of(result, &expected).source(), asked.names)
 }
 
 /// Counts how often the field `output` can be followed from a value. That is twice for `{"output": {"output": 3}}`.
@@ -144,7 +136,7 @@ fn nested_outputs(value: &Literal) -> usize {
 }
 
 /// Writes `{"x": 2}` as `x=2`. Returns `None` unless the value is a dict whose keys are strings.
-fn as_keyword_arguments(object: &Literal) -> Option<String> {
+pub(super) fn as_keyword_arguments(object: &Literal) -> Option<String> {
     let Literal::Dict(entries) = object else { return None };
 
     let mut arguments = Vec::new();
@@ -164,11 +156,11 @@ fn later_summary(asked: &AskedCall, after_claim: &str) -> Option<Arguments> {
             continue;
         }
 
-        if let Some(lone_value) = value(boxed(line).unwrap_or(undecorated(line))) {
+        if let Some(lone_value) = value(boxed(line).unwrap_or(undecorated(line)), asked.names) {
             return Some(lone_value);
         }
         if contains_any(&line.to_ascii_lowercase(), &SUMMARIES)
-            && let Some(result) = result_in_sentence(line)
+            && let Some(result) = result_in_sentence(line, asked.names)
         {
             return Some(result);
         }
@@ -177,8 +169,8 @@ fn later_summary(asked: &AskedCall, after_claim: &str) -> Option<Arguments> {
 }
 
 /// Returns the value of a claim, or `None` if it gives different values, as `f(2) == 5 == 4` does.
-fn only_value_of(claim: &Equation) -> Option<Arguments> {
-    let mut values = values_of(claim);
+fn only_value_of(claim: &Equation, asked: &AskedCall) -> Option<Arguments> {
+    let mut values = values_of(claim, asked.names);
     values.dedup_by_key(|value| value.entry().replace([' ', '\n'], ""));
     if values.len() == 1 { values.pop() } else { None }
 }
@@ -196,54 +188,12 @@ fn without_other_calls(asked: &AskedCall, text: &str, equations: &[Equation]) ->
     rest
 }
 
-/// Reads the arguments of the last call of `name`. If the text also has a JSON object with the field `input`, that
-/// field is used instead. The exception is a call that ends after the object's start and whose arguments are *data*,
-/// that is, written-out values.
-fn arguments_of_last_call(name: &str, text: &str) -> Option<Arguments> {
-    let calls = calls_of(name, text);
-    let last_calls = || calls.iter().rev().take(MAX_TRIES);
-    let has_data = |call: &&CallInText| Arguments::parse(call.arguments).is_some_and(|arguments| arguments.is_data());
-
-    if let Some(object) = last_object(text, "input")
-        && last_calls().find(has_data).is_none_or(|call| object.start >= call.range.end)
-        && let Some(input) = field(&object.value, "input")
-    {
-        return match input {
-            Literal::Dict(_) => Arguments::parse(&as_keyword_arguments(input)?),
-            only_argument => Arguments::parse(&only_argument.source()),
-        };
-    }
-    last_calls().find_map(|call| Arguments::parse(call.arguments))
-}
-
-/// Reads keyword arguments from a text that begins with an announcement. So "Answer: x = 3" replaces an earlier call
-/// that the model has only tried.
-fn announced_arguments(text: &str) -> Option<Arguments> {
-    let begins_text = |lead: &&str| text.get(..lead.len()).is_some_and(|start| start.eq_ignore_ascii_case(lead));
-    let lead = ["answer:", "answer is", BOX].into_iter().find(begins_text)?;
-
-    let arguments = bare_arguments(if lead == BOX { text } else { &text[lead.len()..] })?;
-    let has_positional = arguments.call.iter().any(|(name, _)| name == "*");
-    if has_positional { None } else { Some(arguments) }
-}
-
-/// Reads arguments that stand without a call of the function, such as `x=3` or `dict(x=3)`. They must be data.
-fn bare_arguments(text: &str) -> Option<Arguments> {
-    let text = boxed(text).unwrap_or(undecorated(text));
-    let inside_dict = text.strip_prefix("dict(").and_then(|rest| rest.strip_suffix(')'));
-    let arguments = Arguments::parse(inside_dict.unwrap_or(text))?;
-
-    // `dict()` stands for a call without arguments, but an empty text is no answer.
-    let is_empty_text = inside_dict.is_none() && arguments.call.is_empty();
-    if arguments.is_data() && !is_empty_text { Some(arguments) } else { None }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{Arguments, AskedCall, final_arguments};
+    use super::{Arguments, AskedCall};
 
     fn value_for(output: &str, answer: &str) -> Option<Arguments> {
-        super::final_value(&AskedCall { name: "f", input: "x=2", output }, answer)
+        super::final_value(&AskedCall { name: "f", input: "x=2", output, names: &Default::default() }, answer)
     }
 
     fn final_value(answer: &str) -> Option<Arguments> {
@@ -254,7 +204,11 @@ mod tests {
     fn assert_values(cases: &[(&str, &str)]) {
         let plain = |found: Option<Arguments>| found.map(|value| value.entry().replace([' ', '\n'], ""));
         for (answer, expected) in cases {
-            assert_eq!(plain(value_for(expected, answer)), plain(super::value(expected)), "{answer}");
+            assert_eq!(
+                plain(value_for(expected, answer)),
+                plain(super::value(expected, &Default::default())),
+                "{answer}"
+            );
         }
     }
 
@@ -312,17 +266,6 @@ mod tests {
             ("{\"output\": 3}", "{'output': 3}"),
             ("{\"output\": {\"output\": 3}}", "{'output': 3}"),
         ]);
-        let calls = [
-            ("\\boxed{\\text{is\\_big}\\left(12\\right)}", "12"),
-            ("is_big(2) is too small.\nAnswer: n = 12", "n=12"),
-            ("{\"input\": {\"n\": 12}}\nCheck: is_big(n) holds.", "n=12"),
-            ("The input is \\boxed{n=12}.", "n=12"),
-            ("I tried is_big(3).\n{\"input\": {\"n\": true}}", "n=True"),
-            ("is_big({\"input\": 1})", "{\"input\": 1}"),
-        ];
-        for (answer, arguments) in calls {
-            assert_eq!(final_arguments("is_big", answer), Arguments::parse(arguments), "{answer}");
-        }
     }
 
     #[test]

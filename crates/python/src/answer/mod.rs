@@ -5,12 +5,15 @@
 //!
 //! - An *induction* asks for a program. `statements` finds the Python in each block, `selection` chooses the statements
 //!   that the final definition needs, and `program` joins them.
-//! - A *deduction* asks for the result of a call, and an *abduction* asks for its arguments. `finals` finds the last
-//!   ones that the model gives, with the help of `values`, `equations` and `notation`. `data` checks that they are no
-//!   code.
+//! - A *deduction* asks for the result of a call. `finals` finds the last one that the model gives, with the help of
+//!   `values`, `equations` and `notation`.
+//! - An *abduction* asks for arguments, which `arguments` and `assignments` find. For both, `data` and `names` check that
+//!   the answer is no code.
 //! - During a run, a model also writes derived functions, rewrites and generators. `functions` reads these in the same
 //!   way as the program of an induction.
 
+mod arguments;
+mod assignments;
 mod blocks;
 mod data;
 mod equations;
@@ -18,6 +21,7 @@ mod finals;
 mod functions;
 mod lexing;
 mod marks;
+mod names;
 mod notation;
 mod program;
 mod selection;
@@ -25,14 +29,17 @@ mod statements;
 mod turns;
 mod values;
 
+pub use arguments::AskedFunction;
 pub use blocks::Parts;
 pub use data::Arguments;
 pub use equations::AskedCall;
-pub use finals::{final_arguments, final_value};
+pub use finals::final_value;
 pub use functions::{WrittenFunction, functions_in, generator_in, program_in, value_in};
 pub use marks::opening_of_thoughts;
+pub use names::ProgramNames;
 pub use program::Program;
 pub use turns::BETWEEN_TURNS;
+pub use values::value as written_result;
 
 use crate::{code_blocks::python_blocks, with_module};
 

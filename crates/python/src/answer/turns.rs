@@ -98,7 +98,8 @@ mod tests {
             assert_eq!(returned(text(&tagged, &code(2), "That is my answer.")), Some('1'), "{rollout}");
             assert_eq!(returned(text("Let me see.", &code(2), "I cannot tell.")), None, "{rollout}");
             let value = |text: String| {
-                final_value(&AskedCall { name: "f", input: "x=1", output: "3" }, &text).map(|found| found.entry())
+                final_value(&AskedCall { name: "f", input: "x=1", output: "3", names: &Default::default() }, &text)
+                    .map(|found| found.entry())
             };
             assert_eq!(value(text("<answer>1</answer>", "Answer: 2", "3")), value("3".into()), "{rollout}");
             assert_eq!(value(text("Let me see.", "Answer: 2\n", "I cannot tell.")), None, "{rollout}");

@@ -5,7 +5,7 @@
 mod rewrite;
 mod tokens;
 
-pub use rewrite::{canonical, to_source, with_plain_dicts};
+pub use rewrite::{canonical, to_expression, to_source, with_plain_dicts};
 pub(crate) use tokens::{MAX_DEPTH, next_token};
 pub use tokens::{is_literal, split_dict};
 
@@ -131,6 +131,13 @@ mod tests {
         }
         let deep = format!("{}{}", "[".repeat(50_000), "]".repeat(50_000));
         assert_eq!(to_source(&deep), deep);
+    }
+
+    #[test]
+    fn members_of_enums_become_their_names() {
+        let repr = "Card(suit=<Suit.HEARTS: 'h>'>, ranks=[<Rank.ACE: 1>], note='<a.b: 1>')";
+        assert_eq!(super::to_expression(repr), "Card(suit=Suit.HEARTS, ranks=[Rank.ACE], note='<a.b: 1>')");
+        assert_eq!(super::to_expression("<Node 3>"), "<Node 3>");
     }
 
     #[test]

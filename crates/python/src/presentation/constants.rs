@@ -36,6 +36,17 @@ pub fn constants(program: &str) -> Vec<Constant> {
     constants.unwrap_or_default()
 }
 
+/// Returns every literal of a program once, in the order of the source. A table is listed, and so is each value in it.
+pub fn literals_in(program: &str) -> Vec<String> {
+    let sources = with_module(program, |module| {
+        let literals = Nodes::of_module(module).expressions.into_iter().filter_map(Literal::of);
+        literals.map(|literal| literal.source()).collect::<Vec<_>>()
+    });
+
+    let mut seen = HashSet::default();
+    sources.unwrap_or_default().into_iter().filter(|source| seen.insert(source.clone())).collect()
+}
+
 /// Returns each number, string and bytes literal with its range. The literal parts of f-strings count as strings.
 fn scalar_literals(nodes: &Nodes) -> Vec<(TextRange, Literal)> {
     let mut found: Vec<_> = nodes.texts.iter().map(|text| (text.range, Literal::Str(text.value.to_string()))).collect();

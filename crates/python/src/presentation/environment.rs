@@ -10,6 +10,11 @@ use crate::{AllowedImports, Module, imports_of, with_module};
 const SYS_DETAILS: [&str; 8] =
     ["version", "version_info", "hexversion", "implementation", "executable", "prefix", "base_prefix", "getsizeof"];
 
+const OPAQUE_MODULES: [&str; 9] = ["random", "hashlib", "hmac", "base64", "binascii", "zlib", "gzip", "bz2", "lzma"];
+
+const TRANSCENDENTAL_FUNCTIONS: [&str; 14] =
+    ["sin", "cos", "tan", "asin", "acos", "atan", "atan2", "tanh", "exp", "log", "log2", "log10", "erf", "gamma"];
+
 /// Returns the source of the first expression whose value depends on the interpreter. An expression inside a comparison
 /// does not count.
 pub fn interpreter_detail(program: &str) -> Option<String> {
@@ -46,14 +51,29 @@ fn means_builtin(module: &Module, name: &str, range: TextRange) -> bool {
 
 /// Returns `random` or `hashlib` if the program imports that module, with which it can scramble its results.
 pub fn scrambling_module(program: &str) -> Option<&'static str> {
-    let scrambler = with_module(program, |module| {
+    first_imported(program, &["random", "hashlib"])
+}
+
+/// Returns an imported module whose results nobody works out by hand, such as `hashlib` or `zlib`.
+pub fn opaque_module(program: &str) -> Option<&'static str> {
+    first_imported(program, &OPAQUE_MODULES)
+}
+
+/// Whether the program calls a function such as `sin` or `log`, which needs a calculator.
+pub fn calls_transcendental(program: &str) -> bool {
+    let is_such_call = |node: &&Expr| node.is_call_expr() && TRANSCENDENTAL_FUNCTIONS.contains(&last_name(node));
+    with_module(program, |module| Nodes::of_module(module).expressions.iter().any(is_such_call)).unwrap_or(false)
+}
+
+fn first_imported(program: &str, modules: &[&'static str]) -> Option<&'static str> {
+    let found = with_module(program, |module| {
         let statements = Nodes::of_module(module).statements;
         let imports = statements.into_iter().flat_map(|statement| imports_of(statement, &AllowedImports::all()));
         let dotted_names: Vec<String> = imports.map(|(_, import)| import.full_name()).collect();
 
         let is_imported =
             |wanted: &&str| dotted_names.iter().flat_map(|name| name.split('.')).any(|part| part == *wanted);
-        ["random", "hashlib"].into_iter().find(is_imported)
+        modules.iter().copied().find(is_imported)
     });
-    scrambler.ok().flatten()
+    found.ok().flatten()
 }

@@ -9,7 +9,7 @@ use crate::{Module, statement::is_import, with_module};
 
 /// One name of an import statement: `import name as alias`, or `from module import name as alias`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct ImportItem {
+pub(crate) struct ImportItem {
     /// The module after `from`, with the dots of a relative import.
     pub from: Option<String>,
     pub name: String,

@@ -113,6 +113,7 @@ fn function(index: u64) -> Function {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

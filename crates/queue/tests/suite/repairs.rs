@@ -135,6 +135,7 @@ fn message(index: u64) -> Message {
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };

@@ -15,6 +15,9 @@ pub struct Review {
     /// Why the function must not become a sample.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<Fault>,
+    /// Whether the writer has found that fault, beside inputs for the run's other tasks. No reviewer was asked then.
+    #[serde(skip_serializing_if = "crate::is_false")]
+    pub is_by_writer: bool,
     /// Whether the function's name gives the answer away, or misleads.
     #[serde(skip_serializing_if = "crate::is_false")]
     pub masks_name: bool,

@@ -1,10 +1,12 @@
-//! Step 6: tries the reviewer's fix of a bug, and scores the answers of the finished samples.
+//! Step 6: tries the reviewer's fix of a bug, checks the calls for deductions and abductions, and scores the answers of
+//! the finished samples.
 //!
 //! To try a fix, the original and the fix run on the same calls. If the results differ in an acceptable way, the
 //! *mended* function gets a review of its own, and then arrives here too. A function is mended only once.
 //!
 //! The *reviewer* is the model that judges a function. A *witness* is a call that shows the bug.
 
+use assemble::{Task, questions};
 use inputs::search::Extent;
 use records::{Execution, GeneratedInputs, ItemOutcome, reason::Reason};
 
@@ -23,17 +25,17 @@ impl Machine {
         let is_mended = executed.original.is_some();
         if is_mended {
             *executed = mend::mended_or_original(*executed, &self.assembler);
-            return self.score_own_answers(executed);
+            return self.check_questions(executed);
         }
 
         let proposed_fix = executed.review.as_mut().and_then(|review| review.proposed_mending.take());
-        let Some(proposed_fix) = proposed_fix else { return self.score_own_answers(executed) };
+        let Some(proposed_fix) = proposed_fix else { return self.check_questions(executed) };
 
         match mend::inputs_for_fix(&executed, &proposed_fix, self.collect) {
             Ok(fix_inputs) => run_original_on_fix_calls(executed, fix_inputs),
             Err(problem) => {
                 executed.review.get_or_insert_default().refused_mending = Some(problem);
-                self.score_own_answers(executed)
+                self.check_questions(executed)
             }
         }
     }
@@ -62,6 +64,22 @@ impl Machine {
         self.ask_for_review(mended)
     }
 
+    fn check_questions(&self, executed: Executed) -> Step {
+        let Some((questions, indices)) = questions::to_check(&executed, &self.assembler) else {
+            return self.score_own_answers(executed);
+        };
+
+        let calls = questions.calls.iter().map(|(task, _)| *task).zip(indices).collect();
+        run(executed, Phase::CheckingQuestions(calls), SandboxStep::CheckQuestions(Box::new(questions)))
+    }
+
+    pub(super) fn take_checks(&self, mut executed: Executed, calls: &[(Task, usize)], results: &[bool]) -> Step {
+        for (&(task, index), &has_passed) in calls.iter().zip(results) {
+            questions::store_check(&mut executed.executions[index].questions, task, has_passed);
+        }
+        self.score_own_answers(executed)
+    }
+
     /// The answer of a finished sample must pass that sample's own examples.
     fn score_own_answers(&self, executed: Executed) -> Step {
         let samples = proof::samples_to_score(&executed, &self.assembler);
@@ -69,6 +87,19 @@ impl Machine {
             return Step::Done(ItemOutcome::Executed(executed));
         }
         run(executed, Phase::ScoringOwnAnswers, SandboxStep::Score(samples))
+    }
+
+    /// Records where a sample's own answer has failed, if it has. If the answer of a mended function has failed, its original
+    /// takes its place.
+    pub(super) fn take_score(&self, mut executed: Executed, mismatch: Option<String>) -> Step {
+        let is_mended = executed.original.is_some();
+        if is_mended && let Some(mismatch) = &mismatch {
+            let original = executed.unmended(format!("{}: {mismatch}", Reason::AnswerMismatch));
+            return self.check_questions(Box::new(original));
+        }
+
+        executed.mismatch = mismatch;
+        Step::Done(ItemOutcome::Executed(executed))
     }
 }
 
@@ -104,17 +135,4 @@ pub(super) fn take_original_on_fix_calls(
 fn refuse_fix(mut original: Executed, problem: String) -> Step {
     original.review.get_or_insert_default().refused_mending = Some(problem);
     Step::Done(ItemOutcome::Executed(original))
-}
-
-/// Records where a sample's own answer has failed, if it has. If the answer of a mended function has failed, the
-/// original function is returned instead.
-pub(super) fn take_score(mut executed: Executed, mismatch: Option<String>) -> Step {
-    let is_mended = executed.original.is_some();
-    if is_mended && let Some(mismatch) = &mismatch {
-        let original = executed.unmended(format!("{}: {mismatch}", Reason::AnswerMismatch));
-        return Step::Done(ItemOutcome::Executed(Box::new(original)));
-    }
-
-    executed.mismatch = mismatch;
-    Step::Done(ItemOutcome::Executed(executed))
 }

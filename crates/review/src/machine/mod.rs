@@ -7,7 +7,7 @@
 //! 3. `new_calls` runs the reviewer's calls, and those of its generator or of a search.
 //! 4. `comparison` checks the reviewer's rewrite. It also compares the attempts of the next step.
 //! 5. `blind_reader` lets a model attempt the prompt, and improves the prompt with what that shows.
-//! 6. `ending` tries the reviewer's fix of a bug, and scores the answers of the finished samples.
+//! 6. `ending` tries the reviewer's fix of a bug, checks the calls for questions, and scores the answers of the finished samples.
 //!
 //! A method whose name starts with `take_` receives the result of a job or the answer to a question.
 //!
@@ -61,11 +61,12 @@ impl Machine {
 
     /// Returns the step that follows an event.
     pub fn next(&self, record: Record, event: Event) -> Step {
-        let was_last_phase = matches!(record, Record::InReview(_, Phase::ScoringOwnAnswers));
+        let has_concluded =
+            matches!(record, Record::InReview(_, Phase::CheckingQuestions(_) | Phase::ScoringOwnAnswers));
 
         match self.take_event(record, event) {
             // Any step can end the review. Unless the function is rejected, it must then still go through `ending`.
-            Step::Done(ItemOutcome::Executed(executed)) if !was_last_phase => self.conclude(executed),
+            Step::Done(ItemOutcome::Executed(executed)) if !has_concluded => self.conclude(executed),
             step => step,
         }
     }
@@ -99,7 +100,8 @@ impl Machine {
             (Phase::ComparingProgram(ModelProgram::Attempt { plan, questions, .. }), Event::Compared(comparison)) => {
                 self.take_attempt_comparison(executed, &plan, questions, comparison)
             }
-            (Phase::ScoringOwnAnswers, Event::Scored(mismatch)) => ending::take_score(executed, mismatch),
+            (Phase::CheckingQuestions(calls), Event::Checked(results)) => self.take_checks(executed, &calls, &results),
+            (Phase::ScoringOwnAnswers, Event::Scored(mismatch)) => self.take_score(executed, mismatch),
             _ => reject_as_out_of_order(&executed),
         }
     }

@@ -56,7 +56,7 @@ impl Machine {
 
     /// Ends a function that gets no further calls from a reviewer. Its mutants still have to run, because
     /// `--skip-filters` may make a sample of it.
-    fn end_with_mutants(&self, executed: Executed, extent: Extent) -> Step {
+    pub(super) fn end_with_mutants(&self, executed: Executed, extent: Extent) -> Step {
         let batch = CallBatch::of_known(useful_call_indices(&executed, &self.assembler));
         if executed.mutants.is_some() || batch.known.is_empty() {
             return end_review(executed);

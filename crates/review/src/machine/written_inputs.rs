@@ -9,7 +9,7 @@ use records::{
     GeneratedInputs, ItemOutcome, Rejection, RepairRequest, StageDecision, WriteMethod,
     derive::{Derivation, FailedAnswer, Seed},
     reason::{Reason, StageName},
-    review::Opinion,
+    review::{Opinion, Review},
 };
 
 use super::{Executed, Machine, end_review};
@@ -29,12 +29,18 @@ impl Machine {
         }
     }
 
-    /// Runs the inputs. A model may have declined the function instead of writing inputs. If `--skip-filters` keeps
-    /// such functions, the model has to write inputs after all.
-    pub(super) fn run_written_inputs(&self, inputs: Box<GeneratedInputs>) -> Step {
-        let is_wanted_although_declined =
-            inputs.declined.as_ref().is_some_and(|fault| self.assembler.skips(fault.reason));
-        if is_wanted_although_declined {
+    /// Runs the inputs. A model may have declined the function instead of writing inputs. If `--skip-filters` or one of
+    /// the run's tasks wants such a function, the model has to write inputs after all.
+    pub(super) fn run_written_inputs(&self, mut inputs: Box<GeneratedInputs>) -> Step {
+        let assembler = &self.assembler;
+        let verdict = inputs.declined.as_ref().map(|fault| fault.reason);
+        let is_skipped = verdict.is_some_and(|reason| assembler.skips(reason));
+        let suits_questions =
+            assembler.asks_questions() && verdict.is_some_and(|reason| !assembler.rejects_questions_for(reason));
+
+        if self.has_inputs_for_questions(&inputs) {
+            inputs.declined.take_if(|_| is_skipped);
+        } else if is_skipped || suits_questions {
             let request = RepairRequest { inputs: *inputs, problem: "No input has worked.".into(), keep: true };
             return Step::Ask(ModelStep::Repair(Box::new(request)));
         }
@@ -42,17 +48,27 @@ impl Machine {
         Step::Run(Record::Written(inputs.clone()), first_job(inputs))
     }
 
+    /// Whether the model has written inputs for deductions and abductions, whatever its verdict on an induction is.
+    fn has_inputs_for_questions(&self, inputs: &GeneratedInputs) -> bool {
+        self.assembler.asks_questions() && inputs.generation.method.write != WriteMethod::Builtin
+    }
+
     /// Asks for a repair if the inputs are no good, and otherwise goes on with the review.
     pub(super) fn take_first_execution(&self, inputs: &GeneratedInputs, decision: StageDecision<Executed>) -> Step {
         if let Some(request) = repair::request_for(inputs, &decision, &self.assembler) {
             return Step::Ask(ModelStep::Repair(Box::new(request)));
         }
-        let executed = match decision {
+        let mut executed = match decision {
             StageDecision::Pass(executed) => executed,
             StageDecision::Reject(rejection) => return Step::Done(ItemOutcome::Rejected(rejection)),
         };
 
         // A model that has declined the function has given its verdict already.
+        if inputs.declined.is_some() && self.has_inputs_for_questions(inputs) {
+            let review = Review { fault: inputs.declined.clone(), is_by_writer: true, ..Review::default() };
+            executed.review = Some(Box::new(review));
+            return self.end_with_mutants(executed, Extent::Fingerprint);
+        }
         if inputs.declined.is_some() {
             let opinion = Opinion { fault: inputs.declined.clone(), ..Opinion::default() };
             return self.take_review(executed, Some(opinion));

@@ -6,7 +6,8 @@
 
 use python::{Variadic, entries};
 use records::{
-    Effects, ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, SandboxInfo, json_size,
+    Effects, ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, QuestionChecks,
+    SandboxInfo, json_size,
 };
 
 use crate::{
@@ -103,6 +104,7 @@ impl CallRecorder<'_> {
         }
 
         let effects = checked_effects(&call, repeated_call);
+        let steps = repeated_call.filter(|_| lines.is_some()).and_then(|repeated| repeated.steps);
         let (context_lines, function_lines) = match lines {
             Some(lines) => (lines.in_context, Some(lines.in_function)),
             None => (Vec::new(), None),
@@ -110,6 +112,8 @@ impl CallRecorder<'_> {
 
         Execution {
             mark: None,
+            questions: QuestionChecks::default(),
+            steps,
             effects,
             lines: function_lines,
             context_lines,

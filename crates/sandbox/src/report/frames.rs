@@ -173,8 +173,11 @@ impl ProcessReport {
     }
 }
 
-/// Reads the line numbers with which the result of a call ends.
+/// Reads the number of steps and the line numbers, with which the result of a call ends.
 fn add_executed_lines(call: &mut Call, mut reader: PayloadReader) -> Option<()> {
+    if reader.has_more() {
+        call.steps = Some(reader.number()?);
+    }
     while reader.has_more() {
         call.lines.push(reader.number()?);
     }

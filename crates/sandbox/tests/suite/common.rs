@@ -185,6 +185,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
         lineage: None,
         extraction: None,
         is_mendable: false,
+        has_long_context: false,
         calls: Vec::new(),
         meta: Map::new(),
     };

@@ -1,6 +1,7 @@
 //! Makes the dataset card of a run, which is the README of its output folder. A run also has a card while it is
 //! unfinished. Its manifest, which is the content of `run.json`, is then `None`.
 
+use assemble::Task;
 use std::fmt;
 
 use records::Sample;
@@ -14,7 +15,7 @@ use crate::{
     output::{
         Format, Layout, benchmarks,
         columns::REJECTIONS,
-        counts::{RunManifest, is_snapshot},
+        counts::{RunManifest, has_task, is_snapshot},
         credits::Credits,
         features,
         recipes::recipe,
@@ -28,13 +29,14 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str], credits: &Credits) ->
     let configs = configurations(run, folders);
     let about_run = run.map(about_run).unwrap_or_default();
     let trainers = about_trainers(run);
+    let tasks = about_tasks(run);
 
     let mut card = format!(
         "---\npretty_name: Case2Code samples\n{TAGS}configs:\n{configs}---
 
 # Case2Code samples
 
-Each sample shows what a Python function returns for some inputs and asks for the function. All outputs were recorded by
+{tasks} All outputs were recorded by
 running the function in a sandbox.{about_run}
 
 ```python
@@ -109,9 +111,23 @@ fn rejected_configuration(run: Option<&RunManifest>) -> String {
     config + "  data_files:\n  - split: train\n    path: rejected/*\n"
 }
 
+/// Says what the samples ask for.
+fn about_tasks(run: Option<&RunManifest>) -> String {
+    let descriptions = [
+        (Task::Induction, "shows what a Python function returns for some inputs and asks for the function"),
+        (Task::Deduction, "shows a Python function with a call and asks for the result"),
+        (Task::Abduction, "shows a Python function with a result and asks for a call that returns it"),
+    ];
+    let is_made = |task: Task| run.map_or(task == Task::Induction, |run| has_task(&run.identity, task));
+
+    let made = Vec::from_iter(descriptions.into_iter().filter(|(task, _)| is_made(*task)).map(|(_, text)| text));
+    format!("Each sample {}.", made.join(", or "))
+}
+
 /// Returns what the review has done, and what else is special about the run.
 fn about_run(run: &RunManifest) -> String {
-    let mut text = format!(" {}", run.counts.review);
+    let has_inductions = has_task(&run.identity, Task::Induction);
+    let mut text = if has_inductions { format!(" {}", run.counts.review) } else { String::new() };
 
     if let Some(changes) = changed_models(&run.usage) {
         text += &format!("\n\n{changes}");

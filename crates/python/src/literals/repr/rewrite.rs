@@ -31,6 +31,39 @@ pub fn to_source(repr: &str) -> Cow<'_, str> {
     }
 }
 
+/// Like [`to_source`], but also writes a member of an enum, `<Color.RED: 1>`, as `Color.RED`.
+pub fn to_expression(repr: &str) -> String {
+    let source = to_source(repr);
+    let mut text = String::new();
+
+    let mut rest = &*source;
+    while let Some(token) = next_token(rest) {
+        rest = &rest[token.len()..];
+        if token == "<"
+            && let Some((member, after)) = split_enum_member(rest)
+        {
+            text.push_str(member);
+            rest = after;
+        } else {
+            text.push_str(token);
+        }
+    }
+    text + rest
+}
+
+/// Splits a text that begins like `Color.RED: 1>` into the member's name and what follows the `>`.
+fn split_enum_member(text: &str) -> Option<(&str, &str)> {
+    let member = next_token(text).filter(|name| name.contains('.'))?;
+    let mut rest = text[member.len()..].strip_prefix(": ")?;
+    loop {
+        let token = next_token(rest)?;
+        rest = &rest[token.len()..];
+        if token == ">" {
+            return Some((member, rest));
+        }
+    }
+}
+
 /// Writes each `defaultdict` as the equal dict, because the `repr` of its factory, such as `<class 'list'>`, is not
 /// valid Python.
 pub fn with_plain_dicts(repr: &str) -> Cow<'_, str> {

@@ -1,4 +1,5 @@
-"""Records which lines of the program a call executes. `begin_lines()` and `end_lines()` stand around each call."""
+"""Records which lines of the program a call executes, and counts its steps, which are these lines with their
+repetitions. `begin_lines()` and `end_lines()` stand around each call."""
 
 from __future__ import annotations
 
@@ -11,10 +12,19 @@ if TYPE_CHECKING:
     from types import CodeType, FrameType
     from typing import Any
 
+MAX_STEPS = 1000
+
 lines: set[int] = set()
+steps = [0]
+set_trace = sys.settrace
 program_code: list[CodeType] = []
 add_line = lines.add
 monitoring = getattr(sys, "monitoring", None)  # since Python 3.12; much faster, as it reports each line only once
+
+
+def trace_call(frame: FrameType, _event: str, _: object) -> Any:
+    return trace_line if frame.f_code.co_filename == "<program>" else None
+
 
 if monitoring:
     LINE_TOOL, LINE, DISABLE = 4, monitoring.events.LINE, monitoring.DISABLE
@@ -26,34 +36,42 @@ if monitoring:
         add_line(line)
         return DISABLE
 
+    def trace_line(frame: FrameType, event: str, _: object) -> Any:
+        if event == "line":
+            steps[0] += 1
+            if steps[0] >= MAX_STEPS:
+                set_trace(None)
+        return trace_line
+
     def begin_lines() -> None:
         lines.clear()
+        steps[0] = 0
         if not program_code:
             program_code.append(compiled["<program>"])
             for code in program_code:  # also reaches what it appends
                 program_code.extend([it for it in code.co_consts if type(it) is type(code)])
         for code in program_code:
             set_line_events(LINE_TOOL, code, EVENTS)
+        set_trace(trace_call)
 
     def end_lines() -> None:
+        set_trace(None)
         for code in program_code:
             set_line_events(LINE_TOOL, code, 0)
 
     monitoring.use_tool_id(LINE_TOOL, "case2code")
     monitoring.register_callback(LINE_TOOL, LINE, record_line)
 else:
-    set_trace = sys.settrace
 
     def trace_line(frame: FrameType, event: str, _: object) -> Any:
         if event == "line":
             add_line(frame.f_lineno)
+            steps[0] += 1
         return trace_line
-
-    def trace_call(frame: FrameType, _event: str, _: object) -> Any:
-        return trace_line if frame.f_code.co_filename == "<program>" else None
 
     def begin_lines() -> None:
         lines.clear()
+        steps[0] = 0
         set_trace(trace_call)
 
     def end_lines() -> None:
@@ -61,4 +79,7 @@ else:
 
 
 def executed_lines() -> bytes:
-    return b"".join([line.to_bytes(4, "little") for line in sorted(lines)[:5000]]) if lines else b""
+    """The number of steps, followed by the numbers of the lines."""
+    if not lines:
+        return b""
+    return b"".join([number.to_bytes(4, "little") for number in [min(steps[0], MAX_STEPS), *sorted(lines)[:5000]]])
