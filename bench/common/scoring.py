@@ -28,8 +28,8 @@ def read_part(part: Path) -> list[Row]:
         sys.exit(f"{part}: reading Parquet needs `pip install pyarrow`")
 
 
-def read_samples(outs: list[Path]) -> Iterator[Row]:
-    """Yields the samples that ask for a function, from output folders or single parts."""
+def read_samples(outs: list[Path], task: str = "induction") -> Iterator[Row]:
+    """Yields the samples of a task, from output folders or single parts."""
     for out in outs:
         parts = [out] if out.is_file() else sorted([*out.glob("data/part-*"), *out.glob("validation/part-*")])
         if not parts and not (out / "run.json").exists():
@@ -41,7 +41,7 @@ def read_samples(outs: list[Path]) -> Iterator[Row]:
             for name in ("prompt", "completion"):
                 if isinstance(row[name], list):
                     row[name] = "".join(message["content"] for message in row[name])
-            if row["task"] == "induction":
+            if row["task"] == task:
                 yield row
 
 
@@ -78,6 +78,7 @@ def post(url: str, message: object, cookies: CookieJar | None = None) -> Any:
 
 def verify(url: str, sample: Row, answer: str) -> Row:
     tests = {name: sample[name] for name in ("function_name", "examples", "shown", "code", "given")}
+    tests |= {name: sample[name] for name in ("task", "timeout") if name in sample}
     return dict(post(url + "/verify", tests | {"completion": answer}))
 
 

@@ -45,6 +45,7 @@ mod part_jobs;
 mod parts;
 mod playing;
 mod projects;
+mod questions;
 mod records_in_tables;
 mod restarts;
 mod review;

@@ -104,7 +104,7 @@ fn show_prints_all_stages_of_an_item() {
     let out = run(folder.path(), "out", &["--task", "induction,abduction"]);
     for (id, expected) in [
         ("row-1", ["--- function\ndef f1(a, b):", "--- inputs: builtin", "--- outcomes: Python", "--- prompt"]),
-        ("row-1/abduction/0", ["--- function\ndef f1(a, b):", "lines ", "-> ", "row-1/abduction/0: "]),
+        ("row-0/abduction/0", ["--- function\ndef f0(text):", "lines ", "-> ", "row-0/abduction/0: "]),
         ("row-3", ["rejected by collect", "undefined_global", "undefined_3", "def f3"]),
     ] {
         let shown = String::from_utf8(succeed(&["show", text(&out), id]).stdout).expect("UTF-8");

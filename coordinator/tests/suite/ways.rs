@@ -28,6 +28,8 @@ use crate::{
 enum Functions {
     Collected,
     Derived,
+    /// The collected functions, with deductions and abductions too.
+    AllTasks,
 }
 
 const BOTH: [Functions; 2] = [Functions::Collected, Functions::Derived];
@@ -46,6 +48,7 @@ impl Functions {
     fn line(self, url: &str, out: &str) -> String {
         let flags = match self {
             Self::Collected => format!("--shard-size {}", script::SHARD_SIZE),
+            Self::AllTasks => format!("--shard-size {} --task induction,deduction,abduction", script::SHARD_SIZE),
             Self::Derived => "--derive 1 --shard-size 1".into(),
         };
         format!("run corpus --out {out} --model any --llm-url {url} --slots 1 {flags}")
@@ -91,7 +94,7 @@ fn interrupt_and_finish(scene: &Scene, line: &str) {
 
 #[test]
 fn every_phase_of_a_review_is_reached() {
-    let log = fs::read_to_string(Functions::Collected.undisturbed().with_file_name("log")).expect("a log");
+    let log = fs::read_to_string(Functions::AllTasks.undisturbed().with_file_name("log")).expect("a log");
     let events = log.lines().flat_map(serde_json::from_str::<Value>);
     let reached: BTreeSet<String> =
         events.filter_map(|event| Some(event["fields"]["phase"].as_str()?.into())).collect();
@@ -217,6 +220,24 @@ fn a_fleet_gives_the_same_bytes() {
         functions.assert_same_bytes(scene, "calm");
         functions.assert_same_bytes(scene, "interrupted");
     }
+}
+
+#[test]
+fn a_fleet_gives_the_same_questions() {
+    let broker = Broker::shared();
+    let url = broker.url();
+    let scene = Functions::AllTasks.scene();
+    let _workers = [
+        Running::start("worker-llm", &["--amqp-url", &url, "--model", "any", "--llm-url", &scene.url]),
+        Running::start("worker-exec", &["--amqp-url", &url, "--slots", "1"]),
+    ];
+
+    let line = format!("{} --fleet --amqp-url {url}", Functions::AllTasks.line(&scene.url, "out"));
+    interrupt_and_finish(&scene, &line);
+    Functions::AllTasks.assert_same_bytes(&scene, "out");
+    let samples = read_samples(&scene.path().join("out")).expect("samples");
+    assert!(samples.iter().any(|sample| sample.task == "abduction"));
+    assert_eq!(samples.iter().find(|sample| assemble::questions::is_unchecked(sample)), None);
 }
 
 /// The model waits with the first function, until the sink has saved its copy and written the shard between them.

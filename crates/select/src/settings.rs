@@ -43,7 +43,7 @@ pub struct SelectSettings {
     /// Take `attempts` and `pass_rate` from these files of `serve --episode-log` or outputs of `solve`, by the ids of the samples
     #[arg(long, value_delimiter = ',', value_name = "LOG,…")]
     pub pass_rates: Vec<PathBuf>,
-    /// Keep at most this many samples with the same `behaviour`: the first ones
+    /// Keep at most this many samples with the same `behaviour` and task: the first ones
     #[arg(long, value_name = "N")]
     pub max_per_behaviour: Option<NonZeroU32>,
     /// Keep at most this many samples of each function, such as its variants: the first ones

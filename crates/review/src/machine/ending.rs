@@ -1,4 +1,4 @@
-//! Step 6: tries the reviewer's fix of a bug, checks the calls for deductions and abductions, and scores the answers of
+//! Step 6: checks the calls for deductions and abductions, tries the reviewer's fix of a bug, and scores the answers of
 //! the finished samples.
 //!
 //! To try a fix, the original and the fix run on the same calls. If the results differ in an acceptable way, the
@@ -22,20 +22,37 @@ impl Machine {
         // `is_mendable` is needed only in messages between the workers, and must not be in a stored outcome.
         executed.function.is_mendable = false;
 
+        // An original is checked too, because it takes the place of a mended function that turns out to be a duplicate.
+        let Some((questions, indices)) = questions::to_check(&executed, &self.assembler) else {
+            return self.settle_fix(executed);
+        };
+        let calls = questions.calls.iter().map(|(task, _)| *task).zip(indices).collect();
+        run(executed, Phase::CheckingQuestions(calls), SandboxStep::CheckQuestions(Box::new(questions)))
+    }
+
+    pub(super) fn take_checks(&self, mut executed: Executed, calls: &[(Task, usize)], results: &[bool]) -> Step {
+        for (&(task, index), &has_passed) in calls.iter().zip(results) {
+            questions::store_check(&mut executed.executions[index].questions, task, has_passed);
+        }
+        self.settle_fix(executed)
+    }
+
+    /// Tries a proposed fix, or chooses between a mended function and its original.
+    fn settle_fix(&self, mut executed: Executed) -> Step {
         let is_mended = executed.original.is_some();
         if is_mended {
             *executed = mend::mended_or_original(*executed, &self.assembler);
-            return self.check_questions(executed);
+            return self.score_own_answers(executed);
         }
 
         let proposed_fix = executed.review.as_mut().and_then(|review| review.proposed_mending.take());
-        let Some(proposed_fix) = proposed_fix else { return self.check_questions(executed) };
+        let Some(proposed_fix) = proposed_fix else { return self.score_own_answers(executed) };
 
         match mend::inputs_for_fix(&executed, &proposed_fix, self.collect) {
             Ok(fix_inputs) => run_original_on_fix_calls(executed, fix_inputs),
             Err(problem) => {
                 executed.review.get_or_insert_default().refused_mending = Some(problem);
-                self.check_questions(executed)
+                self.score_own_answers(executed)
             }
         }
     }
@@ -64,22 +81,6 @@ impl Machine {
         self.ask_for_review(mended)
     }
 
-    fn check_questions(&self, executed: Executed) -> Step {
-        let Some((questions, indices)) = questions::to_check(&executed, &self.assembler) else {
-            return self.score_own_answers(executed);
-        };
-
-        let calls = questions.calls.iter().map(|(task, _)| *task).zip(indices).collect();
-        run(executed, Phase::CheckingQuestions(calls), SandboxStep::CheckQuestions(Box::new(questions)))
-    }
-
-    pub(super) fn take_checks(&self, mut executed: Executed, calls: &[(Task, usize)], results: &[bool]) -> Step {
-        for (&(task, index), &has_passed) in calls.iter().zip(results) {
-            questions::store_check(&mut executed.executions[index].questions, task, has_passed);
-        }
-        self.score_own_answers(executed)
-    }
-
     /// The answer of a finished sample must pass that sample's own examples.
     fn score_own_answers(&self, executed: Executed) -> Step {
         let samples = proof::samples_to_score(&executed, &self.assembler);
@@ -95,7 +96,7 @@ impl Machine {
         let is_mended = executed.original.is_some();
         if is_mended && let Some(mismatch) = &mismatch {
             let original = executed.unmended(format!("{}: {mismatch}", Reason::AnswerMismatch));
-            return self.check_questions(Box::new(original));
+            return self.score_own_answers(Box::new(original));
         }
 
         executed.mismatch = mismatch;

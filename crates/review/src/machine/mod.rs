@@ -7,7 +7,7 @@
 //! 3. `new_calls` runs the reviewer's calls, and those of its generator or of a search.
 //! 4. `comparison` checks the reviewer's rewrite. It also compares the attempts of the next step.
 //! 5. `blind_reader` lets a model attempt the prompt, and improves the prompt with what that shows.
-//! 6. `ending` tries the reviewer's fix of a bug, checks the calls for questions, and scores the answers of the finished samples.
+//! 6. `ending` checks the calls for questions, tries the reviewer's fix of a bug, and scores the samples' own answers.
 //!
 //! A method whose name starts with `take_` receives the result of a job or the answer to a question.
 //!
