@@ -236,7 +236,7 @@ impl Estimate {
 
         // A *seed* is code from which the model derives a new function.
         let is_seed = function.lineage.is_some();
-        if !is_seed && self.settings.rules().spare_model(&function) {
+        if !is_seed && self.settings.rules().spare_model(&function, self.settings.output.asks_questions) {
             return Ok(None);
         }
         let experience = self.experience_with(&function);
@@ -257,7 +257,7 @@ impl Estimate {
             });
         }
         if self.settings.output.review != ReviewMode::Off
-            && (is_seed || !(is_hopeless(&function) || function.has_long_context))
+            && (is_seed || !(is_hopeless(&function, false) || function.has_long_context))
         {
             steps.extend(self.steps_of_review(prompts, &function, &experience)?);
         }

@@ -120,7 +120,7 @@ impl Writer {
         match task {
             WriteTask::Write(mut function) => {
                 known_calls::prepare(&mut function, ignores_calls);
-                writing::begin(function, self.settings.rules(), run_seed)
+                writing::begin(function, self.settings.rules(), self.settings.output.asks_questions, run_seed)
             }
             WriteTask::Repair(mut request) => {
                 known_calls::prepare(&mut request.inputs.function, ignores_calls);

@@ -213,6 +213,15 @@ fn a_long_context_costs_only_the_induction() {
 }
 
 #[test]
+fn a_model_writes_the_inputs_of_a_wrapper_whose_helper_is_shown() {
+    let scene = writing(&format!("{FARE}\ndef price(zones, riders):\n    return fare(zones, riders)\n"), FARE_CALLS);
+    let samples = scene.run("out", "--task deduction");
+
+    let of_wrapper = samples.iter().find(|sample| sample.function_name == "price").expect("a question");
+    assert_eq!(of_wrapper.provenance["prompt"], "write-inputs-questions");
+}
+
+#[test]
 fn tools_tell_the_tasks_apart() {
     let code = "def slug(text):\n    words = [word for word in text.lower().split() if word != 'the']\n    return '-'.join(words)\n";
     let scene = writing(code, "text='Red Fox'; text='the Old Mill'; text='A  b C'; text='Tea Time now'");

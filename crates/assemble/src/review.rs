@@ -7,7 +7,7 @@
 use basics::profile::Profile;
 use python::{
     needs_python_2,
-    presentation::{has_one_result, interpreter_detail, scrambling_module, triviality, with_imports},
+    presentation::{has_helper, has_one_result, interpreter_detail, scrambling_module, triviality, with_imports},
     with_module,
 };
 use records::{ExecutedFunction, Execution, Function, Sample, Traits, reason::Reason, review::PromptPlan};
@@ -40,10 +40,11 @@ const CURABLE_BY_OTHER_CALLS: [Reason; 4] =
 const MAX_STATEMENTS_BEFORE_REWRITE: usize = 2 * MAX_STATEMENTS;
 
 /// Whether the rules reject a function whatever its inputs are. A model need not write inputs for such a function.
-pub fn is_hopeless(function: &Function) -> bool {
+/// If the run `asks_questions`, there is hope for the wrapper of a helper.
+pub fn is_hopeless(function: &Function, asks_questions: bool) -> bool {
     let program = function.program();
 
-    triviality(&program, &function.name).is_some()
+    (triviality(&program, &function.name).is_some() && !(asks_questions && has_helper(&program)))
         || needs_python_2(&program)
         || has_one_result(&program, &function.name)
         || interpreter_detail(&program).is_some()
@@ -120,7 +121,7 @@ pub fn remedy_for_inputs(executed: &ExecutedFunction, assembler: &Assembler) -> 
     let mut executed = executed.clone();
     let imports = make_readable(&mut executed);
     let (examples, dropped) = useful_examples(&executed, &imports, assembler.settings.max_output_chars);
-    if examples.iter().any(ExecutedExample::returns) || is_hopeless(&executed.function) {
+    if examples.iter().any(ExecutedExample::returns) || is_hopeless(&executed.function, assembler.asks_questions()) {
         return None;
     }
 

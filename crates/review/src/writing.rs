@@ -25,8 +25,8 @@ pub enum Rules {
 impl Rules {
     /// Whether the rules write all inputs of a function although there is a model. They do so for a function that will
     /// be rejected anyway.
-    pub fn spare_model(self, function: &Function) -> bool {
-        matches!(self, Self::First | Self::IfEvident) && is_hopeless(function)
+    pub fn spare_model(self, function: &Function, asks_questions: bool) -> bool {
+        matches!(self, Self::First | Self::IfEvident) && is_hopeless(function, asks_questions)
     }
 
     /// Whether the rules write the first inputs of a function although there is a model.
@@ -59,8 +59,8 @@ pub enum WriteStep {
 }
 
 /// Returns the step for a function that has no inputs yet. `seed` is the seed of the run.
-pub fn begin(function: Function, rules: Rules, seed: u64) -> WriteStep {
-    if rules == Rules::Always || rules.spare_model(&function) {
+pub fn begin(function: Function, rules: Rules, asks_questions: bool, seed: u64) -> WriteStep {
+    if rules == Rules::Always || rules.spare_model(&function, asks_questions) {
         return WriteStep::Written(Box::new(builtin::write(&function, seed)));
     }
 

@@ -40,5 +40,5 @@ pub use parameters::{Renames, with_masked_parameters};
 pub use readable::{readable_imports, with_imports};
 pub use records::split_records;
 pub use signature::{Signature, signature};
-pub use triviality::{has_one_result, has_stand_in, triviality, unused_parameters};
+pub use triviality::{has_helper, has_one_result, has_stand_in, triviality, unused_parameters};
 pub use unreachable::unreachable_code;

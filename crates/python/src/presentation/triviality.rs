@@ -47,6 +47,12 @@ pub fn triviality(program: &str, name: &str) -> Option<String> {
     Some(format!("The function only {activity}."))
 }
 
+/// Whether the program defines a further function.
+pub fn has_helper(program: &str) -> bool {
+    let count = |module: &Module| module.statements.iter().filter(|it| it.node.is_function_def_stmt()).count();
+    with_module(program, count).is_ok_and(|functions| functions > 1)
+}
+
 /// Describes what the function does, if that is trivial.
 fn trivial_activity(module: &Module, name: &str) -> Option<&'static str> {
     let does_work = |statement: &&Stmt| !is_remark(statement) && !statement.is_assert_stmt() && !is_import(statement);

@@ -102,7 +102,7 @@ pub(super) fn first_job(inputs: Box<GeneratedInputs>) -> SandboxStep {
 /// Decides whether the sandbox searches for further inputs when the written ones run. It does not if a reviewer will
 /// add inputs, or if the function will be rejected anyway.
 pub fn extent_for(inputs: &GeneratedInputs) -> Extent {
-    if mutants_run_after_review(inputs) || inputs.declined.is_some() || is_hopeless(&inputs.function) {
+    if mutants_run_after_review(inputs) || inputs.declined.is_some() || is_hopeless(&inputs.function, false) {
         Extent::Fingerprint
     } else {
         Extent::Full
