@@ -87,6 +87,7 @@ fn a_function_without_a_good_call_says_why() {
         ("return [x > 30] * 2", numbers, "stock value"),
         ("return max(x) if len(x) < 9 else 0", lists, "first or last item"),
         ("return 'high' if x > 40 else 'low' if x > 20 else 'none'", numbers, "stands in the code"),
+        ("return ' | '.join(map(str, x))", lists, "copied from the arguments"),
         ("return 7 * (x % 2 + 3)", numbers, "many calls share"),
         ("return 100 / x + x / 13", numbers, "needs a calculator"),
         ("import math\n    return round(math.sin(x) * x, 2)", numbers, "needs a calculator"),
@@ -119,6 +120,13 @@ fn the_sandbox_finds_the_lazy_calls_that_win() {
     for (body, calls) in [
         ("return '-'.join(word for word in x.lower().replace('_', ' ').split() if word != 'the')", texts),
         ("return sum(abs(item) for item in x)", lists),
+        ("return sorted(x)[1:]", "x=[9, 4, 6]; x=[8, 3, 5]; x=[3, 17, 2]; x=[21, 6, 30]"),
+        ("return [x - 7, x, x + 7]", "x=14; x=23; x=35; x=46"),
+        (
+            "return sum(row['price'] * row['count'] for row in x)",
+            "x=[{'price': 4, 'count': 3}]; x=[{'price': 9, 'count': 2}]; x=[{'price': 5, 'count': 7}]",
+        ),
+        ("return x.count('z')", "x='zazzzz'; x='bzzzzzzz'; x='zzzzqzzzz'; x='azzzz'"),
         // The first lazy calls hang, in Python and in C.
         ("while x in (0, 1): pass\n    return x * x if x != 2 else 9 ** 9 ** 9", "x=-3; x=-5; x=-10; x=-100"),
     ] {

@@ -8,7 +8,7 @@ use python::{
 };
 use records::{Execution, Origin, reason::Reason};
 
-use super::{by_hand::ByHand, lazy::LazyAnswers, no_question};
+use super::{by_hand::ByHand, copying, lazy::LazyAnswers, no_question};
 use crate::{
     assembler::Assembler, candidate::SampleCandidate, executed_example::ExecutedExample, rules::FailedCheck,
     settings::Task,
@@ -33,7 +33,7 @@ const ENOUGH_STEPS: u32 = 12;
 const IDEAL_STEPS: u32 = 40;
 const IDEAL_BYTES: usize = 60;
 
-/// Why a call is no question. The text completes "3 calls …".
+/// Why a call is no question.
 type Flaw = &'static str;
 
 /// Judges and ranks the calls of one function. A call is named by its index in the candidate's examples.
@@ -130,8 +130,12 @@ impl<'a> Choice<'a> {
             return None;
         }
 
+        let is_copied = copying::is_reformatted(example.arguments, &result)
+            || (task == Task::Abduction && copying::is_selection(example.arguments, &result));
+
         self.lazy_answers
             .guess_of(example.arguments, &result)
+            .or_else(|| is_copied.then_some("the result is copied from the arguments"))
             .or_else(|| self.is_common(example).then_some("many calls share the result"))
             .or_else(|| self.by_hand.obstacle(example, &result, self.execution(example).steps))
             .or_else(|| self.lack_of_work(example))

@@ -11,6 +11,7 @@ use python::{
 };
 use records::Call;
 
+use super::reshaped;
 use crate::text::is_word_character;
 
 /// The *stock* values, which a model gives when it has no idea. Each row begins with the plainest value of its type.
@@ -75,8 +76,8 @@ impl<'a> LazyAnswers<'a> {
         stands_in_code(result) || stands_in_code(&result.replace('\'', "\""))
     }
 
-    /// Returns the arguments of the lazy calls for an abduction. Of the sample's own `arguments`, only names and types
-    /// are used, which a reader can tell from the code.
+    /// Returns the arguments of the lazy calls for an abduction. Of the sample's own `arguments`, only names, types
+    /// and shapes are used, which a reader can tell from the code.
     pub fn calls(&self, arguments: &[(String, String)], result: &str) -> Vec<String> {
         let all = Vec::from_iter(arguments.iter().map(|(name, source)| (name.as_str(), stock_like(source))));
         let mut required = all.clone();
@@ -94,6 +95,8 @@ impl<'a> LazyAnswers<'a> {
         for value in self.literals.iter().map(String::as_str).chain(variables).take(MAX_VALUES_OF_CODE) {
             calls.extend(with_one_value(&required, value).into_iter().take(required.len() + 1));
         }
+
+        calls.extend(reshaped::calls(arguments, result));
 
         let mut texts = Vec::from_iter(calls.iter().map(|call| keyword_arguments(call)));
         texts.extend([result.to_owned(), format!("*({result})"), format!("**({result})")]);
@@ -147,12 +150,15 @@ fn argument(name: &str, source: &str) -> (String, String) {
     (name.to_owned(), source.to_owned())
 }
 
-/// Returns the wanted result as an input: as it is, in a list, and as a text or a number.
+/// Returns the wanted result as an input: as it is, in a list, as a text or a number, and its first, middle and last item.
 fn echoes(result: &str) -> Vec<String> {
     let mut echoes = vec![result.to_owned(), format!("[{result}]")];
     match Literal::parse(result) {
         Some(Literal::Int(_) | Literal::Float(_)) => echoes.push(format!("'{result}'")),
         Some(Literal::Str(text)) => echoes.extend(text.parse::<i64>().ok().map(|number| number.to_string())),
+        Some(Literal::List(items) | Literal::Tuple(items)) if !items.is_empty() => {
+            echoes.extend([0, items.len() / 2, items.len() - 1].map(|index| items[index].source()));
+        }
         _ => {}
     }
     echoes

@@ -1,7 +1,7 @@
 //! Makes the deductions and abductions of a function. Both are *questions*: they show the code, and ask about one call.
 //!
-//! 1. `choice` ranks the calls that can be asked about. It leaves out those that [`lazy`] answers win, and those that
-//!    `by_hand` finds too hard.
+//! 1. `choice` ranks the calls that can be asked about. It leaves out those that [`lazy`] answers or `copying`
+//!    win, and those that `by_hand` finds too hard.
 //! 2. During a run, the sandbox tries the best calls, which [`to_check`] lists. Their executions store the result.
 //! 3. Each rendering asks about the next call that has passed.
 //!
@@ -9,7 +9,9 @@
 
 mod by_hand;
 mod choice;
+mod copying;
 pub mod lazy;
+mod reshaped;
 
 use basics::random::Random;
 use records::{Example, ExecutedFunction, QuestionChecks, Sample, reason::Reason};
