@@ -24,7 +24,7 @@ use crate::{
     expected::{Expected, has_own_classes},
 };
 
-const EVALUATOR: &str = include_str!("lazy.py");
+const EVALUATOR: &str = include_str!("lazy_calls.py");
 
 /// A lazy call that takes more steps counts as wrong. Unlike a time limit, this is the same on every machine.
 const MAX_STEPS: u32 = 50_000;
