@@ -81,7 +81,7 @@ const SWITCHED: Experience = Experience {
 };
 
 /// The share of the collected functions that give a deduction, and of those that give an abduction.
-const SHARE_WITH_DEDUCTION: f64 = 0.4;
+const SHARE_WITH_DEDUCTION: f64 = 0.55;
 const SHARE_WITH_ABDUCTION: f64 = 0.3;
 
 /// Each further rendering of a question needs another good call. This share of the functions has one more.

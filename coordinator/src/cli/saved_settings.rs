@@ -4,8 +4,9 @@
 
 use std::path::{Path, PathBuf};
 
-use assemble::ShownRange;
+use assemble::{ShownRange, Task};
 use clap::{ArgMatches, FromArgMatches};
+use dataset::output::counts::has_task;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{
     error::Failure,
@@ -54,6 +55,11 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     // A run stores `answer` even if the user gave none. The default must not come back as if it were a flag.
     if is_answer_implied(&settings) {
         settings.remove("answer");
+    }
+
+    // The same goes for `--review off` in a run without inductions.
+    if !has_task(&identity, Task::Induction) && !compat::run_settings::treats_all_tasks_alike(&identity) {
+        settings.remove("review");
     }
 
     // If the shards of the run grow, the flag `--shard-size` must not be given, because it would fix their size.

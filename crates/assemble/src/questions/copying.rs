@@ -11,14 +11,17 @@ pub(super) fn is_reformatted(arguments: &[(String, String)], result: &str) -> bo
 /// Whether the result only selects and arranges parts of the arguments. These parts then make an input that gives it.
 pub(super) fn is_selection(arguments: &[(String, String)], result: &str) -> bool {
     let given = Vec::from_iter(arguments.iter().flat_map(|(_, argument)| words_of(argument)));
-    let is_given = |word: &String| {
-        let is_number = word.bytes().all(|byte| byte.is_ascii_digit());
-        given.iter().any(|other| if is_number { other == word } else { other.contains(word) })
-    };
+    let given_text = given.concat();
+    let is_number = |word: &str| word.parse::<f64>().is_ok();
 
-    // One number that is also among the arguments may well be computed.
-    let words = words_of(result);
-    words.len() > 1 && words.iter().all(is_given)
+    match words_of(result).as_slice() {
+        [] => false,
+        // One number that is also among the arguments may well be computed.
+        [word] if is_number(word) => false,
+        words => {
+            words.iter().all(|word| if is_number(word) { given.contains(word) } else { given_text.contains(word) })
+        }
+    }
 }
 
 /// Returns the runs of letters and digits in the texts and numbers of a value. A number keeps its sign.
@@ -49,6 +52,7 @@ mod tests {
             ("[('a', [2]), ('b', [3])]", "{'a': [2], 'b': [3]}", [true, true]),
             ("'MTW'", "['M', 'T', 'W']", [true, true]),
             ("{'a': 5, 'b': 3, 'c': 4}", "[('a', 5), ('c', 4)]", [false, true]),
+            ("{'ann': 5, 'bo': 3}", "'bo'", [false, true]),
             ("[12, 5, 7]", "[2, 5]", [false, false]),
             ("[2, -3]", "[2, 3]", [false, false]),
             ("[3, 4, 7, 1]", "7", [false, false]),
