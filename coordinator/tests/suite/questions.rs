@@ -162,6 +162,8 @@ fn calls_and_results_may_hold_objects() {
     };
     for (task, answer, expected) in [
         ("deduction", "Box(19, Size.SMALL, date(2024, 5, 7))", 1.0),
+        ("deduction", "Box(weight=19, size=<Size.SMALL: 'a'>, due=date(2024, 5, 7))", 1.0),
+        ("deduction", "Box(19, Size.SMALL, date(2024, 5, 7))\nIt is a `Box`.", 1.0),
         ("deduction", "Box(19, Size.LARGE, date(2024, 5, 7))", 0.0),
         ("deduction", &format!("merge({})", call(3)), 0.0),
         ("abduction", "The argument is `boxes=[Box(7, Size.SMALL, date(2024, 5, 7))]`.", 1.0),
@@ -170,6 +172,25 @@ fn calls_and_results_may_hold_objects() {
         assert_eq!(reward(&server, light(task), answer), expected, "{answer}");
     }
     assert!(samples.iter().all(|sample| reward(&server, sample, &sample.completion) == 1.0));
+}
+
+#[test]
+fn a_class_cannot_work_a_deduction_out() {
+    let code = "from dataclasses import dataclass\n\n@dataclass\nclass Bill:\n    zones: int\n    total: int = 0\n    \
+                def __post_init__(self):\n        self.total = self.zones * 40\n    def __iter__(self):\n        \
+                yield self.total\n";
+    let server = Server::start(&[]);
+    for (output, answer, expected) in [
+        ("Bill(zones=2, total=80)", "Bill(2, 80)", 1.0),
+        ("Bill(zones=2, total=80)", "Bill(zones=2)", 0.0),
+        ("Bill(zones=2, total=80)", "Bill(zones=2, total=-999)", 0.0),
+        ("[80]", "list(Bill(2))", 0.0),
+        ("defaultdict(<class 'int'>, {1: 6})", "defaultdict(int, {1: 6})", 1.0),
+    ] {
+        let examples = json!([{ "input": "x=1", "output": output }]);
+        let sample = json!({ "task": "deduction", "function_name": "f", "code": code, "examples": examples, "shown": [0], "completion": answer });
+        assert_eq!(server.verify(&sample)["reward"], expected, "{answer}");
+    }
 }
 
 #[test]

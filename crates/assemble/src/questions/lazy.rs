@@ -181,7 +181,7 @@ fn stock_like(source: &str) -> &'static [&'static str] {
     }
 }
 
-/// Whether a result is a stock value, or is filled with only one, as `(0, 0)` and `{'a': []}` are.
+/// Whether a result is a stock value, or is filled with only one or with blanks, as `(1, 1)` and `(0, '')` are.
 fn is_stock(result: &str) -> bool {
     let Some(value) = as_literal(result).or_else(|| Literal::parse_with_code(result)) else { return false };
     let mut leaves = Vec::new();
@@ -198,7 +198,10 @@ fn is_stock(result: &str) -> bool {
         _ => true,
     };
     let is_special_float = ["float('inf')", "-float('inf')", "float('nan')"].contains(&result);
-    is_special_float || leaves.iter().all(|leaf| *leaf == leaves[0] && is_stock_leaf(leaf))
+    let is_blank = |leaf: &&Literal| ["0", "0.0", "''", "None", "False"].contains(&leaf.source().as_str());
+    is_special_float
+        || leaves.iter().all(is_blank)
+        || leaves.iter().all(|leaf| *leaf == leaves[0] && is_stock_leaf(leaf))
 }
 
 /// Adds the values in a result that hold no others. The keys of dicts are left out.

@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 
 use python::{
-    answer::{Arguments, AskedCall, AskedFunction, Program, ProgramNames, final_value},
+    answer::{Arguments, AskedCall, AskedFunction, Program, ProgramNames, final_value, leaves_work_to_class},
     dict_of,
     equality::Equality,
     examples_code,
@@ -252,10 +252,16 @@ impl CheckedTask<'_> {
         let Task { completion, function_name, given, code, .. } = self.task;
         let (TestCase { input, output, .. }, _) = self.examples[0];
         let program = with_given(given, code);
-        let names = &ProgramNames::of(&program);
-        let asked = AskedCall { name: function_name, input, output: output.as_deref().unwrap_or_default(), names };
+        let output = output.as_deref().unwrap_or_default();
+        // A literal needs nothing of the program.
+        let names = &if is_literal(output) { ProgramNames::default() } else { ProgramNames::of(&program) };
+        let asked = AskedCall { name: function_name, input, output, names };
 
         let value = final_value(&asked, completion).ok_or("the answer holds no literal value")?;
+        if leaves_work_to_class(&value, output, names) {
+            return Err("the answer does not write out the values that the result's objects hold".into());
+        }
+
         let definitions = if value.needs_program { program.as_str() } else { "" };
         let program = format!("{definitions}\ndef {IDENTITY}(value): return value\n");
         Ok(Trial { function_name: IDENTITY, program, inputs: inputs_from_answer(value)? })

@@ -6,7 +6,7 @@ use super::{
     data::Arguments,
     equations::{CallInText, calls_of},
     finals::{as_keyword_arguments, last_answer, with_python_in_boxes},
-    lexing::{code_offsets, inline_code},
+    lexing::{code_offsets, inline_code, offsets_outside_brackets, starts_with_any},
     names::ProgramNames,
     notation::{BOX, boxed, field, last_object},
     values::{MAX_TRIES, undecorated},
@@ -26,6 +26,10 @@ const STATEMENTS: [&str; 10] = [
     "answer is",
     "answer:",
 ];
+
+const SENTENCE_ENDS: [&str; 3] = [". ", ".\n", "\n\n"];
+/// Assignments are read in this many blocks at the end of an answer.
+const MAX_BLOCKS: usize = 8;
 
 /// The function for which an abduction wants arguments.
 #[derive(Default)]
@@ -62,15 +66,17 @@ impl<'a> AskedFunction<'a> {
     /// Returns the arguments that an answer finally gives.
     pub fn final_arguments(&self, answer: &str) -> Option<Arguments> {
         let blocks = with_python_in_boxes(blocks(answer));
-        if let Some(stated) = self.stated_at_the_end(&blocks) {
-            return Some(stated);
+        let last_blocks = &blocks[blocks.len().saturating_sub(MAX_BLOCKS)..];
+        let statement = self.last_statement(&blocks);
+        if let Some(named) = statement.and_then(|statement| self.named(statement)) {
+            return Some(named);
         }
 
         let called_or_announced = |text: &str| self.of_last_call(text).or_else(|| self.announced(text));
         let found = last_answer(&blocks, called_or_announced).or_else(|| last_answer(&blocks, |text| self.bare(text)));
         match found {
-            Some(call) => self.with_variables(call, &blocks),
-            None => last_answer(&blocks, |text| self.assigned(text)),
+            Some(call) => self.with_variables(&call, last_blocks).or(Some(call)),
+            None => last_answer(last_blocks, |text| self.assigned(text)).or_else(|| self.unnamed(statement?)),
         }
     }
 
@@ -121,33 +127,39 @@ impl<'a> AskedFunction<'a> {
         if arguments.is_data() && !is_empty_text { Some(arguments) } else { None }
     }
 
-    /// Reads a last sentence such as "The arguments are `x=3` and `y=2`." It replaces the calls that earlier prose has
-    /// tried, but not a call in a code block.
-    fn stated_at_the_end(&self, blocks: &[Block]) -> Option<Arguments> {
+    /// Returns the sentence after the last of the [`STATEMENTS`], if the answer ends in prose. A call in a code block and
+    /// a tagged answer count more than such a sentence.
+    fn last_statement<'b>(&self, blocks: &'b [Block]) -> Option<&'b str> {
         let has_call =
             |text: &str| calls_of(self.name, text).iter().rev().take(MAX_TRIES).any(|call| self.has_data(call));
-        if blocks.iter().any(|block| (block.kind != BlockKind::Prose || block.is_tagged) && has_call(&block.text)) {
+        let last = blocks.iter().rfind(|block| !block.text.trim().is_empty())?;
+        let counts_more = |block: &Block| {
+            (block.is_tagged && !last.is_tagged) || (block.kind != BlockKind::Prose && has_call(&block.text))
+        };
+        if last.kind != BlockKind::Prose || blocks.iter().any(counts_more) {
             return None;
         }
 
-        let last = blocks.iter().rfind(|block| !block.text.trim().is_empty())?;
         let end_of_statement = |offset: usize| {
             let words = STATEMENTS.iter().find(|words| begins_with(&last.text[offset..], words))?;
             Some(offset + words.len())
         };
-        let stated = &last.text[code_offsets(&last.text).filter_map(end_of_statement).last()?..];
-        if last.kind != BlockKind::Prose || has_call(stated) {
-            return None;
-        }
+        let start = code_offsets(&last.text).filter_map(end_of_statement).last()?;
+        let stated = last.text[start..].trim_start_matches([':', '*', ' ', '\n']);
+        let end = offsets_outside_brackets(stated).find(|end| starts_with_any(&stated[*end..], &SENTENCE_ENDS));
+        Some(&stated[..end.unwrap_or(stated.len())]).filter(|sentence| !has_call(sentence))
+    }
 
-        // Values without names count only if no call was named, because prose also describes the input of a call.
-        let may_be_unnamed = !blocks.iter().any(|block| has_call(&block.text));
-        self.assigned(stated).or_else(|| self.unnamed(stated).filter(|_| may_be_unnamed))
+    /// Reads a statement that begins with a parameter, as in "`x=3` and `y=2`". It replaces the calls that prose has tried.
+    fn named(&self, statement: &str) -> Option<Arguments> {
+        let first_word =
+            statement.split(|letter: char| !letter.is_alphanumeric() && letter != '_').find(|it| !it.is_empty())?;
+        self.assigned(statement).filter(|_| self.parameters.iter().any(|parameter| parameter == first_word))
     }
 
     /// Reads the values of the first line, as in "`3` and `2`".
     fn unnamed(&self, text: &str) -> Option<Arguments> {
-        let line = text.trim_start_matches([':', '*', ' ', '\n']).lines().next()?;
+        let line = text.lines().next()?;
         self.bare(line).or_else(|| self.bare(&Vec::from_iter(inline_code(line)).join(", ")))
     }
 
@@ -164,11 +176,11 @@ impl<'a> AskedFunction<'a> {
         self.parse(&keywords.join(", ")).filter(|_| !keywords.is_empty())
     }
 
-    /// Replaces the variables in a call by the values that the answer assigns to them. A call that is still no data may
-    /// be part of the repeated code, so the assignments alone are tried then.
-    fn with_variables(&self, call: Arguments, blocks: &[Block]) -> Option<Arguments> {
+    /// Replaces the variables in a call by the values that the answer assigns to them. Returns `None` if that is not
+    /// needed, or gives no data.
+    fn with_variables(&self, call: &Arguments, blocks: &[Block]) -> Option<Arguments> {
         if call.is_data() && !call.needs_program {
-            return Some(call);
+            return None;
         }
 
         // What code assigns counts more than what prose says about it.
@@ -183,8 +195,7 @@ impl<'a> AskedFunction<'a> {
             let separator = if name.starts_with('*') { "" } else { "=" };
             arguments.push(format!("{name}{separator}{}", assignments.inlined(source)?));
         }
-        let inlined = self.parse(&arguments.join(", ")).filter(Arguments::is_data);
-        inlined.or_else(|| last_answer(blocks, |text| self.assigned(text))).or(Some(call))
+        self.parse(&arguments.join(", ")).filter(Arguments::is_data)
     }
 }
 
@@ -241,6 +252,20 @@ mod tests {
     }
 
     #[test]
+    fn an_explanation_does_not_replace_the_answer() {
+        for answer in [
+            "The call is `f(n=6)`. When the input is 6, the loop runs until n = 0 and returns 21.",
+            "\\boxed{f(n=6)}\nThe input is counted down to n=0.",
+            "Answer: n=6\n\nThe loop stops at n = 0.",
+            "The argument is n=6. The loop stops at n = 0.",
+            "<answer>n=6</answer>\nSo the answer is 21.",
+            "{\"input\": {\"n\": 6}}\nWith it the answer is 21.",
+        ] {
+            assert_eq!(read("def f(n): pass", "f", answer).as_deref(), Some("n=6"), "{answer}");
+        }
+    }
+
+    #[test]
     fn arguments_may_hold_the_objects_of_the_program_but_call_none_of_its_functions() {
         for call in ["fare(Stop(), RATES, date(2024, 1, 2))", "fare(Stop.FIRST, helper)"] {
             assert!(read(PROGRAM, "fare", call).is_some(), "{call}");
@@ -251,6 +276,9 @@ mod tests {
             "fare(Stop.__init__, 2)",
             "fare(date.today(), 2)",
             "zones = helper(3)\nriders = 2\nfare(zones, riders)",
+            "```python\nzones = 3\nriders = 2\nzones += 5\nfare(zones, riders)\n```",
+            "```python\nzones = 3\nriders = [1]\nriders.append(2)\nfare(zones, riders)\n```",
+            "Take zones = 3 and riders = 2.\n```python\nfare(3, 2, day=lambda day: day)\n```",
             "The arguments are zones=3 or 4, riders=2.",
             "The arguments are `zones=3` and something else.",
         ] {

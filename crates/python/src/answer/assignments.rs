@@ -1,8 +1,7 @@
 //! Finds the values that an answer gives to names, as in `zones = 3`, in code and in prose alike.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
-use ruff_python_ast::Expr;
 use ruff_text_size::Ranged;
 
 use super::{
@@ -22,7 +21,7 @@ const MAX_ASSIGNMENTS: usize = 64;
 /// At most this many ends of a value are tried.
 const MAX_ENDS: usize = 8;
 /// Variables that hold each other can double a value with each statement. So a value has at most this many bytes.
-const MAX_VALUE_BYTES: usize = 20_000;
+const MAX_VALUE_BYTES: usize = 4_000;
 
 /// The last value of each name. All values are data.
 pub(super) struct Assignments<'a> {
@@ -39,7 +38,7 @@ impl<'a> Assignments<'a> {
         self.values.get(name).map(String::as_str)
     }
 
-    /// Adds the assignments of a text.
+    /// Adds the assignments of a text. A variable that a statement changes has no known value.
     pub fn read(&mut self, text: &str) {
         let signs = Vec::from_iter(offsets_outside_brackets(text).filter(|offset| is_sign(text, *offset)));
 
@@ -50,15 +49,18 @@ impl<'a> Assignments<'a> {
                 self.values.insert(name.to_owned(), value);
             }
         }
+
+        for name in text.lines().filter_map(changed_name) {
+            self.values.remove(name);
+        }
     }
 
     /// Returns an expression with the values in place of their names.
     pub fn inlined(&self, source: &str) -> Option<String> {
         with_expression(source, |expression| {
             let nodes = Nodes::of_expression(expression).expressions;
-            let is_called = |node: &Expr| {
-                nodes.iter().filter_map(|outer| outer.as_call_expr()).any(|call| call.func.range() == node.range())
-            };
+            let calls = nodes.iter().filter_map(|node| node.as_call_expr());
+            let callees: HashSet<_> = calls.map(|call| call.func.range()).collect();
 
             let mut edits = Vec::new();
             let mut bytes = 0;
@@ -68,7 +70,7 @@ impl<'a> Assignments<'a> {
                 if bytes > MAX_VALUE_BYTES {
                     return None;
                 }
-                if !is_called(node) {
+                if !callees.contains(&node.range()) {
                     edits.push((node.range(), value.to_owned()));
                 }
             }
@@ -96,6 +98,16 @@ impl<'a> Assignments<'a> {
         let value = format!("({})", self.inlined(text[..end].trim())?);
         Arguments::parse_for(&value, self.program_names).is_some_and(|parsed| parsed.is_data()).then_some(value)
     }
+}
+
+/// Returns the variable that a line such as `n += 5`, `items.append(3)` or `rows[0] = 1` changes.
+fn changed_name(line: &str) -> Option<&str> {
+    let (name, rest) = line.split_at(line.find(|letter: char| !letter.is_alphanumeric() && letter != '_')?);
+    let is_method_or_item =
+        rest.starts_with('[') || rest.strip_prefix('.').is_some_and(|it| it.starts_with(char::is_alphabetic));
+    let after_operator = rest.trim_start().strip_prefix(['+', '-', '*', '/', '%', '|', '&', '^']);
+    let is_augmented = after_operator.is_some_and(|rest| rest.trim_start_matches(['*', '/']).starts_with('='));
+    (is_method_or_item || is_augmented).then_some(name)
 }
 
 /// Whether `=` or `:` stands at this offset, and is not part of a comparison.

@@ -147,6 +147,8 @@ impl DataCheck<'_> {
                 (allows_arithmetic || is_complex_number(binary)) && self.are_data([&*binary.left, &*binary.right])
             }
             Expr::Call(call) => self.is_type_or_constant(&call.func) && self.are_data(argument_values(&call.arguments)),
+            // An explanation may name a class, which is never the result.
+            Expr::Name(name) if !allows_arithmetic && self.names.is_class(&name.id) => false,
             Expr::Name(_) | Expr::Attribute(_) => {
                 self.is_value_of_program(expression) || self.is_type_or_constant(expression)
             }

@@ -15,6 +15,7 @@
 mod arguments;
 mod assignments;
 mod blocks;
+mod constructors;
 mod data;
 mod equations;
 mod finals;
@@ -31,6 +32,7 @@ mod values;
 
 pub use arguments::AskedFunction;
 pub use blocks::Parts;
+pub use constructors::leaves_work_to_class;
 pub use data::Arguments;
 pub use equations::AskedCall;
 pub use finals::final_value;

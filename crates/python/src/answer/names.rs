@@ -21,7 +21,7 @@ const LIBRARY_VALUES: [(&str, &str); 11] = [
     ("decimal", "Decimal"),
     ("fractions", "Fraction"),
     ("ipaddress", "IPv4Address IPv4Network IPv6Address IPv6Network ip_address ip_network"),
-    ("math", "e inf nan pi"),
+    ("math", "inf nan"),
     ("numpy", "array bool bool_ float32 float64 inf int32 int64 nan str_ uint8"),
     ("pandas", "DataFrame Series Timedelta Timestamp"),
     ("pathlib", "Path PosixPath PurePath PurePosixPath"),
@@ -72,6 +72,10 @@ impl ProgramNames {
 
     pub(super) fn is_passable(&self, name: &str) -> bool {
         self.others.contains(name)
+    }
+
+    pub(super) fn is_class(&self, name: &str) -> bool {
+        self.classes.contains(name)
     }
 
     /// Whether a dotted name is a type that builds a value, or a constant of a library.

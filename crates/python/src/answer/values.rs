@@ -2,6 +2,8 @@
 //!
 //! Each value is returned as the only argument of a call, so that it runs in the same way as other [`Arguments`].
 
+use std::borrow::Cow;
+
 use super::{
     data::{Arguments, Purpose, is_expression},
     equations::Equation,
@@ -9,6 +11,7 @@ use super::{
     names::ProgramNames,
     notation::boxed,
 };
+use crate::literals::repr::to_expression;
 
 /// The signs and words that lead to a value in a sentence or an equation.
 const LEADS: [&str; 8] = ["=", ":", "->", "=>", "→", " is ", " returns ", " be "];
@@ -34,6 +37,9 @@ pub(super) const MAX_TRIES: usize = 16;
 /// Reads a text that is exactly one value. The value must be *data*, that is, written out like `[1, 2]`. A calculation
 /// such as `1 + 2` is rejected.
 pub fn value(text: &str, names: &ProgramNames) -> Option<Arguments> {
+    // Python prints an enum's member and a `defaultdict` in forms that are no code.
+    let is_printed_form = text.contains("defaultdict(") || (text.contains('<') && !is_expression(text.trim()));
+    let text = if is_printed_form { Cow::Owned(to_expression(text)) } else { Cow::Borrowed(text) };
     if !is_expression(text.trim()) {
         return None;
     }

@@ -18,6 +18,9 @@ pub fn canonical(repr: &str) -> Cow<'_, str> {
     if may_change { in_form(repr, ReprForm::Canonical) } else { repr.trim_ascii().into() }
 }
 
+/// The value of an enum's member has at most this many tokens.
+const MAX_MEMBER_TOKENS: usize = 100;
+
 /// Turns a `repr` into Python source: sorts sets, and writes `nan` and `inf` as `float('nan')` and `float('inf')`.
 pub fn to_source(repr: &str) -> Cow<'_, str> {
     let may_change = ["{", "nan", "inf"].iter().any(|changing| repr.contains(changing));
@@ -55,13 +58,14 @@ pub fn to_expression(repr: &str) -> String {
 fn split_enum_member(text: &str) -> Option<(&str, &str)> {
     let member = next_token(text).filter(|name| name.contains('.'))?;
     let mut rest = text[member.len()..].strip_prefix(": ")?;
-    loop {
+    for _ in 0..MAX_MEMBER_TOKENS {
         let token = next_token(rest)?;
         rest = &rest[token.len()..];
         if token == ">" {
             return Some((member, rest));
         }
     }
+    None
 }
 
 /// Writes each `defaultdict` as the equal dict, because the `repr` of its factory, such as `<class 'list'>`, is not
