@@ -87,6 +87,7 @@ fn a_function_without_a_good_call_says_why() {
         ("return [x > 30] * 2", numbers, "stock value"),
         ("return max(x) if len(x) < 9 else 0", lists, "first or last item"),
         ("return 'high' if x > 40 else 'low' if x > 20 else 'none'", numbers, "stands in the code"),
+        ("return sum(x) if len(x) < 9 else 0", lists, "length, sum or extreme"),
         ("return ' | '.join(map(str, x))", lists, "copied from the arguments"),
         ("return 7 * (x % 2 + 3)", numbers, "many calls share"),
         ("return 100 / x + x / 13", numbers, "needs a calculator"),
@@ -116,10 +117,9 @@ fn an_example_in_a_shown_docstring_is_no_question() {
 #[test]
 fn the_sandbox_finds_the_lazy_calls_that_win() {
     let texts = "x='Red Fox'; x='the Old_Mill'; x='A  b C'; x='Tea_Time now'";
-    let lists = "x=[9, 4]; x=[8, 3, 5]; x=[3, 17, 2]; x=[21, 6]";
     for (body, calls) in [
         ("return '-'.join(word for word in x.lower().replace('_', ' ').split() if word != 'the')", texts),
-        ("return sum(abs(item) for item in x)", lists),
+        ("return sum(abs(item) for item in x)", "x=[9, -4]; x=[8, -3, 5]; x=[-3, 17, 2]; x=[21, -6]"),
         ("return sorted(x)[1:]", "x=[9, 4, 6]; x=[8, 3, 5]; x=[3, 17, 2]; x=[21, 6, 30]"),
         ("return [x - 7, x, x + 7]", "x=14; x=23; x=35; x=46"),
         (

@@ -51,12 +51,12 @@ impl<'a> LazyAnswers<'a> {
     pub fn guess_of(&self, arguments: &[(String, String)], result: &str) -> Option<&'static str> {
         let wanted = comparable(result);
         let is_result = |guess: &str| comparable(guess).equals(&wanted, DEFAULT_TOLERANCE);
-        let has_result_at_an_end = |argument: &str| ends_of(argument).iter().any(|end| is_result(end));
+        let shows_result = |argument: &str| glances_at(argument).iter().any(|glance| is_result(glance));
 
         if is_stock(result) {
             Some("the result is a stock value")
-        } else if arguments.iter().any(|(_, argument)| is_result(argument) || has_result_at_an_end(argument)) {
-            Some("the result is an argument, or its first or last item")
+        } else if arguments.iter().any(|(_, argument)| is_result(argument) || shows_result(argument)) {
+            Some("the result is an argument, or its first or last item, length, sum or extreme")
         } else if self.literals.iter().any(|literal| is_result(literal)) || self.is_in_example(result) {
             Some("the result stands in the code")
         } else {
@@ -217,14 +217,24 @@ fn add_leaves<'a>(value: &'a Literal, leaves: &mut Vec<&'a Literal>) {
     }
 }
 
-/// Returns the first and the last item of an argument that is a list or a tuple.
-fn ends_of(argument: &str) -> Vec<String> {
-    match Literal::parse_with_code(argument) {
-        Some(Literal::List(items) | Literal::Tuple(items)) => {
-            items.first().into_iter().chain(items.last()).map(Literal::source).collect()
-        }
-        _ => Vec::new(),
+/// Returns what a glance at an argument shows: its length, its first and last item, and the sum and extremes of integers.
+fn glances_at(argument: &str) -> Vec<String> {
+    let items = match Literal::parse_with_code(argument) {
+        Some(Literal::List(items) | Literal::Tuple(items)) => items,
+        Some(Literal::Str(text)) => return vec![text.chars().count().to_string()],
+        Some(Literal::Dict(entries)) => return vec![entries.len().to_string()],
+        _ => return Vec::new(),
+    };
+
+    let mut glances = Vec::from_iter(items.first().into_iter().chain(items.last()).map(Literal::source));
+    glances.push(items.len().to_string());
+
+    let as_integer = |item: &Literal| if let Literal::Int(number) = item { Some(i128::from(*number)) } else { None };
+    if let Some(numbers) = items.iter().map(as_integer).collect::<Option<Vec<_>>>() {
+        let extremes = numbers.iter().min().into_iter().chain(numbers.iter().max()).copied();
+        glances.extend(extremes.chain([numbers.iter().sum()]).map(|number| number.to_string()));
     }
+    glances
 }
 
 /// Returns a value that is equal to another wherever a reward may take one for the other.
