@@ -15,6 +15,7 @@
 
 pub mod cli;
 mod command;
+mod compare;
 mod compat;
 mod destination;
 mod identity;

@@ -59,8 +59,12 @@ const COLLECTED: Experience = Experience {
     review: StepExperience { share: 0.7, answer_tokens: 350 },
     attempt: StepExperience { share: 0.5, answer_tokens: 150 },
     questions: StepExperience { share: 0.25, answer_tokens: 40 },
-    accepted: 0.45,
+    accepted: 0.35,
 };
+
+/// The share of the collected functions that give a sample if no model judges them, and with the reference profile.
+const ACCEPTED_WITHOUT_REVIEW: f64 = 0.6;
+const ACCEPTED_BY_REFERENCE: f64 = 0.95;
 
 /// Functions of `--derive`.
 const DERIVED: Experience = Experience {
@@ -230,7 +234,10 @@ impl Estimate {
     /// # Errors
     /// [`Failure::Usage`] if the template fails on this function.
     pub fn add(&mut self, function: &Function) -> Result<Option<String>, Failure> {
-        let Some(prompts) = &self.prompts else { return Ok(None) };
+        let Some(prompts) = &self.prompts else {
+            self.likely_samples += self.wanted.likely_count(function, COLLECTED.accepted);
+            return Ok(None);
+        };
         let mut function = function.clone();
         known_calls::prepare(&mut function, self.settings.output.ignores_calls);
 
@@ -271,6 +278,10 @@ impl Estimate {
 
     fn experience_with(&self, function: &Function) -> Experience {
         match function.lineage {
+            None if self.settings.output.ignores_calls => Experience { accepted: ACCEPTED_BY_REFERENCE, ..COLLECTED },
+            None if self.settings.output.review == ReviewMode::Off => {
+                Experience { accepted: ACCEPTED_WITHOUT_REVIEW, ..COLLECTED }
+            }
             None => COLLECTED,
             Some(_) if self.wanted.variants == 0 => DERIVED,
             Some(_) => SWITCHED,
@@ -381,6 +392,11 @@ impl Estimate {
         Ok(Some(cost))
     }
 
+    /// The guess for the number of samples.
+    pub fn likely_samples(&self) -> f64 {
+        self.likely_samples
+    }
+
     /// Scales the estimate to an input that is `factor` times as large.
     pub fn scale(&mut self, factor: f64) {
         for requests in self.likely.iter_mut().chain(&mut self.at_most) {
@@ -398,7 +414,8 @@ impl Estimate {
         if self.prompts.is_none() {
             return "";
         }
-        "`likely` is from runs of a strong model on scripts and small applications. `at most` is reached if every function \
+        "The number of samples is a guess: a corpus may give half as many, so measure it with --sample. `likely` is from runs \
+         of a strong model on scripts and small applications. `at most` is reached if every function \
          takes every step, and every answer has the maximum length. Both leave out thinking, retries, repairs and the test \
          of --review auto, and subtract nothing for --cache or earlier work. Cached tokens cost the third number of --price.\n"
     }

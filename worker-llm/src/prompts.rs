@@ -86,6 +86,7 @@ impl Prompts {
             "review_prompt_sha256": [&self.review.sha256, &self.review_calls.sha256],
             "further_prompt_sha256": [&self.review_questions.sha256, &self.repair_generator.sha256],
             "derive_prompt_sha256": self.derive.sha256,
+            "switches_prompt_sha256": [&self.switches.sha256, &self.review_switches.sha256, &self.clarify_switches.sha256],
             "model": model,
             "reviewer_model": reviewer,
             "reader_model": reader,

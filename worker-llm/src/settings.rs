@@ -109,6 +109,10 @@ pub struct WriterOutput {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub asks_questions: bool,
+    /// Whether the run retries failed functions, so that unusable answers in the cache do not count.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_retry: bool,
     /// Name of the prompt template
     #[arg(long, value_name = "NAME", default_value = "write-inputs")]
     pub prompt: String,
@@ -255,7 +259,7 @@ impl WriterSettings {
             // In an identity, the key `inputs` is already used for the input files, so `--inputs` is called
             // `added_inputs`.
             // The other fields follow from settings that the identity has elsewhere.
-            let left_out = ["inputs", "ignores_calls", "templates", "packages", "asks_questions"];
+            let left_out = ["inputs", "ignores_calls", "templates", "packages", "asks_questions", "is_retry"];
             fields.retain(|name, _| !left_out.contains(&name.as_str()));
         }
 

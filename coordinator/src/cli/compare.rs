@@ -1,19 +1,20 @@
-//! `case2code compare`: tests whether two evaluations differ by more than chance.
+//! `case2code compare`: compares two runs, or tests whether two evaluations differ by more than chance.
 
-use std::path::PathBuf;
+use std::{fmt::Display, path::PathBuf};
 
 use clap::Args;
 use evaluate::compare::compare;
-use runtime::error::Failure;
+use runtime::{error::Failure, output_folder::is_evaluation};
+use serde::Serialize;
 
-use crate::command::print;
+use crate::{command::print, compare::RunComparison};
 
 #[derive(Debug, Args)]
 pub(crate) struct CompareArgs {
-    /// Output folder of `eval` or `benchmark`
+    /// Output of `run`, `eval` or `benchmark`
     #[arg(value_name = "A")]
     first: PathBuf,
-    /// Output folder of the second evaluation, with the same tasks
+    /// A second output of the same kind, with the same functions or tasks
     #[arg(value_name = "B")]
     second: PathBuf,
     /// Print JSON
@@ -23,10 +24,20 @@ pub(crate) struct CompareArgs {
 
 impl CompareArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
-        let comparison = compare(&self.first, &self.second)?;
-        if self.json {
-            return print(&format!("{:#}\n", serde_json::json!(comparison)));
+        let Self { first, second, .. } = self;
+        match (is_evaluation(first), is_evaluation(second)) {
+            (true, true) => self.print(&compare(first, second)?),
+            (false, false) => self.print(&tokio::task::block_in_place(|| RunComparison::of(first, second))?),
+            // This says what the other folder lacks.
+            _ => compare(first, second).map(drop),
         }
-        print(&comparison.to_string())
+    }
+
+    fn print(&self, comparison: &(impl Display + Serialize)) -> Result<(), Failure> {
+        if self.json {
+            print(&format!("{:#}\n", serde_json::json!(comparison)))
+        } else {
+            print(&comparison.to_string())
+        }
     }
 }

@@ -35,6 +35,7 @@ const MAKING_SAMPLES: &[CommandHelp] = &[
         example: "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
         common: &[
             "dry-run",
+            "max-samples",
             "max-functions",
             "derive",
             "variants",
@@ -55,11 +56,16 @@ const MAKING_SAMPLES: &[CommandHelp] = &[
             "sandbox",
         ],
     },
+    CommandHelp {
+        name: "retry",
+        example: "OUT --llm-url http://localhost:8000/v1 --out NEW",
+        common: &["llm-url", "model", "max-tokens", "reviewer", "cache", "price", "fleet"],
+    },
     CommandHelp { name: "view", example: "OUT", common: &["where", "port"] },
     CommandHelp {
         name: "select",
         example: "OUT1 OUT2 --where 'lines>4' --out TRAIN",
-        common: &["where", "exclude", "max-per-behaviour", "chat", "format"],
+        common: &["where", "exclude", "max-samples", "max-per-behaviour", "chat", "format"],
     },
     CommandHelp {
         name: "doctor",
@@ -95,7 +101,7 @@ const TRAINING_AND_SCORING: &[CommandHelp] = &[
         example: "--data test.jsonl --llm-url http://localhost:8000/v1 --out SCORES",
         common: &["llm-url", "model", "completions", "n", "max-tokens"],
     },
-    CommandHelp { name: "compare", example: "SCORES1 SCORES2", common: &["json"] },
+    CommandHelp { name: "compare", example: "OUT1 OUT2", common: &["json"] },
     CommandHelp { name: "make-test", example: "test.jsonl --from OUT", common: &["n", "held-out", "seed"] },
     CommandHelp {
         name: "solve",

@@ -14,7 +14,7 @@ const WRITER_FLAGS: &[&str] =
     &["frugal", "inputs", "repair", "repair-prompt", "review", "rounds", "structured", "structured-prompt", "writer"];
 
 /// The commands that serve metrics. The others must not open that port: under `kubectl exec`, it is already in use.
-const WITH_METRICS: [&str; 7] = ["eval", "run", "serve", "sink", "solve", "submit", "write-inputs"];
+const WITH_METRICS: [&str; 8] = ["eval", "retry", "run", "serve", "sink", "solve", "submit", "write-inputs"];
 
 pub(super) fn serves_metrics(command: &str) -> bool {
     WITH_METRICS.contains(&command)

@@ -69,7 +69,7 @@ pub(super) fn warn(command: &str, given: &ArgMatches) {
     prompt_files::warn(command, given);
     warn_of_flags_for_no_model(command, given);
 
-    if command == "run" {
+    if matches!(command, "run" | "retry") {
         warn_of_fleet_flags(given);
     }
     if matches!(command, "benchmark" | "eval") && !has_any_value(given, "max-cost") {

@@ -60,6 +60,8 @@ enum Command {
     Vary(Box<vary::VaryArgs>),
     /// Turn raw code into training samples, in one process or on a fleet
     Run(Box<run::RunArgs>),
+    /// Try the failed functions of a run again, and write a complete output
+    Retry(Box<run::retry_args::RetryArgs>),
     /// Let a model answer samples: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
     /// Filter, merge or convert datasets, without a model
@@ -90,7 +92,7 @@ enum Command {
     Eval(Box<evaluation::EvalArgs>),
     /// Serve rewards, episodes and scripts for reinforcement learning over HTTP
     Serve(Box<serve::ServeArgs>),
-    /// Test whether two results of `eval` or `benchmark` differ by more than chance
+    /// Compare two runs on the same functions, or two results of `eval` or `benchmark`
     Compare(compare::CompareArgs),
     /// Build a test set from samples
     MakeTest(make_test::MakeTestArgs),
@@ -165,6 +167,7 @@ async fn run_command(cli: Cli, name: &str, run_label: Option<&str>) -> Result<()
 
     match cli.command {
         Command::Run(args) => args.run(&context).await,
+        Command::Retry(args) => args.run(&context).await,
         Command::Solve(args) => args.run(&context).await,
         Command::Select(args) => args.run(&context).await,
         Command::Vary(args) => args.run(&context).await,

@@ -68,7 +68,11 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     }
     let remaining = remaining_ids(from, run.counts.samples)?;
 
-    let identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
+    let mut identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
+    if identity.max_samples.is_some() {
+        // Other settings give another number of samples.
+        identity = identity.with(json!({ "max_samples": null }))?;
+    }
     let Some(folder) = begin_output(out, &identity)? else { return Ok(()) };
     let reassembly = Reassembly { from, out, settings, seed, layout, remaining };
     let written = reassembly.write_shards(record_files)?;
@@ -84,6 +88,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
         versions: run.versions_with_own(),
         total,
         skipped_rows: run.counts.skipped_rows,
+        unread_items: run.counts.unread_items,
         workers: run.workers,
         usage: run.usage,
         status,

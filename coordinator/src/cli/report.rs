@@ -9,11 +9,14 @@ use dataset::{
 };
 use runtime::{
     error::Failure,
-    output_folder::{SampleFiles, is_written_by_us, read_manifest},
-    print_note,
+    output_folder::{SampleFiles, is_written_by_us, read_manifest, state_file},
+    print_note, saved_state,
 };
 
-use crate::{command::print, snapshot::Readable};
+use crate::{
+    command::print,
+    snapshot::{INPUT_ITEMS_FILE, Readable},
+};
 
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
@@ -57,6 +60,9 @@ impl ReportArgs {
     fn report_so_far(&self, snapshot: &Readable) -> Result<(), Failure> {
         let mut run: RunManifest = read_manifest(&snapshot.path)?;
         run.counts = snapshot.counts()?;
+        let input_items: Option<u64> = saved_state::read_json(&state_file(&self.out, INPUT_ITEMS_FILE))?;
+        run.counts.unread_items = input_items.unwrap_or(0).saturating_sub(run.counts.items);
+
         if self.json {
             let mut numbers = report::numbers(&run, &snapshot.path)?;
             numbers["complete"] = false.into();

@@ -25,7 +25,10 @@ use crate::{
     },
     part::Part,
     restart,
-    run::part_job::{PartArgs, work_name},
+    run::{
+        part_job::{PartArgs, work_name},
+        retry_args::folder_of_retry,
+    },
 };
 
 /// The settings of the run that `command` continues, by the names of their flags. Empty for a new run.
@@ -69,7 +72,7 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     }
 
     // The workers of a fleet choose their own sandboxes.
-    if command == "run" && given.try_get_one("fleet").is_ok_and(|flag| flag == Some(&true)) {
+    if matches!(command, "run" | "retry") && given.try_get_one("fleet").is_ok_and(|flag| flag == Some(&true)) {
         settings.remove("sandbox");
     }
     Ok(settings)
@@ -90,6 +93,12 @@ fn identity_to_continue(command: &str, given: &ArgMatches) -> Result<Option<Iden
             let folder = local_folder(out, path_of(given, "work_dir"), &name, part);
             let command = if command == "run" { Command::Run } else { Command::Sink };
             restart::own_identity(out, &folder, part, command)
+        }
+        "retry" if let (Some(from), Some(out)) = (path_of(given, "failed_run"), out) => {
+            match saved_identity(&folder_of_retry(out, path_of(given, "work_dir")))? {
+                Some(of_begun_retry) => Ok(Some(of_begun_retry)),
+                None => saved_identity(&remote::local_path(from, remote::Needed::Samples)?),
+            }
         }
         "submit" if let Some(NamedPart { name, .. }) = named_part => {
             let state = state_folder(path_of(given, "state"), &name);

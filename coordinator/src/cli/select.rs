@@ -49,6 +49,9 @@ impl SelectArgs {
         if counts.samples == 0 {
             tracing::warn!("no sample is kept");
         }
+        if let Some(wanted) = self.settings.max_samples.filter(|wanted| counts.samples < wanted.get()) {
+            tracing::warn!("only {} of the {wanted} samples of --max-samples are left", counts.samples);
+        }
         if counts.with_local_path > 0 {
             let count = counts.with_local_path;
             tracing::warn!(

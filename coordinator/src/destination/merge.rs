@@ -18,12 +18,17 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
         other.identity.part
     );
 
-    run.counts.add(&other.counts);
     // With a shared index, each part has read its own rows. Without one, each part has read all rows, and has the whole count.
     if run.identity.shared_index {
         run.counts.skipped_rows += other.counts.skipped_rows;
     }
+    add_work(run, other);
+    Ok(())
+}
 
+/// Adds the counts, the usage and the workers of `other`.
+pub fn add_work(run: &mut RunManifest, other: RunManifest) {
+    run.counts.add(&other.counts);
     if let (Ok(usage), Ok(other_usage)) = (RunUsage::deserialize(&run.usage), RunUsage::deserialize(&other.usage)) {
         run.usage = json!(usage.with(other_usage, run.counts.accepted));
     }
@@ -38,7 +43,6 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
     let mut new_versions = other.versions;
     new_versions.retain(|version| !run.versions.contains(version));
     run.versions.extend(new_versions);
-    Ok(())
 }
 
 /// Adds the functions that each worker has processed for the `other` part.

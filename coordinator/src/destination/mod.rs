@@ -15,7 +15,7 @@ pub mod backup;
 pub mod board;
 pub mod claim;
 mod finishing;
-mod merge;
+pub mod merge;
 mod moving;
 mod multipart;
 pub mod names;

@@ -6,6 +6,8 @@
 
 use std::{
     convert::Infallible,
+    fs::File,
+    io::BufReader,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -37,6 +39,8 @@ pub struct Corpus {
     pub(super) temp_folder: PathBuf,
     /// The collected items of this part, if the parts have divided the input files among them.
     share: Option<Share>,
+    /// A file with a function on each line, which takes the place of the input.
+    pub given_functions: Option<PathBuf>,
 }
 
 /// Identifies this build by its version and the size of its executable. Another build may find other items, so it must
@@ -62,6 +66,7 @@ impl Corpus {
             numbers: PartNumbers::of(identity),
             temp_folder: index_folder.parent().unwrap_or(index_folder).to_owned(),
             share: None,
+            given_functions: None,
         })
     }
 
@@ -73,7 +78,7 @@ impl Corpus {
         division: &Division,
         report_awaited: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
     ) -> Result<Self, Failure> {
-        let inputs = std::mem::take(&mut self.inputs);
+        let inputs = self.inputs.clone();
         self.share = Some(division.run(inputs, &self.settings, &self.index, report_awaited)?);
         Ok(self)
     }
@@ -91,6 +96,19 @@ impl Corpus {
         }
     }
 
+    /// Whether `--max-functions` has stopped the collector.
+    pub fn has_reached_max_functions(&self) -> bool {
+        self.index.progress().is_at_limit
+    }
+
+    /// Estimates how many items the part would have after its first `seen` ones, if no limit ended it. The estimate is
+    /// from a few files, and does not depend on how far the collector is.
+    pub fn items_after(&self, seen: u64) -> u64 {
+        let settings = CollectSettings { max_functions: None, ..self.settings.clone() };
+        let items_of_run = collect::items_beyond(0, &self.inputs, &settings).unwrap_or(0);
+        (items_of_run / self.part.count).saturating_sub(seen)
+    }
+
     /// Collects all items of the part.
     pub(super) fn all_items(&self) -> Result<Items, Failure> {
         let (_first_index, items) = self.items_near(0)?;
@@ -105,6 +123,12 @@ impl Corpus {
         if let Some(share) = &self.share {
             let (first_index, items) = share.items_near(index);
             return Ok((first_index, Box::new(items)));
+        }
+
+        if let Some(file) = &self.given_functions {
+            let functions = serde_json::Deserializer::from_reader(BufReader::new(File::open(file)?)).into_iter();
+            let items = functions.zip(0..).map(|(function, index)| Ok(Item { index, outcome: Ok(function?) }));
+            return Ok((0, Box::new(items)));
         }
 
         // The collector finds the items of all parts, and gives them their numbers in the whole run.

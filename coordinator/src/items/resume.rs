@@ -61,7 +61,10 @@ impl Corpus {
     fn remaining_with_same_numbers(&self, shards: &Shards) -> Result<Option<Remaining>, Failure> {
         let state = shards.state();
         let sharding = state.sharding();
-        let end = shards.end_index();
+
+        // `--max-samples` may have ended the run before its input did. Outcomes beyond that end do not count.
+        let is_cut = state.has_last_item() && shards.identity()?.max_samples.is_some();
+        let end = if is_cut { state.closed_below() } else { shards.end_index() };
 
         let has_sealed_shards = state.first_shard > 0;
         // After sealing, an item's number no longer equals its position in the input, so no checkpoint can be used.
@@ -78,6 +81,10 @@ impl Corpus {
             if !check.shard_has_same_items(shard, numbers)? {
                 return Ok(None);
             }
+        }
+
+        if is_cut {
+            check.items = Box::new(std::iter::empty());
         }
 
         // If the run has seen the end of its input, a further item means that the collector has changed.

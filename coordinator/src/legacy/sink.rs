@@ -273,6 +273,7 @@ async fn release_name(queue: &RabbitQueue, run: Option<&RunOpen>) -> Result<(), 
 /// Writes `run.json`, the report and the dataset card. `out` is the value of `--out`.
 fn write_last_files(shards: Shards, sample_identity: Identity, out: &Path) -> Result<(), Failure> {
     let finished = FinishedRun {
+        unread_items: 0,
         identity: shards.identity()?.with(sample_identity)?,
         versions: shards.state().versions.clone(),
         total: shards.total(),

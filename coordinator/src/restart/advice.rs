@@ -1,4 +1,4 @@
-//! Suggests commands to a user whose run was refused, or has failed functions. With those commands, the user gets the
+//! Suggests commands to a user whose run was refused. With those commands, the user gets the
 //! wanted samples without paying again for finished work.
 
 use std::path::{Path, PathBuf};
@@ -16,8 +16,11 @@ use crate::{command::shell_word, identity};
 /// The flags that say where a run keeps its state. A new run needs its own value for each of them.
 const PLACE_FLAGS: [&str; 3] = ["--out", "--work-dir", "--run"];
 
+/// Stands in a printed command for a value that may be secret.
+pub const HIDDEN_VALUE: &str = "AS_BEFORE";
+
 /// The settings that decide which functions of the input a run takes. Together they are called its *scope*.
-const SCOPE_SETTINGS: [&str; 4] = ["max_functions", "sample", "licenses", "imports"];
+const SCOPE_SETTINGS: [&str; 5] = ["max_functions", "max_samples", "sample", "licenses", "imports"];
 
 /// Advises how to keep the work of the `saved` run, although the `current` command has other settings.
 ///
@@ -91,7 +94,7 @@ fn has_narrower_scope(saved: &Value, current: &Value) -> bool {
     let is_lower = |name: &str| limit(current, name) < limit(saved, name);
     let has_lost_entry = |name: &str| list(saved, name).iter().any(|entry| !list(current, name).contains(entry));
 
-    if is_lower("max_functions") || is_lower("sample") || has_lost_entry("imports") {
+    if is_lower("max_functions") || is_lower("max_samples") || is_lower("sample") || has_lost_entry("imports") {
         return true;
     }
 
@@ -152,38 +155,18 @@ pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
         "\nTo pay only for the new functions, and to merge them with the finished ones:\n{}\n\
          There, --max-functions counts only new functions. The merge keeps all finished samples, unless you add --where.\n\
          The finished samples keep the licence that they had. If one has changed, start anew.",
-        run_and_merge_commands(out, excluded, None)
+        run_and_merge_commands(out, excluded)
     )
-}
-
-/// Advises the commands that try the `failed` functions of this process's run again. Returns `None` if none has failed.
-pub fn for_failed(failed: u64, parts: u64, out: &Path, excluded: &[PathBuf]) -> Option<String> {
-    if failed == 0 {
-        return None;
-    }
-
-    // With `--parts`, several processes share the run. Each knows only its own failures, and all of them need the same
-    // `--max-functions`. So that flag is changed only for a run without parts.
-    let has_parts = parts > 1;
-    let max_functions = if has_parts { None } else { Some(failed) };
-    let when = if has_parts { " once all parts are finished" } else { "" };
-
-    let commands = run_and_merge_commands(out, excluded, max_functions);
-    Some(format!(
-        "Fix the cause first; the report shows it. To retry the failed functions{when}, and to merge the samples:\n{commands}"
-    ))
 }
 
 /// Returns two command lines. The first repeats this process's command with a new output, and excludes what `out` has. The
 /// second merges both outputs.
-///
-/// If this process's command has `--max-functions`, then `max_functions` replaces its value.
-fn run_and_merge_commands(out: &Path, excluded: &[PathBuf], max_functions: Option<u64>) -> String {
+fn run_and_merge_commands(out: &Path, excluded: &[PathBuf]) -> String {
     let old_out = without_final_slash(out);
     let is_taken = |kind: &str, number: u32| Path::new(&format!("{old_out}-{kind}{number}")).exists();
     let number = (1..u32::MAX).find(|&number| !is_taken("new", number) && !is_taken("all", number)).unwrap_or_default();
 
-    let mut run = repeated_command(number, max_functions);
+    let mut run = repeated_command(number);
 
     // The new command gets an `--exclude` flag, which overrides the `exclude` of a settings file. So if `excluded` did
     // not come from a flag, the new flag must repeat those paths.
@@ -206,7 +189,7 @@ fn run_and_merge_commands(out: &Path, excluded: &[PathBuf], max_functions: Optio
 
 /// Returns the arguments of this process for a new run. The values of `PLACE_FLAGS` get the suffix `-new{number}`, and
 /// secrets are hidden.
-fn repeated_command(number: u32, max_functions: Option<u64>) -> Vec<String> {
+fn repeated_command(number: u32) -> Vec<String> {
     let inherited_arguments = INHERITED.get().into_iter().flatten().cloned();
 
     let mut words: Vec<String> = Vec::new();
@@ -218,21 +201,21 @@ fn repeated_command(number: u32, max_functions: Option<u64>) -> Vec<String> {
         let previous_word = words.last().map_or("", String::as_str);
         let flag = prefix.strip_suffix('=').unwrap_or(previous_word);
 
-        let may_be_secret = word.contains("llm-header ") || flag == "--llm-header" || has_credentials(value);
-        let new_word = if may_be_secret {
-            format!("{prefix}AS_BEFORE")
+        let new_word = if may_be_secret(flag, value) {
+            format!("{prefix}{HIDDEN_VALUE}")
         } else if PLACE_FLAGS.contains(&flag) {
             format!("{prefix}{}-new{number}", value.trim_end_matches('/'))
-        } else if flag == "--max-functions"
-            && let Some(limit) = max_functions
-        {
-            format!("{prefix}{limit}")
         } else {
             word.to_string()
         };
         words.push(new_word);
     }
     words
+}
+
+/// Whether the value of a flag must not be printed.
+pub fn may_be_secret(flag: &str, value: &str) -> bool {
+    value.contains("llm-header ") || value.contains("llm-header=") || flag == "--llm-header" || has_credentials(value)
 }
 
 /// Splits `--flag=value` into `--flag=` and `value`. For any other word, the first half is empty.

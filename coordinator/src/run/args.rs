@@ -14,7 +14,7 @@ use worker_llm::{
     task::NEEDS_MODEL,
 };
 
-use super::{fleet::args::FleetArgs, models::has_batches, part_job::PartArgs};
+use super::{fleet::args::FleetArgs, models::has_batches, part_job::PartArgs, setup::RetryInput};
 use crate::{
     command::{InputArgs, StayArgs},
     compat,
@@ -33,9 +33,12 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "DIR")]
     pub(super) work_dir: Option<PathBuf>,
     /// Only extract the functions, then print three prompts and an estimate of calls, tokens, cost, CPU time, files and disk.
-    /// With --sample or --max-functions, it also estimates the whole input. No model is called and nothing is written
+    /// With --sample or --max-functions, it also estimates the whole input, and with --max-samples the share that is needed. No model is called and nothing is written
     #[arg(long)]
     pub(super) dry_run: bool,
+    /// End the run with the first functions that give at least N samples. Parts make equal shares
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(super) max_samples: Option<u64>,
     #[command(flatten)]
     pub(super) shared: SharedSettings,
     #[command(flatten)]
@@ -63,6 +66,9 @@ pub(crate) struct RunArgs {
     pub(super) fleet: FleetArgs,
     #[command(flatten)]
     pub(super) stay: StayArgs,
+    /// Takes the place of the inputs in the run that `retry` makes.
+    #[arg(skip)]
+    pub(super) retry: Option<RetryInput>,
 }
 
 impl RunArgs {

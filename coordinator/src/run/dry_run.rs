@@ -5,6 +5,7 @@
 use std::{collections::BTreeMap, path::PathBuf};
 
 use collect::{CollectSettings, Collector, Index, Input, Item};
+use dataset::output::warnings::in_two_digits;
 use llm::budget::Usage;
 use records::{UnreadFiles, reason::Reason};
 use runtime::error::Failure;
@@ -23,6 +24,7 @@ pub fn estimate(
     collect: &CollectSettings,
     writer: &WriterSettings,
     wanted: WantedSamples,
+    max_samples: Option<u64>,
     forecast: Forecast,
 ) -> Result<String, Failure> {
     // A dry run reports the same invalid settings as a real one.
@@ -55,6 +57,9 @@ pub fn estimate(
     let factor = dry_run.factor_to_whole_input(&inputs, &index);
     if factor > 1.0 {
         text += &dry_run.describe_whole_input(factor)?;
+    }
+    if let Some(samples) = max_samples {
+        text += &dry_run.describe_share_for(samples, factor)?;
     }
     Ok(text + dry_run.model_estimate.limits())
 }
@@ -135,6 +140,27 @@ impl DryRun<'_> {
             factor *= expected_items as f64 / self.items() as f64;
         }
         factor
+    }
+
+    /// Describes a run that ends at so many samples. The estimates must be those for the whole input, which is `factor`
+    /// times as large as what was read.
+    fn describe_share_for(&mut self, samples: u64, factor: f64) -> Result<String, Failure> {
+        let likely_samples = self.model_estimate.likely_samples();
+        let share = samples as f64 / likely_samples;
+        if share >= 1.0 {
+            return Ok(format!(
+                "\nThe whole input probably gives only {likely_samples:.0} of the {samples} samples.\n"
+            ));
+        }
+
+        self.model_estimate.scale(share);
+        let heading = format!(
+            "\n{samples} samples need about {}% of the input. --max-samples takes them from the first files, and --sample {} \
+             from all:\n",
+            in_two_digits(100.0 * share),
+            in_two_digits(share)
+        );
+        Ok(heading + &self.describe_needs(factor * share)?)
     }
 
     /// Scales the estimates by `factor`, and describes them again.

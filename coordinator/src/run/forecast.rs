@@ -15,6 +15,7 @@ use crate::sharding::Sharding;
 
 // The CPU seconds needed for one function, variant or item. docs/performance.md has the measurements.
 const COLLECTED_FUNCTION_S: f64 = 0.075;
+const FUNCTION_WITHOUT_MUTANTS_S: f64 = 0.015;
 const DERIVED_FUNCTION_S: f64 = 0.17;
 const VARIANT_S: f64 = 0.04;
 const ITEM_S: f64 = 0.000_2;
@@ -43,6 +44,7 @@ pub struct Forecast {
     layout: Layout,
     /// Whether the output keeps the folder `stages/`.
     keeps_stages: bool,
+    runs_mutants: bool,
     items: u64,
     functions: u64,
     shards_with_functions: u64,
@@ -58,11 +60,12 @@ pub struct Forecast {
 }
 
 impl Forecast {
-    pub fn new(sharding: Sharding, layout: Layout, keeps_stages: bool) -> Self {
+    pub fn new(sharding: Sharding, layout: Layout, keeps_stages: bool, runs_mutants: bool) -> Self {
         Self {
             sharding,
             layout,
             keeps_stages,
+            runs_mutants,
             items: 0,
             functions: 0,
             shards_with_functions: 0,
@@ -144,7 +147,8 @@ impl Forecast {
         let items = factor * self.items as f64;
         let functions = factor * self.functions as f64;
 
-        let function_s = if collect.derive > 0 { DERIVED_FUNCTION_S } else { COLLECTED_FUNCTION_S };
+        let collected_s = if self.runs_mutants { COLLECTED_FUNCTION_S } else { FUNCTION_WITHOUT_MUTANTS_S };
+        let function_s = if collect.derive > 0 { DERIVED_FUNCTION_S } else { collected_s };
         let function_with_variants_s = function_s + f64::from(variants) * VARIANT_S;
         (items * ITEM_S + functions * function_with_variants_s) / 3600.0
     }

@@ -10,6 +10,8 @@
 //! 4. `models` and `pipeline` start the stages in this process, or [`fleet`] finds workers for them.
 //! 5. `flow` publishes the functions to the stages, and passes their outcomes to the sink. Meanwhile, `admission` decides
 //!    when a function may begin, `failures` stops a run in which most functions fail, and `rounds` sends batches.
+//!
+//! `retry` makes such a run of the failed functions of another one.
 
 mod admission;
 mod args;
@@ -22,6 +24,8 @@ mod models;
 pub mod part_job;
 mod part_run;
 mod pipeline;
+mod retry;
+pub mod retry_args;
 mod rounds;
 mod setup;
 
@@ -83,11 +87,14 @@ impl RunArgs {
     async fn print_estimate(self, context: &Context) -> Result<(), Failure> {
         let sharding = Sharding::of(&self.shared.identity(None)?);
         let keeps_stages = !self.stages.no_stages;
-        let forecast = Forecast::new(sharding, Layout::of(&self.assemble), keeps_stages);
+        let forecast =
+            Forecast::new(sharding, Layout::of(&self.assemble), keeps_stages, self.exec.output.checks.mutants > 0);
         let AssembleSettings { task, renderings, .. } = self.assemble.clone();
         let wanted = WantedSamples { tasks: task.into_iter().collect(), renderings, variants: self.shared.variants };
 
-        let estimate = move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, wanted, forecast);
+        let estimate = move || {
+            dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, wanted, self.max_samples, forecast)
+        };
         print(&run_blocking(estimate, &context.stop).await?)
     }
 
@@ -104,6 +111,7 @@ impl RunArgs {
 
         // `PartRun` reports it if the saved identity cannot be read.
         let earlier = places.saved_identity().ok().flatten().or_else(|| job.earlier_identity());
+        let earlier = earlier.or_else(|| self.retry.as_ref().map(|retry| retry.identity.clone()));
         if !earlier.is_some_and(|run| compat::run_settings::treats_all_tasks_alike(&run)) {
             self.fit_to_tasks();
         }

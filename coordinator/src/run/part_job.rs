@@ -201,6 +201,9 @@ impl PartJob {
         shards.take_over(Some(&identity))?;
         shards.open_run(&run)?;
 
+        if let Some(retry) = &setup.retry {
+            tokio::task::block_in_place(|| shards.follow(&retry.earlier_output, retry.first_shard))?;
+        }
         places.restore(shards).await?;
         Ok((run, identity))
     }
@@ -243,7 +246,10 @@ impl PartJob {
 }
 
 fn open_corpus(setup: &RunSetup, index_folder: &Path) -> Result<Corpus, Failure> {
-    Ok(Corpus::open(setup.listing.inputs.clone(), setup.collect.clone(), &setup.items_identity, index_folder)?)
+    let mut corpus =
+        Corpus::open(setup.listing.inputs.clone(), setup.collect.clone(), &setup.items_identity, index_folder)?;
+    corpus.given_functions = setup.retry.as_ref().map(|retry| retry.functions.clone());
+    Ok(corpus)
 }
 
 /// Returns those of `parts` that have begun and no longer collect. The shared index will get nothing more from them.

@@ -3,13 +3,16 @@
 //! A *part* is one of the shares into which `--parts` divides a run. A run without that flag has one part. A run's
 //! *identity* is its input and all settings that change its output.
 
+use std::{collections::BTreeMap, sync::atomic::Ordering};
+
 use assemble::{AssembleSettings, Assembler};
-use collect::content_identity;
+use collect::{Listing, content_identity};
+use dataset::output::warnings;
 use runtime::{
     error::Failure,
     manifest::Identity,
-    output_folder::{Command, read_manifest},
-    print_note,
+    output_folder::{Command, read_manifest, state_file},
+    print_note, saved_state,
 };
 use serde_json::json;
 use worker_exec::plan::ExecutionPlan;
@@ -21,7 +24,8 @@ use super::{
     models::RunModels,
     part_job::PartJob,
     pipeline::LocalPipeline,
-    setup::{CompletedWork, RunSetup},
+    retry_args::advice_for_failed,
+    setup::{CompletedWork, RetryInput, RunSetup},
 };
 use crate::{
     command::Context,
@@ -29,8 +33,12 @@ use crate::{
     items::resume::Corpus,
     progress::usage,
     restart::{Places, advice, changed_input},
-    sink::{finish::FinishedRun, monitor::RunMonitor, shards::Shards},
-    snapshot,
+    sink::{
+        finish::{self, FinishedRun},
+        monitor::RunMonitor,
+        shards::Shards,
+    },
+    snapshot::{self, INPUT_ITEMS_FILE},
 };
 
 /// The work of this process on its part of a run.
@@ -71,17 +79,36 @@ impl PartRun<'_> {
         usage::note_limits(&places.destination.folder, &args.writer.llm)?;
 
         let failure_rules = FailureRules {
-            expected_failures: snapshot::failed_in_excluded(&args.collect),
+            expected_failures: match &args.retry {
+                Some(retry) => retry.count,
+                None => snapshot::failed_in_excluded(&args.collect),
+            },
             needs_verdicts: Assembler::new(&args.assemble, args.shared.seed)?.needs_verdicts(),
         };
         let sample_settings = args.assemble.with_names_of_run(&json!(setup.identity));
         let input = StageInput { setup: &setup, corpus: &corpus, sample_settings, failure_rules };
 
-        if args.fleet.fleet {
+        let result = if args.fleet.fleet {
             self.run_on_fleet(&input, shards).await
         } else {
             self.run_in_this_process(&input, shards).await
+        };
+        if matches!(result, Err(Failure::Limit(_))) {
+            self.note_share_of_input(&corpus, &setup.identity)?;
         }
+        result
+    }
+
+    /// Says how much of the input a run has seen when its budget stops it, and saves that for `case2code report`.
+    fn note_share_of_input(&self, corpus: &Corpus, identity: &Identity) -> anyhow::Result<()> {
+        let seen_items = self.monitor.reached_item.load(Ordering::Relaxed);
+        let unread_items = corpus.items_after(seen_items);
+        if let Some(line) = warnings::unread_input(seen_items, unread_items, identity) {
+            print_note!("{line}");
+        }
+
+        let file = state_file(&self.places.destination.folder, INPUT_ITEMS_FILE);
+        saved_state::replace(&file, (seen_items + unread_items).to_string().as_bytes())
     }
 
     /// Lists the input, and puts the run's identity together: the input and all settings that change the output.
@@ -91,6 +118,9 @@ impl PartRun<'_> {
 
         // This reports invalid settings before anything is paid for.
         Assembler::new(&args.assemble, args.shared.seed)?;
+        if let Some(retry) = &args.retry {
+            return self.setup_of_retry(retry);
+        }
 
         // A part that begins late takes the identity of another part, so that both read the same commits of datasets on
         // the Hugging Face Hub.
@@ -112,13 +142,26 @@ impl PartRun<'_> {
 
         let comparable_identity =
             tokio::task::block_in_place(|| content_identity::comparable(&identity, saved.as_ref(), paths, &collect))?;
-        Ok(RunSetup { listing, collect, items_identity, identity, comparable_identity })
+        Ok(RunSetup { listing, collect, items_identity, identity, comparable_identity, retry: None })
+    }
+
+    fn setup_of_retry(&self, retry: &RetryInput) -> Result<RunSetup, Failure> {
+        let identity = self.with_later_stages(&retry.identity)?;
+        Ok(RunSetup {
+            listing: Listing::default(),
+            collect: self.args.collect.clone(),
+            items_identity: retry.identity.clone(),
+            comparable_identity: identity.clone(),
+            identity,
+            retry: Some(retry.clone()),
+        })
     }
 
     /// Adds the settings of the stages after collecting to an identity.
     fn with_later_stages(&self, items_identity: &Identity) -> Result<Identity, Failure> {
-        let RunArgs { writer, exec, assemble, .. } = self.args;
+        let RunArgs { writer, exec, assemble, max_samples, .. } = self.args;
         Ok(items_identity
+            .with(BTreeMap::from_iter(max_samples.map(|count| ("max_samples", count))))?
             .with(writer.identity())?
             .with(&exec.output)?
             .with(json!({ "prompts_dir": writer.output.prompts_dir }))?
@@ -129,7 +172,7 @@ impl PartRun<'_> {
     /// the user to start anew. If a remedy exists that keeps the finished work, it is inserted before that advice.
     fn with_cheapest_remedy(&self, refusal: Failure, setup: &RunSetup) -> Failure {
         let Self { args, places, .. } = *self;
-        let Ok(Some(saved)) = places.saved_identity() else { return refusal };
+        let (Ok(Some(saved)), None) = (places.saved_identity(), &args.retry) else { return refusal };
         let Failure::Conflict { problem, advice: start_anew } = &refusal else { return refusal };
 
         let excluded = &args.collect.exclude;
@@ -209,23 +252,37 @@ impl PartRun<'_> {
 
     /// Writes `run.json`, and tells the user how to try the failed functions again.
     fn finish(&self, input: &StageInput<'_>, work: CompletedWork) -> Result<(), Failure> {
-        let RunArgs { out, collect, .. } = self.args;
+        let RunArgs { out, retry, .. } = self.args;
         let CompletedWork { shards, identity, usage } = work;
         input.setup.listing.skipped.print();
 
         let total = shards.total();
-        let retry_advice = advice::for_failed(total.failed(), identity.parts, out, &collect.exclude);
+        let retry_advice = (total.failed() > 0).then(|| advice_for_failed(out, identity.parts > 1));
+
+        // The collector has read ahead of the last item by a distance that depends on timing, so its skipped rows are unknown.
+        let is_filled = identity.wanted_samples().is_some_and(|wanted| total.samples >= wanted);
+        let mut skipped_rows = input.corpus.skipped_rows();
+        if is_filled && let Some(line) = std::mem::take(&mut skipped_rows).line() {
+            print_note!("{line}");
+        }
+
+        let has_reached_limit = is_filled || input.corpus.has_reached_max_functions();
         let finished = FinishedRun {
+            unread_items: if has_reached_limit { input.corpus.items_after(total.items) } else { 0 },
             usage: json!(usage),
             identity,
             versions: shards.state().versions.clone(),
             total,
-            skipped_rows: input.corpus.skipped_rows(),
+            skipped_rows,
             workers: Vec::new(),
             status: shards.run_status(),
         };
 
         input.corpus.index.remove()?;
+        if retry.is_some() {
+            // `retry` prints the summary of the joined output instead.
+            return finish::write_files(&finished.into_manifest(), shards.into_folder()?);
+        }
         finished.write(shards.into_folder()?, out)?;
 
         if let Some(commands) = retry_advice {

@@ -111,7 +111,7 @@ impl<'a> LocalPipeline<'a> {
 
         let work = async {
             let (remaining, shards) = flow::remaining(corpus, shards, stop).await?;
-            flow.process(remaining, shards, rounds.play(queue, run)).await
+            flow.process(remaining, shards, async || rounds.play(queue, run).await).await
         };
         let result = tokio::select! {
             biased;

@@ -64,8 +64,8 @@ impl<'a> BatchRounds<'a> {
         Ok(())
     }
 
-    /// Sends batches and republishes the deferred records, round after round, until no record is deferred. Call this
-    /// only after all items have been published.
+    /// Sends batches and republishes the deferred records, round after round, until no record is deferred. No item
+    /// may be published meanwhile.
     pub async fn play(&self, queue: &MemoryQueue, run: &RunOpen) -> Result<(), Failure> {
         while self.has_batches() {
             queue.wait_until_idle().await;

@@ -1,5 +1,7 @@
 //! What a run knows before it starts a model or a sandbox, and what it has when they are done.
 
+use std::path::PathBuf;
+
 use collect::{CollectSettings, Listing};
 use runtime::manifest::Identity;
 
@@ -16,6 +18,21 @@ pub struct RunSetup {
     pub identity: Identity,
     /// `identity` in the form of the release that began the run, so that it can be compared with the saved identity.
     pub comparable_identity: Identity,
+    pub retry: Option<RetryInput>,
+}
+
+/// The failed functions of an earlier run, as the input of another.
+#[derive(Clone, Debug)]
+pub struct RetryInput {
+    /// See [`RunSetup::items_identity`].
+    pub identity: Identity,
+    /// Has each function as a line of JSON.
+    pub functions: PathBuf,
+    pub count: u64,
+    /// The folder of the earlier run.
+    pub earlier_output: PathBuf,
+    /// The shards before this one are those of the earlier run.
+    pub first_shard: u64,
 }
 
 /// What goes into `run.json` once all shards are written.

@@ -4,7 +4,7 @@
 //! reader* tries to solve a sample without seeing its code. A *switch* turns one rule of a function on or off, and each
 //! choice of switches gives a *variant*.
 
-use dataset::output::distributions::origin_name;
+use dataset::output::{distributions::origin_name, funnel::FunnelStep, review_counts::ReviewCounts};
 use records::{ExecutedFunction, Execution, Measures, Mutant, Outcome, Rejection, Sample, derive::Lineage};
 
 /// Everything that a run has recorded about a function, in sections that begin with `---`.
@@ -114,9 +114,10 @@ fn describe_mutants(executed: &ExecutedFunction) -> String {
 }
 
 fn describe_review(executed: &ExecutedFunction) -> String {
-    let Some(review) = &executed.review else { return String::new() };
+    let counts = ReviewCounts::from(executed);
+    let Some(review) = executed.review.as_ref().filter(|_| counts.reviewed > 0) else { return String::new() };
 
-    let mut text = format!("\n--- review: {} calls dropped, {} added", review.dropped_calls, review.added_calls);
+    let mut text = format!("\n--- review: {} calls dropped, {} added", counts.dropped_calls, counts.added_calls);
     text += &format!("; blind attempt: {}\n", stored_name(review.attempt));
 
     text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
@@ -208,8 +209,13 @@ fn describe_origins(sample: &Sample) -> String {
     if lines.is_empty() { lines } else { format!("--- origins\n{lines}\n") }
 }
 
-pub fn describe_rejection(rejection: &Rejection) -> String {
-    let Rejection { id, stage, reason, detail, .. } = rejection;
+/// `executed` is the record of the function, if it has one.
+pub fn describe_rejection(rejection: &Rejection, executed: Option<&ExecutedFunction>) -> String {
+    let Rejection { id, reason, detail, .. } = rejection;
+    let end = match FunnelStep::of_rejection(rejection, executed) {
+        FunnelStep::Failed => "failed".to_owned(),
+        step => format!("rejected by {}", step.name()),
+    };
     let code = rejection.source();
-    format!("{id}: rejected by {stage}: {reason}\n{detail}\n{}\n\n{}\n", reason.describe(), code.trim_end())
+    format!("{id}: {end}: {reason}\n{detail}\n{}\n\n{}\n", reason.describe(), code.trim_end())
 }

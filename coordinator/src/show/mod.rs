@@ -82,22 +82,22 @@ fn describe_matches(dataset: &Dataset, found: &[MatchingRow]) -> Result<Option<S
         return Ok(Some(found.iter().map(line_in_list).collect()));
     }
 
-    let mut text = String::new();
+    let executed =
+        dataset.folder.as_ref().map(|out| find_executed(out, function_id, &first.file)).transpose()?.flatten();
+    let mut text = executed.as_ref().map(describe_executed).unwrap_or_default();
     for rows in found.chunk_by(|one, next| one.file == next.file) {
         let file = &rows[0].file;
         let has_samples = dataset.files.iter().any(|sample_file| sample_file.path == *file);
-        text +=
-            &if has_samples { describe_samples_in(dataset, file, rows)? } else { describe_rejection_in(file, rows)? };
+        text += &if has_samples {
+            describe_samples_in(dataset, file, rows)?
+        } else {
+            describe_rejection_in(file, rows, executed.as_ref())?
+        };
     }
     if dataset.is_whole_folder && dataset.path.join("answers").is_dir() {
         runtime::print_note!("`case2code view` shows the model's answers");
     }
 
-    if let Some(out) = &dataset.folder
-        && let Some(executed) = find_executed(out, function_id, &first.file)?
-    {
-        text.insert_str(0, &describe_executed(&executed));
-    }
     Ok(Some(text))
 }
 
@@ -124,11 +124,15 @@ fn describe_samples_in(dataset: &Dataset, file: &Path, rows: &[MatchingRow]) -> 
 }
 
 /// Describes the first rejection in `file` that is one of these `rows`.
-fn describe_rejection_in(file: &Path, rows: &[MatchingRow]) -> Result<String, Failure> {
+fn describe_rejection_in(
+    file: &Path,
+    rows: &[MatchingRow],
+    executed: Option<&ExecutedFunction>,
+) -> Result<String, Failure> {
     for rejection in read::rows::<Rejection>(file) {
         let rejection = rejection?;
         if rows.iter().any(|row| row.id == rejection.id) {
-            return Ok(describe_rejection(&rejection));
+            return Ok(describe_rejection(&rejection, executed));
         }
     }
     Ok(String::new())

@@ -134,14 +134,9 @@ impl<'a> ShardScreen<'a> {
 
 impl Screen for ShardScreen<'_> {
     fn objection(&mut self, function: Screened) -> anyhow::Result<Option<(Reason, String)>> {
-        match &self.assembly.screens {
-            Some(Screens::Derived(screen)) => {
-                let item = self.assembly.first_item + function.index as u64;
-                screen.objection(item, function.program, function.is_accepted, &mut self.derived)
-            }
-            Some(Screens::Mended(screen)) => screen.objection(self.assembly.shard, &function, &mut self.reviewed),
-            None => Ok(None),
-        }
+        let Some(screens) = &self.assembly.screens else { return Ok(None) };
+        let item = self.assembly.first_item + function.index as u64;
+        screens.objection(self.assembly.shard, item, function, &mut self.reviewed, &mut self.derived)
     }
 
     fn written(&mut self, folder: &'static str, rows: Result<&[Sample], &Rejection>) -> anyhow::Result<()> {

@@ -42,6 +42,8 @@ pub struct FinishedRun {
     pub total: ShardSummary,
     /// The rows of the input that were no items. `case2code sink` does not know them, and leaves this empty.
     pub skipped_rows: SkippedRows,
+    /// See [`RunCounts::unread_items`].
+    pub unread_items: u64,
     pub workers: Vec<WorkerCount>,
     /// A [`crate::progress::usage::RunUsage`], or null.
     pub usage: Value,
@@ -51,23 +53,40 @@ pub struct FinishedRun {
 impl FinishedRun {
     /// Finishes the folder and prints a summary. `destination` is the value of `--out`.
     pub fn write(self, folder: OutputFolder, destination: &Path) -> Result<(), Failure> {
-        let counts = RunCounts { skipped_rows: self.skipped_rows, ..self.total.to_counts() };
+        let notes = Vec::from_iter(self.total.unread.lines().chain(self.skipped_rows.line()));
+        write_run(&self.into_manifest(), folder, destination, notes.into_iter())
+    }
+
+    pub fn into_manifest(self) -> RunManifest {
+        let counts =
+            RunCounts { skipped_rows: self.skipped_rows, unread_items: self.unread_items, ..self.total.to_counts() };
         let mut run = RunManifest::new(self.identity, counts);
         run.versions = self.versions;
         run.usage = self.usage;
         run.last_process = Some(self.status.last_process());
         run.workers = self.workers;
-
-        let out = folder.path();
-        let table_folders: Vec<&str> = PART_FOLDERS.into_iter().filter(|name| out.join(name).exists()).collect();
-        let tables = TableFiles::in_folder(out)?;
-        let report = report::render(&run, &tables)?;
-        let card = card::render(Some(&run), &table_folders, &Credits::read(&tables.samples)?)?;
-        folder.finish(&run, &report, &card)?;
-
-        let notes = self.total.unread.lines().chain(self.skipped_rows.line());
-        let lines = summary::lines(&run, self.status.seconds(), notes, destination);
-        print_note!("{}", lines.join("\n"));
-        Ok(())
+        run
     }
+}
+
+/// Finishes the folder and prints a summary. `notes` describe input that was not read.
+pub fn write_run(
+    run: &RunManifest,
+    folder: OutputFolder,
+    destination: &Path,
+    notes: impl Iterator<Item = String>,
+) -> Result<(), Failure> {
+    write_files(run, folder)?;
+    print_note!("{}", summary::lines(run, notes, destination).join("\n"));
+    Ok(())
+}
+
+/// Writes the report, the dataset card and `run.json`.
+pub fn write_files(run: &RunManifest, folder: OutputFolder) -> Result<(), Failure> {
+    let out = folder.path();
+    let table_folders: Vec<&str> = PART_FOLDERS.into_iter().filter(|name| out.join(name).exists()).collect();
+    let tables = TableFiles::in_folder(out)?;
+    let report = report::render(run, &tables)?;
+    let card = card::render(Some(run), &table_folders, &Credits::read(&tables.samples)?)?;
+    Ok(folder.finish(run, &report, &card)?)
 }

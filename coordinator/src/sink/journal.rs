@@ -115,6 +115,11 @@ impl ShardJournal {
         self.count
     }
 
+    /// Returns the number of items before `end` that have an outcome.
+    pub fn count_before(&self, end: u64) -> u64 {
+        self.count - (end..self.end).filter(|index| self.has_outcome(*index)).count() as u64
+    }
+
     fn has_outcome(&self, index: u64) -> bool {
         self.finished.contains(index - self.first_item)
     }

@@ -12,6 +12,7 @@
 //! - [`assembly`] writes the files of a shard, in the background.
 //! - [`screens`], `derived` and `mended` find duplicates among the functions that a model has written.
 //! - [`manifest`] says which items a written shard contains.
+//! - [`quota`] finds the item at which `--max-samples` is reached.
 //! - [`monitor`] shows how far the run is.
 //! - [`finish`] writes the files at the end of a run, and `summary` has the text that it prints.
 //!
@@ -30,6 +31,7 @@ pub mod journal;
 pub mod manifest;
 mod mended;
 pub mod monitor;
+pub mod quota;
 pub mod screens;
 pub mod shards;
 pub mod spool;

@@ -8,7 +8,7 @@ use std::{
     path::Path,
     sync::{
         Arc,
-        atomic::{AtomicBool, AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -48,6 +48,8 @@ pub struct RunMonitor {
     pub run: watch::Sender<Option<RunWithWorkers>>,
     /// What the collector has found so far.
     pub found: watch::Sender<CollectedCounts>,
+    /// The first item that was unfinished when the work ended.
+    pub reached_item: Arc<AtomicU64>,
     /// Whether [`Self::register_state`] was called.
     is_state_registered: Arc<AtomicBool>,
     /// The server may answer under another model name than at first. This is the number of such new names for which a
@@ -70,6 +72,7 @@ impl RunMonitor {
             metrics: CoordinatorMetrics::unregistered()?,
             run: watch::Sender::default(),
             found: watch::Sender::default(),
+            reached_item: Arc::default(),
             is_state_registered: Arc::default(),
             logged_model_names: Arc::default(),
         })

@@ -3,12 +3,14 @@
 
 use std::path::Path;
 
+use dataset::shard::Screened;
+use records::reason::Reason;
 use runtime::manifest::Identity;
 
 use super::{
     derived::DerivedScreen,
     manifest::{self, KeptFunctions},
-    mended::MendedScreen,
+    mended::{MendedScreen, ReviewedFunctions},
 };
 
 /// The screen of a run. Clones share what they know.
@@ -33,6 +35,22 @@ impl Screens {
             screens.add(shard, &manifest::kept(out, shard)?)?;
         }
         Ok(screens)
+    }
+
+    /// Returns the reason and the detail for rejecting the function of an item in `shard`, if it repeats something.
+    /// A function that passes is added to `reviewed` or `derived`, which have the shard's earlier functions.
+    pub fn objection(
+        &self,
+        shard: u64,
+        item: u64,
+        function: Screened,
+        reviewed: &mut ReviewedFunctions,
+        derived: &mut Vec<(u64, String)>,
+    ) -> anyhow::Result<Option<(Reason, String)>> {
+        match self {
+            Self::Derived(screen) => screen.objection(item, function.program, function.is_accepted, derived),
+            Self::Mended(screen) => screen.objection(shard, &function, reviewed),
+        }
     }
 
     /// Remembers the functions of a written shard, so that no later function repeats them.

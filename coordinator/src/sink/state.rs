@@ -161,6 +161,12 @@ impl RunState {
         self.sharding().first_item(self.first_shard)
     }
 
+    /// Returns the number after the last item that is in a closed or sealed shard.
+    pub fn closed_below(&self) -> u64 {
+        let last_closed = self.closed.last_key_value();
+        last_closed.map_or(self.first_index(), |(&shard, &count)| self.sharding().first_item(shard) + count)
+    }
+
     /// Whether the collector has announced its last item.
     pub fn has_last_item(&self) -> bool {
         if self.run_closed.is_some() {

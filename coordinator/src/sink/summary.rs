@@ -1,9 +1,10 @@
 //! The summary that a finished run prints. It fits on one screen, and the report has the rest.
 
-use std::path::Path;
+use std::{cmp::Reverse, path::Path};
 
 use dataset::output::{
     counts::{RunCounts, RunManifest},
+    funnel::FunnelStep,
     warnings,
 };
 use serde::Deserialize as _;
@@ -11,11 +12,14 @@ use serde::Deserialize as _;
 use crate::{command::shell_word, progress::usage::RunUsage};
 
 /// How many reasons for rejections get a line of their own.
-const NAMED_REASONS: usize = 5;
+const NAMED_REASONS: usize = 7;
+/// So many of these lines are kept for the collector's reasons.
+const NAMED_FREE_REASONS: usize = 2;
 
 /// Returns the lines of the summary. `notes` describe input that was not read. `destination` is the value of `--out`.
-pub fn lines(run: &RunManifest, seconds: f64, notes: impl Iterator<Item = String>, destination: &Path) -> Vec<String> {
+pub fn lines(run: &RunManifest, notes: impl Iterator<Item = String>, destination: &Path) -> Vec<String> {
     let RunCounts { items, accepted, rejected, samples, .. } = run.counts;
+    let seconds = run.last_process.map_or(0.0, |process| process.seconds);
     let mut lines = vec![
         format!("{samples} samples from {} functions{}", run.counts.functions(), cost(run)),
         format!("{items} items = {accepted} accepted ({samples} samples) + {rejected} rejected, in {seconds:.1} s"),
@@ -47,20 +51,30 @@ fn cost(run: &RunManifest) -> String {
     text
 }
 
-/// Returns a line for each of the commonest reasons for rejections, and one for all other reasons together.
+/// Returns a line for each of the commonest reasons for rejections, and one for all other reasons together. The rejections
+/// of functions come first, because those of the collector have cost nothing.
 fn commonest_reasons(counts: &RunCounts) -> Vec<String> {
-    let mut reasons = counts.reasons();
-    // Failures get a line of their own, from `failures`.
-    reasons.retain(|(reason, _)| !reason.is_failure());
-    let (commonest, rarer) = reasons.split_at(reasons.len().min(NAMED_REASONS));
+    let mut reasons = Vec::new();
+    for (step, of_step) in counts.by_step.all_steps(counts.accepted, &counts.rejected_by_reason) {
+        // Failures get a line of their own, from `failures`.
+        if step != FunnelStep::Failed {
+            reasons.extend(of_step.reasons.into_iter().map(|(reason, count)| (step, reason, count)));
+        }
+    }
+    reasons.sort_by_key(|(_, _, count)| Reverse(*count));
+
+    let (free, paid): (Vec<_>, Vec<_>) = reasons.iter().partition(|(step, ..)| *step == FunnelStep::Collecting);
+    let named_paid = paid.len().min(NAMED_REASONS - free.len().min(NAMED_FREE_REASONS));
+    let named = Vec::from_iter(paid[..named_paid].iter().chain(&free).take(NAMED_REASONS));
 
     let mut lines = Vec::new();
-    for (reason, count) in commonest {
-        lines.push(format!("  {count:>8}  {reason}: {}", reason.in_brief()));
+    let mut unnamed: u64 = reasons.iter().map(|(_, _, count)| count).sum();
+    for (step, reason, count) in named {
+        lines.push(format!("  {count:>8}  {reason}: {} ({})", reason.in_brief(), step.name()));
+        unnamed -= count;
     }
-    if !rarer.is_empty() {
-        let count: u64 = rarer.iter().map(|(_, count)| count).sum();
-        lines.push(format!("  {count:>8}  for rarer reasons, which the report lists"));
+    if unnamed > 0 {
+        lines.push(format!("  {unnamed:>8}  for other reasons, which the report lists"));
     }
     lines
 }

@@ -35,6 +35,9 @@ use crate::sink::manifest::Manifest;
 /// because a run that sends its requests to the model in batches writes no shard for a long time.
 const MAX_SPOOLED: usize = 1_000_000;
 
+/// The state file with the estimated items of the whole input. A run writes it when its budget stops it.
+pub const INPUT_ITEMS_FILE: &str = "input-items.json";
+
 /// The extensions of the tables of a shard.
 const TABLE_EXTENSIONS: &[&str] = &["parquet", "jsonl"];
 

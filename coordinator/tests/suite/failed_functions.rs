@@ -33,14 +33,8 @@ fn failing_from(scene: &Scene, first: u32, fault: Fault, is_mended: &Arc<AtomicB
     faulty(scene, fault_of).0
 }
 
-/// The two commands that a summary prints.
-fn printed_commands(summary: &str) -> [&str; 2] {
-    let commands = Vec::from_iter(summary.lines().filter_map(|line| line.strip_prefix("  case2code ")));
-    commands.try_into().expect("two commands")
-}
-
 #[test]
-fn the_printed_commands_try_failed_functions_again() {
+fn a_run_with_exclude_tries_failed_functions_again() {
     // The manifests of 0.9.0 do not mark failed functions.
     for has_marks in [true, false] {
         let (scene, is_mended) = (scene_with(5), Arc::default());
@@ -61,8 +55,9 @@ fn the_printed_commands_try_failed_functions_again() {
             fs::write(manifest, bytes).expect("a file");
         }
         is_mended.store(true, Ordering::SeqCst);
-        printed_commands(&said).into_iter().for_each(|line| _ = expect_exit(0, scene.path(), line));
-        assert_eq!(read_samples(&scene.path().join("out-all1")).expect("samples").len(), 4);
+        let again = line.replace("--out out", "--out new --exclude out").replace("functions 4", "functions 2");
+        expect_exit(0, scene.path(), &again);
+        assert_eq!(read_samples(&scene.path().join("new")).expect("samples").len(), 2);
         assert_eq!(scene.asked("inputs").len(), 4);
     }
 }
@@ -75,11 +70,14 @@ fn a_second_run_ends_normally_although_all_its_functions_fail_again() {
             .is_some_and(|subject| subject.number % 3 == 0)
     };
     let (url, _) = faulty(&scene, move |_, request| is_third(request).then_some(Fault::TooLong));
-    let said =
-        expect_exit(0, scene.path(), &format!("run corpus --out out --model any --llm-url {url} {ONE_REQUEST_EACH}"));
-    let [again, _] = printed_commands(&said);
-    expect_exit(0, scene.path(), again);
-    assert_eq!(counts(&scene.path().join("out-new1"))["rejected_by_reason"], json!({ "request_refused": 25 }));
+    let run = format!("run corpus --model any --llm-url {url} {ONE_REQUEST_EACH}");
+    expect_exit(0, scene.path(), &format!("{run} --out out"));
+
+    for line in [format!("{run} --exclude out --out new"), format!("retry out --llm-url {url} --out retried")] {
+        expect_exit(0, scene.path(), &line);
+        let out = scene.path().join(line.rsplit(' ').next().expect("a folder"));
+        assert_eq!(counts(&out)["rejected_by_reason"], json!({ "request_refused": 25 }));
+    }
 }
 
 #[test]

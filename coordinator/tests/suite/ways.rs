@@ -30,6 +30,8 @@ enum Functions {
     Derived,
     /// The collected functions, with deductions and abductions too.
     AllTasks,
+    /// The collected functions that give the first six samples.
+    FirstSamples,
 }
 
 const BOTH: [Functions; 2] = [Functions::Collected, Functions::Derived];
@@ -49,6 +51,7 @@ impl Functions {
         let flags = match self {
             Self::Collected => format!("--shard-size {}", script::SHARD_SIZE),
             Self::AllTasks => format!("--shard-size {} --task induction,deduction,abduction", script::SHARD_SIZE),
+            Self::FirstSamples => format!("--shard-size {} --max-samples 6", script::SHARD_SIZE),
             Self::Derived => "--derive 1 --shard-size 1".into(),
         };
         format!("run corpus --out {out} --model any --llm-url {url} --slots 1 {flags}")
@@ -238,6 +241,25 @@ fn a_fleet_gives_the_same_questions() {
     let samples = read_samples(&scene.path().join("out")).expect("samples");
     assert!(samples.iter().any(|sample| sample.task == "abduction"));
     assert_eq!(samples.iter().find(|sample| assemble::questions::is_unchecked(sample)), None);
+}
+
+#[test]
+fn max_samples_gives_the_same_bytes_in_every_way() {
+    let functions = Functions::FirstSamples;
+    let all = read_samples(&Functions::Collected.undisturbed()).expect("samples");
+    assert_eq!(read_samples(&functions.undisturbed()).expect("samples"), all[..6]);
+
+    let broker = Broker::shared();
+    let url = broker.url();
+    let scene = functions.scene();
+    let _workers = [
+        Running::start("worker-llm", &["--amqp-url", &url, "--model", "any", "--llm-url", &scene.url]),
+        Running::start("worker-exec", &["--amqp-url", &url, "--slots", "1"]),
+    ];
+    for (out, flags) in [("alone", String::new()), ("fleet", format!("--fleet --amqp-url {url}"))] {
+        interrupt_and_finish(&scene, &format!("{} {flags}", functions.line(&scene.url, out)));
+        functions.assert_same_bytes(&scene, out);
+    }
 }
 
 /// The model waits with the first function, until the sink has saved its copy and written the shard between them.

@@ -113,7 +113,7 @@ impl Collector {
         let repository = reader::repository_of(&inputs, settings);
         let shares_before = shares_before_files(&inputs, files.end);
         let finished_files = FinishedFiles::default();
-        index.set_progress(Progress { skipped, items, accepted, finished_files });
+        index.set_progress(Progress { skipped, items, accepted, finished_files, is_at_limit: false });
 
         let remaining_inputs = inputs.iter_from(position.file).take(files.end.saturating_sub(position.file));
         let rows = reader::read_rows(repository, remaining_inputs, settings, index.clone(), position);
@@ -145,7 +145,8 @@ impl Collector {
 
     /// Returns the next item or finished function. Returns `None` at the end of the input, and at `--max-functions`.
     pub(crate) fn find_next(&mut self) -> Result<Option<Found>, Failure> {
-        if self.settings.max_functions.is_some_and(|max| self.accepted >= max) {
+        if self.is_at_limit() {
+            self.publish_progress();
             return Ok(None);
         }
 
@@ -230,7 +231,11 @@ impl Collector {
 
     fn publish_progress(&self) {
         let Self { skipped, next_index: items, accepted, finished_files, .. } = *self;
-        self.index.set_progress(Progress { skipped, items, accepted, finished_files });
+        self.index.set_progress(Progress { skipped, items, accepted, finished_files, is_at_limit: self.is_at_limit() });
+    }
+
+    fn is_at_limit(&self) -> bool {
+        self.settings.max_functions.is_some_and(|max| self.accepted >= max)
     }
 
     /// Compares a function with the earlier ones, adds it to the index, and sets its split. Returns a rejection if the

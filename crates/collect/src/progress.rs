@@ -10,6 +10,8 @@ pub struct Progress {
     pub(crate) items: u64,
     /// How many of the items are accepted functions.
     pub(crate) accepted: u64,
+    /// Whether `--max-functions` has ended the collecting.
+    pub is_at_limit: bool,
     pub(crate) finished_files: FinishedFiles,
 }
 

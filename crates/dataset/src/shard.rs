@@ -20,8 +20,8 @@ use records::{RawRejection, Rejection, Sample, reason::Reason};
 use runtime::parallel;
 
 pub(crate) use self::assembly::assemble_or_reject;
-pub use self::summary::ShardSummary;
 use self::{assembly::AssembledItem, files::ShardFiles};
+pub use self::{assembly::Preview, summary::ShardSummary};
 use crate::output::{Layout, parts::ClosedFile};
 
 /// Largest number of entries that a thread gets at a time. Handing work to a thread costs more than writing one rejection

@@ -24,12 +24,13 @@ pub const OUTCOMES: &str = "stages/outcomes";
 const FORMAT_FILE: &str = "format.json";
 
 /// Writes the records of one shard.
-pub(crate) struct StageWriter {
+pub struct StageWriter {
     file: AtomicFile,
     encoder: zstd::Encoder<'static, BufWriter<File>>,
 }
 
 impl StageWriter {
+    /// Creates the file under a temporary name.
     pub fn new(out: &Path, shard: u64) -> anyhow::Result<Self> {
         let file = AtomicFile::new(&out.join(OUTCOMES), &format!("part-{shard:05}.jsonl.zst"))?;
         let encoder = zstd::Encoder::new(file.create()?, zstd::DEFAULT_COMPRESSION_LEVEL)?;
@@ -43,13 +44,14 @@ impl StageWriter {
         self.encoder.write_all(b"\n")
     }
 
+    /// Completes the file, which the caller still has to commit.
     pub fn close(self) -> anyhow::Result<ClosedFile> {
         self.file.close(Some(self.encoder.finish()?))
     }
 }
 
-/// Writes the current format version into [`FORMAT_FILE`], unless the file already has it.
-fn write_format_version(out: &Path) -> anyhow::Result<()> {
+/// Writes the current format version into `stages/`, unless the file already has it.
+pub fn write_format_version(out: &Path) -> anyhow::Result<()> {
     let path = out.join(FOLDER).join(FORMAT_FILE);
     let current = json!({ "schema": format::FORMAT });
 

@@ -33,6 +33,9 @@ pub struct SelectionCounts {
     /// Kept samples whose file or model has an absolute path as its name.
     #[serde(skip)]
     pub with_local_path: u64,
+    /// Samples that `--max-per-repository` could not limit.
+    #[serde(skip)]
+    pub without_repository: u64,
     /// Kept samples that are *variants*. A function with *switches* has options that turn parts of it on or off, and
     /// each combination of them is one variant.
     pub variants: u64,
@@ -111,6 +114,13 @@ impl fmt::Display for SelectionCounts {
             write!(
                 f,
                 "\n{count} repeated samples had a pass rate and answers, which are left out: the first input wins"
+            )?;
+        }
+        if self.without_repository > 0 {
+            write!(
+                f,
+                "\n{} samples name no repository in `meta`, so --max-per-repository has not limited them",
+                self.without_repository
             )?;
         }
         if *renamed > 0 {

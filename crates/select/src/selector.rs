@@ -16,10 +16,12 @@ use runtime::{error::Failure, parallel, progress::ProgressDisplay};
 use crate::{
     copies::Copies,
     counts::{Removal, SelectionCounts},
+    draw::Draw,
     hashes,
     ids::TakenIds,
     output::SelectionWriter,
     pass_rates::PassRates,
+    repositories::RepositoryLimit,
     screens::{Objection, Screens},
     settings::SelectSettings,
     sources,
@@ -44,6 +46,8 @@ pub(crate) struct Selector<'a> {
     ids: TakenIds,
     copies: Copies,
     twin_limit: TwinLimit,
+    repository_limit: RepositoryLimit,
+    pub draw: Draw,
     /// The number of kept samples for each key of a function. It is filled only with `--max-per-function`.
     kept_per_function: HashMap<u64, u32>,
 
@@ -60,6 +64,7 @@ impl<'a> Selector<'a> {
         inputs: &'a [Dataset],
         settings: &'a SelectSettings,
         screens: &'a Screens,
+        draw: Draw,
         layout: Layout,
         out: &Path,
     ) -> Result<Self, Failure> {
@@ -73,6 +78,8 @@ impl<'a> Selector<'a> {
             ids: TakenIds::default(),
             copies: Copies::default(),
             twin_limit: TwinLimit::new(settings.max_per_behaviour),
+            repository_limit: RepositoryLimit::new(settings.max_per_repository),
+            draw,
             kept_per_function: HashMap::new(),
             repeated: Removal::new("the same as an earlier sample"),
             over_function_limit: Removal::new("--max-per-function"),
@@ -142,7 +149,7 @@ impl<'a> Selector<'a> {
         }
         // `twin_limit` caps the number of samples whose functions have the same results. It keeps its own count of
         // removed samples.
-        if !self.twin_limit.try_admit(sample) {
+        if self.repository_limit.removes(sample) || !self.twin_limit.try_admit(sample) {
             return Ok(());
         }
 
@@ -154,7 +161,7 @@ impl<'a> Selector<'a> {
         function_keys.iter().filter_map(|key| self.kept_per_function.get(key)).any(|kept| *kept >= limit.get())
     }
 
-    /// Writes a sample under this id, and notes it for the limits on later samples.
+    /// Notes a sample for the limits on later samples, and writes it under this id if it is drawn.
     fn keep(&mut self, screened: ScreenedSample, id: String, position: usize) -> Result<(), Failure> {
         let ScreenedSample { sample, is_for_validation, function_keys, .. } = screened;
         for key in function_keys {
@@ -164,6 +171,10 @@ impl<'a> Selector<'a> {
             self.copies.keep(key, position, &sample);
         }
         self.ids.take(&id, &sample);
+        self.repository_limit.keep(&sample);
+        if !self.draw.takes(&id) {
+            return Ok(());
+        }
 
         self.counts.add(&sample, &id, is_for_validation, self.inputs[position].identity.model.as_deref());
         self.credits.count(&sample);
@@ -176,7 +187,10 @@ impl<'a> Selector<'a> {
 
         let removals = [self.repeated, self.copies.step(), self.over_function_limit];
         self.counts.removed.extend(removals.into_iter().filter(|removal| removal.rows > 0));
+        self.counts.without_repository = self.repository_limit.unknown;
+        self.counts.removed.extend(self.repository_limit.step());
         self.counts.removed.extend(self.twin_limit.step());
+        self.counts.removed.extend(self.draw.step());
         Ok((self.counts, self.credits))
     }
 }

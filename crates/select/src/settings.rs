@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    num::NonZeroU32,
+    num::{NonZeroU32, NonZeroU64},
     path::{Path, PathBuf},
 };
 
@@ -49,6 +49,12 @@ pub struct SelectSettings {
     /// Keep at most this many samples of each function, such as its variants: the first ones
     #[arg(long, value_name = "N")]
     pub max_per_function: Option<NonZeroU32>,
+    /// Keep at most this many samples from each repository: the first ones. Samples without a known repository all stay
+    #[arg(long, value_name = "K")]
+    pub max_per_repository: Option<NonZeroU32>,
+    /// Keep exactly N of the samples that are left, drawn at random. Its key in a settings file is `select_max_samples`
+    #[arg(id = "select_max_samples", long = "max-samples", value_name = "N")]
+    pub max_samples: Option<NonZeroU64>,
     /// Format of the output
     #[arg(long, value_enum, default_value_t = Format::Parquet)]
     pub format: Format,
@@ -114,9 +120,17 @@ impl SelectSettings {
             "imports": imports,
             "derive": inputs.iter().map(|input| input.identity.derive).max(),
         }))?;
-        // Unlike the settings above, `max_per_function` is stored only if it is set.
-        let cap = Map::from_iter(self.max_per_function.map(|cap| ("max_per_function".to_owned(), json!(cap))));
-        Ok(identity.with(inherited)?.with(cap)?)
+        let limits = self.optional_limits().into_iter().filter_map(|(name, limit)| Some((name, limit?)));
+        Ok(identity.with(inherited)?.with(BTreeMap::from_iter(limits))?)
+    }
+
+    /// The limits that an identity has only if they are set, by their keys there.
+    pub(crate) fn optional_limits(&self) -> [(&'static str, Option<NonZeroU64>); 3] {
+        [
+            ("max_per_function", self.max_per_function.map(Into::into)),
+            ("max_per_repository", self.max_per_repository.map(Into::into)),
+            ("select_max_samples", self.max_samples),
+        ]
     }
 }
 

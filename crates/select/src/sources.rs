@@ -57,6 +57,8 @@ const SETTINGS: &[&str] = &[
     "where",
     "max_per_behaviour",
     "max_per_function",
+    "max_per_repository",
+    "select_max_samples",
 ];
 
 /// The last part of a path.

@@ -81,7 +81,10 @@ impl ModelWriter {
 
         let client = servers.connect(&settings.llm, &metrics.client, budget).await?;
         let easy_prompt = prompts.python.render(&easy_function(), PromptVariables::default()).unwrap_or_default();
-        let client = client.with_rising_limit(&easy_prompt).with_easy_task(EASY_TASK);
+        let client = client
+            .with_rising_limit(&easy_prompt)
+            .with_easy_task(EASY_TASK)
+            .repeating_unusable(settings.output.is_retry);
 
         Ok(Self {
             settings: settings.clone(),

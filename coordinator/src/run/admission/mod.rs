@@ -179,6 +179,13 @@ impl Admission {
         self.functions.lock().has_all_begun = true;
     }
 
+    /// Gives up the functions under way, because the run has enough samples.
+    pub fn abandon(&self) {
+        let mut functions = self.functions.lock();
+        functions.has_all_begun = true;
+        functions.under_way.clear();
+    }
+
     /// Keeps at most `window` functions under way, apart from those that many later functions have overtaken.
     pub fn set_window(&self, window: usize) {
         self.functions.lock().window = Some(window);

@@ -249,7 +249,7 @@ impl FleetCoordinator<'_> {
         };
 
         let result = tokio::select! {
-            result = flow.process(remaining, shards, async { Ok(()) }) => result,
+            result = flow.process(remaining, shards, async || Ok(())) => result,
             failure = queue.intrusion() => Err(failure),
             failure = link.destination.keep_uploading() => Err(failure),
             never = queue.keep_replacing_lost(link) => match never {},

@@ -35,6 +35,7 @@ use runtime::{
 use super::{
     journal::{JournalFile, ShardJournal},
     manifest,
+    quota::Quota,
     screens::Screens,
     spool::Spool,
     state::{RunState, StateEvent},
@@ -73,6 +74,8 @@ pub struct Shards {
     complete_in_order: BTreeSet<u64>,
     /// The checks for duplicates among the functions that a model has written. `None` until the run is open.
     screens: Option<Screens>,
+    /// Gets each saved outcome. `None` without `--max-samples`.
+    quota: Option<Quota>,
     counters: OutcomeCounters,
     started_unix_s: f64,
 }
@@ -181,14 +184,7 @@ impl Shards {
 
     /// Returns the number after the last item that has an outcome or is in a closed shard.
     pub fn end_index(&self) -> u64 {
-        let mut end = self.state.first_index();
-        if let Some((&shard, &count)) = self.state.closed.last_key_value() {
-            end = end.max(self.state.sharding().first_item(shard) + count);
-        }
-        for journal in self.journals.values() {
-            end = end.max(journal.end);
-        }
-        end
+        self.journals.values().map(|journal| journal.end).fold(self.state.closed_below(), u64::max)
     }
 
     /// Maps the number of each finished item of a shard to the item's key. The keys come from the shard's manifest if

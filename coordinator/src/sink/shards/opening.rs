@@ -4,8 +4,12 @@
 //! the collector's rejections wait in the *spool*. A *sealed* shard accepts no more results. The *identity* of a run is
 //! the saved record of its settings.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
+use anyhow::Context as _;
 use assemble::AssembleSettings;
 use dataset::output::Layout;
 use records::message::{RunOpen, ShardClosed};
@@ -13,7 +17,7 @@ use runtime::{
     error::Failure,
     format::VERSION,
     manifest::Identity,
-    output_folder::{OutputFolder, RUN_EVENTS},
+    output_folder::{OutputFolder, RUN_EVENTS, numbered_files, shard_manifest},
     saved_state::{self, Journal},
 };
 use serde_json::json;
@@ -24,6 +28,8 @@ use crate::{
     progress::run_status::unix_time,
     sink::{
         journal::ShardJournal,
+        manifest::Manifest,
+        quota::{Quota, QuotaStart},
         screens::Screens,
         spool::{self, Spool},
         state::{RunState, StateEvent},
@@ -50,6 +56,7 @@ impl Shards {
             complete: BTreeSet::new(),
             complete_in_order: BTreeSet::new(),
             screens: None,
+            quota: None,
             counters: OutcomeCounters::default(),
             started_unix_s: unix_time(),
         };
@@ -131,6 +138,43 @@ impl Shards {
         self.screens = Some(Screens::open(self.folder.path(), &self.identity()?, written)?);
         self.find_complete_shards();
         Ok(())
+    }
+
+    /// Lets the run go on from the finished one in `earlier`, whose shards are those before `first_shard`. No function
+    /// that a model writes may then repeat one of that run.
+    pub fn follow(&mut self, earlier: &Path, first_shard: u64) -> anyhow::Result<()> {
+        let screens = self.screens.as_ref().context("the run is not open")?;
+        for (shard, path) in numbered_files(&earlier.join(shard_manifest::FOLDER), &[shard_manifest::EXTENSION])? {
+            if let Some(manifest) = Manifest::open(&path)? {
+                screens.add(shard, &manifest.head.notes.kept)?;
+            }
+        }
+        self.seal(first_shard)
+    }
+
+    /// Begins to count the samples of a run with `--max-samples`, from the written shards and the journals.
+    pub fn open_quota(&mut self) -> anyhow::Result<Option<Quota>> {
+        let identity = self.identity()?;
+        let (Some(run), Some(wanted)) = (self.run(), identity.wanted_samples()) else { return Ok(None) };
+
+        let per_task = u64::from(self.settings.renderings) * u64::from(identity.variants.max(1));
+        let start = QuotaStart {
+            wanted,
+            most_per_function: per_task * self.settings.task.len() as u64,
+            written: self.total(),
+            first_item: self.state.sharding().first_item(self.state.first_unwritten).min(self.state.closed_below()),
+            closed_below: self.state.closed_below(),
+        };
+        let screens = Screens::open(self.folder.path(), &identity, self.state.written.iter().copied())?;
+        let quota = Quota::new(start, self.assembler(run)?, screens);
+
+        for &shard in self.journals.keys() {
+            if let Some(journal) = self.journal_file(shard)? {
+                quota.add_saved(journal.outcomes()?)?;
+            }
+        }
+        self.quota = Some(quota);
+        Ok(self.quota.clone())
     }
 
     /// Opens the run, unless it is open already. Also notes the version of the program that publishes its items.

@@ -111,11 +111,17 @@ impl Shards {
                 entry.insert(ShardJournal::open(self.folder.path(), shard, first_item)?)
             }
         };
+        let records = Vec::from_iter(outcomes.iter().map(|outcome| (outcome.index, outcome.record)));
         let added = journal.append(outcomes)?;
 
         self.journaled += added;
         self.counters.added += added;
         self.note_if_complete(shard);
+        if let Some(quota) = &self.quota {
+            quota.add_saved(
+                records.into_iter().map(|(index, record)| Ok((index, str::from_utf8(record)?.to_owned()))),
+            )?;
+        }
         Ok(added)
     }
 

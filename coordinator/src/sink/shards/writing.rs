@@ -50,15 +50,19 @@ impl Shards {
     }
 
     fn has_all_outcomes(&self, shard: u64) -> bool {
-        let journaled = self.journals.get(&shard).map_or(0, ShardJournal::count);
-        let outcomes = journaled + self.spool.count(shard);
+        let journal = self.journals.get(&shard);
+        let spooled = self.spool.count(shard);
 
         // A sealed shard gets no more outcomes, so it is written with those that it has.
         let is_sealed = shard < self.state.first_shard;
-        if is_sealed && outcomes > 0 {
-            return true;
+        if is_sealed {
+            return journal.map_or(0, ShardJournal::count) + spooled > 0;
         }
-        self.state.closed.get(&shard) == Some(&outcomes)
+
+        // The shard in which `--max-samples` is reached also has outcomes and rejections beyond its end.
+        let Some(&count) = self.state.closed.get(&shard) else { return false };
+        let end = self.state.sharding().first_item(shard) + count;
+        journal.map_or(0, |journal| journal.count_before(end)) + spooled >= count
     }
 
     /// Returns the number of complete shards that can be written in any order.
@@ -81,9 +85,10 @@ impl Shards {
         let has_spooled_rejections = self.spool.count(shard) > 0;
         let rejections = if has_spooled_rejections { Some(spool::read(self.folder.path(), shard)?) } else { None };
         let by_worker = self.journals.get(&shard).map(|journal| journal.by_worker.clone()).unwrap_or_default();
+        let count = self.state.closed.get(&shard).map_or(usize::MAX, |count| *count as usize);
 
         Ok(Some(move || {
-            let entries = assembly::merged(journal, rejections.into_iter().flatten())?;
+            let entries = assembly::merged(journal, rejections.into_iter().flatten())?.take(count);
             let summary = assembly.run(entries)?;
             Ok(ShardSummary { by_worker, ..summary })
         }))
@@ -102,7 +107,6 @@ impl Shards {
 
     fn assembly_of(&self, shard: u64, run: &RunOpen, screens: &Screens) -> anyhow::Result<Assembly> {
         let identity = self.identity()?;
-        let assembler = Assembler::new(&self.settings.for_run(&run.identity), run.seed)?;
 
         Ok(Assembly {
             out: self.folder.path().to_owned(),
@@ -111,11 +115,16 @@ impl Shards {
             first_item: self.state.sharding().first_item(shard),
             keep_stages: !self.stages.no_stages,
             has_state: true,
-            assembler: assembler.with_variants(variants::samples::of_record),
+            assembler: self.assembler(run)?,
             layout: Layout::of(&self.settings).for_run(&identity),
             screens: Some(screens.clone()),
             left_out: ShardSummary::default(),
         })
+    }
+
+    pub(super) fn assembler(&self, run: &RunOpen) -> anyhow::Result<Assembler> {
+        let assembler = Assembler::new(&self.settings.for_run(&run.identity), run.seed)?;
+        Ok(assembler.with_variants(variants::samples::of_record))
     }
 
     /// Writes all shards that can be written now, on the calling thread.

@@ -27,6 +27,15 @@ pub struct KnownFunctions {
     pub by_folder: BTreeMap<String, Vec<KnownFunction>>,
 }
 
+impl KnownFunctions {
+    /// Removes the functions that have failed.
+    pub fn forget_failed(&mut self) {
+        for functions in self.by_folder.values_mut() {
+            functions.retain(|function| !function.has_failed);
+        }
+    }
+}
+
 impl Default for KnownFunctions {
     fn default() -> Self {
         Self { rules: KnownFunction::RULES, by_folder: BTreeMap::new() }

@@ -10,7 +10,10 @@ use records::{
 use runtime::manifest::Manifest;
 use serde::{Deserialize, Serialize};
 
-use super::{funnel::Funnel, review_counts::ReviewCounts};
+use super::{
+    funnel::{Funnel, count_down},
+    review_counts::ReviewCounts,
+};
 
 /// The `run.json` of a dataset.
 pub type RunManifest = Manifest<RunCounts>;
@@ -61,6 +64,9 @@ pub struct RunCounts {
     /// Rows of the input that were skipped, and so did not become items. Only the command `run` records them.
     #[serde(skip_serializing_if = "SkippedRows::is_empty")]
     pub skipped_rows: SkippedRows,
+    /// An estimate of the items that the input has beyond `items`, if a limit has ended the run.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub unread_items: u64,
 }
 
 impl RunCounts {
@@ -70,6 +76,7 @@ impl RunCounts {
         self.review += other.review;
         self.accepted += other.accepted;
         self.rejected += other.rejected;
+        self.unread_items += other.unread_items;
         self.samples += other.samples;
         self.without_model += other.without_model;
         self.unchecked_abductions += other.unchecked_abductions;
@@ -81,6 +88,15 @@ impl RunCounts {
         add_counts(&mut self.rejected_by_reason, &other.rejected_by_reason);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);
         add_counts(&mut self.executed_by_maker, &other.executed_by_maker);
+    }
+
+    /// Takes out a failed function that is tried again. Its tokens stay, because they were paid.
+    pub fn remove_failure(&mut self, stage: StageName, reason: Reason) {
+        self.items = self.items.saturating_sub(1);
+        self.rejected = self.rejected.saturating_sub(1);
+        count_down(&mut self.rejected_by_stage, stage);
+        count_down(&mut self.rejected_by_reason, reason);
+        self.by_step.remove_failure(reason);
     }
 
     /// The items that the collector has kept.

@@ -70,13 +70,19 @@ struct CodeOrigin {
 impl CodeOrigin {
     /// Reads the origin from a sample's `meta`. Corpora have different names for the same field.
     fn in_meta(meta: &Value) -> Self {
-        let first_filled = |keys: &[&str]| keys.iter().map(|key| table_cell(&meta[key])).find(|text| !text.is_empty());
-
-        let license = first_filled(&assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
-        let repository_name = first_filled(&["repo_url", "repo_name", "max_stars_repo_name"]);
-        let repository = repository_name.map(|name| Repository { name, commit: table_cell(&meta["commit"]) });
+        let license = first_filled(meta, &assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
+        let repository = repository_of(meta).map(|name| Repository { name, commit: table_cell(&meta["commit"]) });
         Self { license, repository }
     }
+}
+
+/// The URL or the name of the repository in a sample's `meta`.
+pub fn repository_of(meta: &Value) -> Option<String> {
+    first_filled(meta, &["repo_url", "repo_name", "max_stars_repo_name"])
+}
+
+fn first_filled(meta: &Value, keys: &[&str]) -> Option<String> {
+    keys.iter().map(|key| table_cell(&meta[key])).find(|text| !text.is_empty())
 }
 
 /// What is counted for one licence.

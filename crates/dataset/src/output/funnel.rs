@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use records::{
-    ExecutedFunction, WriteMethod,
+    ExecutedFunction, Rejection, WriteMethod,
     reason::{Reason, StageName},
 };
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,27 @@ pub enum FunnelStep {
 impl FunnelStep {
     const ALL: [Self; 7] =
         [Self::Collecting, Self::Writing, Self::Execution, Self::Review, Self::Filters, Self::Failed, Self::Accepted];
+
+    /// The word for the step in all that a command prints.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Collecting => "collecting",
+            Self::Writing => "writing",
+            Self::Execution => "execution",
+            Self::Review => "review",
+            Self::Filters => "filters",
+            Self::Failed => "failed",
+            Self::Accepted => "accepted",
+        }
+    }
+
+    /// The step of a rejection. `executed` is the record of its function, if there is one.
+    pub fn of_rejection(rejection: &Rejection, executed: Option<&ExecutedFunction>) -> Self {
+        if rejection.is_of_collector() {
+            return Self::of_reason(rejection.reason);
+        }
+        Self::of_rejected_function(rejection.stage, rejection.reason, executed.and_then(ModelObjection::to))
+    }
 
     /// The step of a rejection about which only the reason is known.
     fn of_reason(reason: Reason) -> Self {
@@ -83,6 +104,10 @@ impl ModelObjection {
         let is_declined = generation.method.write == WriteMethod::Builtin && generation.reviewer.is_none();
         let step = if is_declined || review.is_by_writer { FunnelStep::Writing } else { FunnelStep::Review };
         Some(Self { step, reason })
+    }
+
+    pub(crate) fn is_of_writer(self) -> bool {
+        self.step == FunnelStep::Writing
     }
 }
 
@@ -144,6 +169,15 @@ impl Funnel {
         }
     }
 
+    /// Takes out a function that has failed for this reason, but not its tokens.
+    pub(crate) fn remove_failure(&mut self, reason: Reason) {
+        if let Some(failed) = self.0.get_mut(&FunnelStep::Failed).filter(|failed| failed.reasons.contains_key(&reason))
+        {
+            failed.items -= 1;
+            count_down(&mut failed.reasons, reason);
+        }
+    }
+
     /// Returns every step, with all items of a run that has these totals. Items without a recorded step are placed by
     /// their reason, and add no tokens.
     pub fn all_steps(&self, accepted: u64, rejected: &BTreeMap<Reason, u64>) -> BTreeMap<FunnelStep, StepCounts> {
@@ -167,6 +201,13 @@ impl Funnel {
 
     fn rejected_as(&self, reason: Reason) -> u64 {
         self.0.values().filter_map(|step| step.reasons.get(&reason)).sum()
+    }
+}
+
+/// Lowers a count by one, and removes it at 0.
+pub(crate) fn count_down<K: Ord>(counts: &mut BTreeMap<K, u64>, key: K) {
+    if let Some(count) = counts.remove(&key).filter(|count| *count > 1) {
+        counts.insert(key, count - 1);
     }
 }
 

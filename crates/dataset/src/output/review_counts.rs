@@ -6,8 +6,10 @@
 
 use std::{fmt, ops::AddAssign};
 
-use records::review::{Attempt, Review};
+use records::{ExecutedFunction, Mark, review::Attempt};
 use serde::{Deserialize, Serialize};
+
+use super::funnel::ModelObjection;
 
 /// What the reviews of some functions have done.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,8 +17,10 @@ use serde::{Deserialize, Serialize};
 pub struct ReviewCounts {
     /// Functions with a usable review.
     pub reviewed: u64,
-    /// Functions in which the model has found a fault.
+    /// Functions in which the reviewer has found a fault.
     pub rejected: u64,
+    /// Functions that the writer has declined. Releases before 0.11.0 counted them as reviewed and rejected.
+    pub declined: u64,
     /// Functions that became samples without a review.
     pub accepted_unreviewed: u64,
     /// Calls that were removed.
@@ -50,8 +54,7 @@ pub struct ReviewCounts {
 impl ReviewCounts {
     /// Whether no sample was reviewed.
     pub fn is_none(&self) -> bool {
-        // If the model that writes inputs declines a function, that function counts as reviewed and rejected, even in a
-        // run without reviews. Such functions must not make the accepted ones look reviewed.
+        // In the counts of older releases, declined functions must not make the accepted ones look reviewed.
         let were_only_rejected_ones_reviewed = self.reviewed == self.rejected && self.accepted_unreviewed > 0;
         self.reviewed == 0 || were_only_rejected_ones_reviewed
     }
@@ -59,13 +62,19 @@ impl ReviewCounts {
 
 /// The counts of a single function. `mended` and `accepted_unreviewed` stay 0, because they depend on whether the function
 /// becomes a sample.
-impl From<&Review> for ReviewCounts {
-    fn from(review: &Review) -> Self {
+impl From<&ExecutedFunction> for ReviewCounts {
+    fn from(executed: &ExecutedFunction) -> Self {
+        let Some(review) = &executed.review else { return Self::default() };
+        if ModelObjection::to(executed).is_some_and(ModelObjection::is_of_writer) {
+            return Self { declined: 1, ..Self::default() };
+        }
+
         Self {
             reviewed: 1,
+            declined: 0,
             rejected: review.fault.is_some().into(),
             accepted_unreviewed: 0,
-            dropped_calls: review.dropped_calls.into(),
+            dropped_calls: executed.executions.iter().filter(|call| call.mark == Some(Mark::Dropped)).count() as u64,
             added_calls: review.added_calls.into(),
             rewritten: review.rewrite.is_some().into(),
             refused_rewrites: review.refused_rewrite.is_some().into(),
@@ -86,6 +95,7 @@ impl AddAssign for ReviewCounts {
     fn add_assign(&mut self, other: Self) {
         self.reviewed += other.reviewed;
         self.rejected += other.rejected;
+        self.declined += other.declined;
         self.accepted_unreviewed += other.accepted_unreviewed;
         self.dropped_calls += other.dropped_calls;
         self.added_calls += other.added_calls;
@@ -117,6 +127,10 @@ impl fmt::Display for ReviewCounts {
         write!(f, "rewritten: {rewritten}; with a generator: {generators}. ")?;
         write!(f, "Prompts in which its blind attempt found a gap: {attempts_differed}. ")?;
         write!(f, "Examples added for its questions: {questions}.")?;
+
+        if self.declined > 0 {
+            write!(f, " Declined by the writer before any review: {}.", self.declined)?;
+        }
 
         let tried_mendings = self.mended + self.refused_mendings;
         if tried_mendings > 0 {

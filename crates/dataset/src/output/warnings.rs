@@ -3,23 +3,56 @@
 use std::collections::BTreeMap;
 
 use assemble::Task;
-use runtime::manifest::WorkerCount;
+use runtime::manifest::{Identity, WorkerCount};
 use serde_json::Value;
 
 use super::{
     card::changed_models,
-    counts::{RunCounts, RunManifest, has_task},
+    counts::{RunCounts, RunManifest, has_task, is_snapshot},
 };
+
+/// The size of the input is only estimated, so a run that has seen this share may have seen all.
+const NEARLY_ALL: f64 = 0.95;
 
 /// Returns one line for each thing that makes the samples less uniform or less checked than the user expects.
 pub fn about(run: &RunManifest) -> Vec<String> {
-    let mut lines = Vec::from_iter(changed_models(&run.usage));
+    let mut lines = Vec::from_iter(missing_samples(run));
+    lines.extend(unread_input(run.counts.items, run.counts.unread_items, &run.identity));
+    lines.extend(changed_models(&run.usage));
     lines.extend(mixed_workers(&run.workers));
     if has_task(&run.identity, Task::Induction) {
         lines.extend(missing_reviews(&run.counts));
     }
     lines.extend(unchecked_abductions(run.counts.unchecked_abductions));
     lines
+}
+
+/// Returns a line if a finished run has fewer samples than `--max-samples` asks for.
+fn missing_samples(run: &RunManifest) -> Option<String> {
+    let samples = run.counts.samples;
+    let wanted = run.identity.wanted_samples().filter(|wanted| samples < *wanted && !is_snapshot(&run.identity))?;
+    Some(format!("The input has run out at {samples} of the {wanted} samples that --max-samples asks for."))
+}
+
+/// Returns a line if a limit has ended a run after `items`, well before the end of its input.
+pub fn unread_input(items: u64, unread_items: u64, identity: &Identity) -> Option<String> {
+    let share = items as f64 / (items + unread_items) as f64;
+    let sampled = identity.settings().get("sample").and_then(Value::as_f64).unwrap_or(1.0);
+
+    (share > 0.0 && share < NEARLY_ALL).then(|| {
+        format!(
+            "A limit has ended the run after about {}% of its input, so the samples come only from the first files. A new \
+             run with --sample {} would spread the same work over all of it.",
+            in_two_digits(100.0 * share * sampled),
+            in_two_digits(share * sampled)
+        )
+    })
+}
+
+/// Writes a positive number below 100 with two significant digits.
+pub fn in_two_digits(number: f64) -> String {
+    let decimals = (1.0 - number.log10().floor()) as usize;
+    format!("{number:.decimals$}")
 }
 
 /// Returns a line about so many abductions whose lazy calls were not tried, unless there are none.

@@ -60,22 +60,52 @@ impl AssembledItem {
     /// Shows an executed function to the screen. If the screen objects, returns the item that takes this one's place.
     /// `index` is the position of the item in its shard.
     pub fn apply_screen(self, index: usize, assembler: &Assembler, screen: &mut impl Screen) -> anyhow::Result<Self> {
-        let Some(function) = &self.function else { return Ok(self) };
+        let Some(screened) = self.screened(index) else { return Ok(self) };
+        let Some((reason, detail)) = screen.objection(screened)? else { return Ok(self) };
+        self.after_objection(reason, detail, assembler)
+    }
 
+    /// Returns `None` unless the item is an executed function.
+    fn screened(&self, index: usize) -> Option<Screened> {
+        let function = self.function.as_ref()?;
         let is_collected = function.lineage.is_none();
-        let screened = Screened {
+        Some(Screened {
             index,
             program: function.program(),
             is_accepted: self.rows.is_ok(),
-            is_reviewed: self.counts.review.reviewed > 0,
+            is_reviewed: self.counts.review.reviewed + self.counts.review.declined > 0,
             is_mended: self.counts.review.mended > 0 && is_collected,
-        };
-        let Some((reason, detail)) = screen.objection(screened)? else { return Ok(self) };
+        })
+    }
 
+    fn after_objection(self, reason: Reason, detail: String, assembler: &Assembler) -> anyhow::Result<Self> {
         // Assembling has consumed the executed function, so it is read from the record again.
         let ItemOutcome::Executed(executed) = ItemOutcome::read(&self.record)? else { return Ok(self) };
         let replacement = Self::of(record_after_objection(*executed, reason, detail)?, assembler)?;
         Ok(Self { function: self.function, ..replacement })
+    }
+}
+
+/// What an outcome will add to a dataset when its shard is written.
+pub struct Preview {
+    /// The number of its samples.
+    pub samples: u64,
+    /// What a [`Screen`] will see, apart from the index.
+    pub screened: Option<Screened>,
+    /// The number of samples if the screen objects. Only a mended function has any, which are those of its original.
+    pub samples_after_objection: u64,
+}
+
+impl Preview {
+    /// Assembles the outcome in `record`. Fails if the record is no outcome.
+    pub fn of(record: String, assembler: &Assembler) -> anyhow::Result<Self> {
+        let item = AssembledItem::of(record, assembler)?;
+        let mut preview = Self { samples: item.counts.samples, screened: item.screened(0), samples_after_objection: 0 };
+        if item.counts.review.mended > 0 {
+            preview.samples_after_objection =
+                item.after_objection(Reason::Duplicate, String::new(), assembler)?.counts.samples;
+        }
+        Ok(preview)
     }
 }
 
@@ -111,12 +141,12 @@ fn record_after_objection(executed: ExecutedFunction, reason: Reason, detail: St
 /// Returns the counts that an executed function has whether or not it becomes a sample.
 fn counts_of_execution(executed: &ExecutedFunction) -> ShardSummary {
     let Generation { prompt_tokens, completion_tokens, ref method, .. } = executed.generation;
-    let review = executed.review.as_deref().map(ReviewCounts::from).unwrap_or_default();
+    let review = ReviewCounts::from(executed);
     let mut counts = ShardSummary { prompt_tokens, completion_tokens, review, ..ShardSummary::default() };
 
     // A function that the model has declined runs with built-in inputs too. But a model has seen it, so it does not
-    // count. Its review shows it as rejected.
-    if method.write == WriteMethod::Builtin && review.rejected == 0 {
+    // count.
+    if method.write == WriteMethod::Builtin && review.rejected + review.declined == 0 {
         counts.without_model = 1;
     }
 

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::output::{
     counts::{RunCounts, add_counts, failures_among},
-    funnel::Funnel,
+    funnel::{Funnel, count_down},
     review_counts::ReviewCounts,
 };
 
@@ -98,7 +98,16 @@ impl ShardSummary {
             executed_by_maker: self.made_by.clone(),
             review: self.review,
             skipped_rows: SkippedRows::default(),
+            unread_items: 0,
         }
+    }
+
+    /// See [`RunCounts::remove_failure`].
+    pub fn remove_failure(&mut self, stage: StageName, reason: Reason) {
+        self.items = self.items.saturating_sub(1);
+        count_down(&mut self.rejected_by_stage, stage);
+        count_down(&mut self.rejected, reason);
+        self.by_step.remove_failure(reason);
     }
 
     /// Counts a rejected item.

@@ -54,6 +54,11 @@ impl Client {
         Ok(reply)
     }
 
+    /// With `true`, a request is sent again if its answer in the cache is unusable.
+    pub fn repeating_unusable(self, repeats_unusable: bool) -> Self {
+        Self { repeats_unusable, ..self }
+    }
+
     /// Whether the cache has an answer to this request.
     pub async fn is_cached(&self, request: &Request) -> bool {
         match &self.cache {
@@ -79,7 +84,8 @@ impl Client {
         {
             self.tag_thoughts(reply, deadline).await?;
         }
-        let reply = entry.filter(|reply| !self.lacks_answer(reply) && is_final(reply, check));
+        let is_repeated = |reply: &Reply| self.repeats_unusable && !passes(check, reply);
+        let reply = entry.filter(|reply| !self.lacks_answer(reply) && is_final(reply, check) && !is_repeated(reply));
 
         let outcome = if reply.is_some() { "hit" } else { "miss" };
         self.metrics.cache.with_label_values(&[outcome]).inc();

@@ -141,6 +141,7 @@ impl Client {
             account: None,
             batches: Batches::open(settings, budget)?,
             takes_only_batches: false.into(),
+            repeats_unusable: false,
             thinking: ThinkingObservations::default(),
             context: ContextObservations::default(),
             baseline: OnceCell::new(),

@@ -99,6 +99,8 @@ pub struct Client {
     has_other_workers: AtomicBool,
 
     cache: Option<Cache>,
+    /// See [`Self::repeating_unusable`].
+    repeats_unusable: bool,
     /// Identifies the run. Runs that share their [`crate::Servers`] also share the replies in memory. This id is part
     /// of the key, so that one run never gets another run's reply.
     account: Option<String>,

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The settings that hold the hash of a template.
-const TEMPLATE_HASHES: [TemplateHash; 7] = [
+const TEMPLATE_HASHES: [TemplateHash; 8] = [
     TemplateHash { key: "wording", path_key: "wording_file" },
     TemplateHash { key: "prompt_sha256", path_key: "prompts_dir" },
     TemplateHash { key: "structured_prompt_sha256", path_key: "prompts_dir" },
@@ -22,6 +22,7 @@ const TEMPLATE_HASHES: [TemplateHash; 7] = [
     TemplateHash { key: "review_prompt_sha256", path_key: "prompts_dir" },
     TemplateHash { key: "further_prompt_sha256", path_key: "prompts_dir" },
     TemplateHash { key: "derive_prompt_sha256", path_key: "prompts_dir" },
+    TemplateHash { key: "switches_prompt_sha256", path_key: "prompts_dir" },
 ];
 
 struct TemplateHash {
@@ -74,6 +75,8 @@ pub struct IdentityFields {
     pub derive: u32,
     /// The value of `--variants`. 0 without it.
     pub variants: u32,
+    /// The value of `--max-samples`.
+    pub max_samples: Option<u64>,
     /// The name of the model.
     pub model: Option<String>,
     /// The value of `--format`.
@@ -127,6 +130,12 @@ impl Identity {
         let mut settings = sink.settings.clone();
         settings.retain(|name, _| sink.stored.contains_key(name) || !self.stored.contains_key(name));
         self.with(settings)
+    }
+
+    /// The samples that `--max-samples` asks of this run, or of this part of a run.
+    pub fn wanted_samples(&self) -> Option<u64> {
+        let sharing_parts = if self.stored.contains_key("part") { self.parts.max(1) } else { 1 };
+        Some(self.max_samples?.div_ceil(sharing_parts))
     }
 
     /// Whether it belongs to the output of `solve`.
@@ -235,6 +244,9 @@ impl Identity {
         if now.contains_key("shard_size") {
             add_missing_max_shard_size(&mut before);
             add_missing_max_shard_size(&mut now);
+            for settings in [&mut before, &mut now] {
+                settings.entry("max_samples").or_insert(Value::Null);
+            }
         }
         ensure_same_identity(&before.into(), &now.into(), location)
     }

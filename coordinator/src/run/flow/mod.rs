@@ -5,7 +5,12 @@
 //! *admitted* when the budget and the workers allow it to begin. Its *outcome* is a sample or a rejection. A *shard* is
 //! a group of consecutive input items whose results are written together.
 
-use std::{convert::Infallible, sync::Arc};
+mod until_filled;
+
+use std::{
+    convert::Infallible,
+    sync::{Arc, atomic::Ordering},
+};
 
 use collect::Item;
 use queue::{Consumer as _, Queue, QueueName};
@@ -14,7 +19,7 @@ use runtime::{
     error::Failure,
     shutdown::{CancellationToken, unless_stopped},
 };
-use tokio::sync::SetOnce;
+use tokio::sync::{SetOnce, mpsc::Receiver};
 
 use super::{
     admission::Admission,
@@ -62,22 +67,28 @@ pub struct ItemFlow<'a, Q> {
 }
 
 impl<Q: Queue> ItemFlow<'_, Q> {
-    /// Works until all shards are written. `after_feed` runs once all items are published. Returns
-    /// [`Failure::Interrupted`] if it was stopped before the run was finished.
+    /// Works until all shards are written. `send_batches` runs whenever no further function is to be published, for now or
+    /// for good. Returns [`Failure::Interrupted`] if it was stopped before the run was finished.
     pub async fn process(
         &self,
         remaining: Remaining,
-        shards: Shards,
-        after_feed: impl Future<Output = Result<(), Failure>>,
+        mut shards: Shards,
+        send_batches: impl AsyncFn() -> Result<(), Failure>,
     ) -> Result<Shards, Failure> {
         let _ends_stages = self.stop.drop_guard_ref();
         self.monitor.begin(&shards);
 
+        let quota = tokio::task::block_in_place(|| shards.open_quota())?;
         let first_index = shards.state().first_index();
         let mut sink = tokio::spawn(self.sink(shards));
         let feed = async {
-            self.feed(remaining, first_index).await?;
-            after_feed.await?;
+            match &quota {
+                Some(quota) => self.feed_until_filled(quota, remaining, first_index, send_batches).await?,
+                None => {
+                    self.feed(remaining, first_index).await?;
+                    send_batches().await?;
+                }
+            }
             // The sink decides when the run is finished, so the feed ends only with a failure.
             std::future::pending::<Result<Infallible, Failure>>().await
         };
@@ -92,7 +103,9 @@ impl<Q: Queue> ItemFlow<'_, Q> {
 
         // The sink still saves the outcomes that are on their way, and these may finish the run.
         self.stop.cancel();
-        finished_or(sink.await??, failure)
+        let shards = sink.await??;
+        self.monitor.reached_item.store(self.admission.first_unfinished(), Ordering::Relaxed);
+        finished_or(shards, failure)
     }
 
     /// Publishes the remaining functions. After each chunk of items, it tells the sink which shards have all their items.
@@ -104,17 +117,11 @@ impl<Q: Queue> ItemFlow<'_, Q> {
         let mut end = remaining.end;
         feed::close_shards(queue, run, first_index..end, stop).await?;
 
-        while let Some(chunk) = chunks.recv().await {
-            let Chunk { functions, spooled, end: chunk_end } = chunk.inspect_err(|failure| {
-                tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
-            })?;
-
-            // The collector's rejections are only counted here, not published. They are already in the *spool*, a file
-            // that the sink reads.
-            for (reason, count) in spooled {
-                self.monitor.metrics.count_spooled(reason, count);
+        while let Some(Chunk { mut functions, end: chunk_end, .. }) = self.next_chunk(&mut chunks).await? {
+            while !functions.is_empty() {
+                let count = self.admission.admit(&functions).await?;
+                self.publish(functions.drain(..count).collect()).await?;
             }
-            self.publish_as_admitted(functions).await?;
 
             feed::close_shards(queue, run, end..chunk_end, stop).await?;
             end = end.max(chunk_end);
@@ -124,23 +131,31 @@ impl<Q: Queue> ItemFlow<'_, Q> {
         feed::close_run(queue, run, end, stop).await
     }
 
-    /// Publishes the `waiting` functions in order, each as soon as it may begin.
-    async fn publish_as_admitted(&self, mut waiting: Vec<Item>) -> Result<(), Failure> {
-        while !waiting.is_empty() {
-            let count = self.admission.admit(&waiting).await?;
-            let admitted: Vec<Item> = waiting.drain(..count).collect();
-            self.monitor.metrics.count_submitted(&admitted);
+    async fn next_chunk(&self, chunks: &mut Receiver<Result<Chunk, Failure>>) -> Result<Option<Chunk>, Failure> {
+        let chunk = chunks.recv().await.transpose().inspect_err(|failure| {
+            tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
+        })?;
 
-            // Publishing takes the items away, so their keys are computed before it.
-            let mut keys = Vec::new();
-            if self.on_published.is_some() {
-                keys.extend(admitted.iter().map(|item| (item.index, item_keys::of_item(item))));
-            }
+        // The collector's rejections are only counted here, not published. They are already in the *spool*, a file
+        // that the sink reads.
+        for (reason, count) in chunk.iter().flat_map(|chunk| &chunk.spooled) {
+            self.monitor.metrics.count_spooled(*reason, *count);
+        }
+        Ok(chunk)
+    }
 
-            feed::publish_chunk(self.queue, self.run, admitted, self.stop).await?;
-            if let Some(on_published) = self.on_published {
-                on_published(&keys);
-            }
+    async fn publish(&self, admitted: Vec<Item>) -> Result<(), Failure> {
+        self.monitor.metrics.count_submitted(&admitted);
+
+        // Publishing takes the items away, so their keys are computed before it.
+        let mut keys = Vec::new();
+        if self.on_published.is_some() {
+            keys.extend(admitted.iter().map(|item| (item.index, item_keys::of_item(item))));
+        }
+
+        feed::publish_chunk(self.queue, self.run, admitted, self.stop).await?;
+        if let Some(on_published) = self.on_published {
+            on_published(&keys);
         }
         Ok(())
     }
