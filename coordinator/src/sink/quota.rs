@@ -58,11 +58,11 @@ impl Yield {
         self.samples += samples;
     }
 
-    /// Guesses the samples of a further function. The guess is high by about one standard deviation, because beginning too
+    /// Guesses the samples of a further function. The guess is high by about two standard deviations, because beginning too
     /// few functions costs only time.
     fn guess_for_next(self, most_per_function: u64) -> f64 {
         let accepted = self.accepted as f64;
-        let accepted_share = (accepted + accepted.sqrt() + 2.0) / (self.functions as f64 + 2.0);
+        let accepted_share = (accepted + 2.0 * accepted.sqrt() + 4.0) / (self.functions as f64 + 4.0);
         let per_accepted = if self.accepted == 0 { most_per_function as f64 } else { self.samples as f64 / accepted };
         accepted_share.min(1.0) * per_accepted
     }
