@@ -36,7 +36,6 @@ const MAKING_SAMPLES: &[CommandHelp] = &[
         common: &[
             "dry-run",
             "max-samples",
-            "max-functions",
             "derive",
             "variants",
             "imports",

@@ -12,9 +12,9 @@ use serde::Deserialize as _;
 use crate::{command::shell_word, progress::usage::RunUsage};
 
 /// How many reasons for rejections get a line of their own.
-const NAMED_REASONS: usize = 7;
+const NAMED_REASONS: usize = 5;
 /// So many of these lines are kept for the collector's reasons.
-const NAMED_FREE_REASONS: usize = 2;
+const NAMED_FREE_REASONS: usize = 1;
 
 /// Returns the lines of the summary. `notes` describe input that was not read. `destination` is the value of `--out`.
 pub fn lines(run: &RunManifest, notes: impl Iterator<Item = String>, destination: &Path) -> Vec<String> {

@@ -22,8 +22,8 @@ const OF_SERVICES: &str = "sandbox python sandbox-image runtime slots sandbox-pr
 /// The commands that run the whole stage to which a group belongs. The tests of that stage show its flags.
 const WHOLE_STAGES: [(&str, &str); 4] = [
     ("collect", "run collect submit"),
-    ("writer", "run"),
-    ("exec", "run execute solve"),
+    ("writer", "run retry"),
+    ("exec", "run retry execute solve"),
     ("assemble", "run assemble sink"),
 ];
 

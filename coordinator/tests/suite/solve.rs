@@ -79,7 +79,8 @@ fn table_of(sample: &Sample) -> String {
 #[test]
 fn all_three_tasks_get_a_pass_rate() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (folder, samples) = (folder.path(), dataset(folder.path(), &["--task", "induction,deduction,abduction"]));
+    let flags = ["--task", "induction,deduction,abduction", "--skip-filters", "no_question"];
+    let (folder, samples) = (folder.path(), dataset(folder.path(), &flags));
     assert_eq!(samples.len(), 6);
     let mut answers = vec![("nobody", json!("1"))];
     for sample in &samples[..3] {

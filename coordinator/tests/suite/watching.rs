@@ -23,8 +23,9 @@ fn the_summary_begins_with_samples_and_cost_and_explains_five_reasons() {
         said.lines().skip_while(|line| !line.starts_with("0 samples from 1 functions, cost 0.")).collect();
     assert_eq!(summary.len(), 9, "{said}");
     assert!(summary[1].starts_with("7 items = 0 accepted (0 samples) + 7 rejected, in "), "{said}");
-    assert_eq!(summary[2].trim(), "1  async: The function is `async`");
-    assert_eq!(summary[7].trim(), "2  for rarer reasons, which the report lists");
+    assert_eq!(summary[2].trim(), "1  trivial: There is nothing to infer (writing)");
+    assert_eq!(summary[3].trim(), "1  async: The function is `async` (collecting)");
+    assert_eq!(summary[7].trim(), "2  for other reasons, which the report lists");
     assert_eq!(counts(&scene.path().join("out"))["without_model"], 0, "the model has declined the function");
 }
 
