@@ -33,6 +33,8 @@ pub(super) struct RunFigures {
     pub writer: Option<String>,
     /// `None` in a run without reviews.
     pub reviewer: Option<String>,
+    /// How often the failed functions were retried, perhaps with other models.
+    pub retries: usize,
     pub functions: u64,
     pub accepted: u64,
     pub failed: u64,
@@ -118,6 +120,7 @@ impl RunFigures {
             path: named.display().to_string(),
             writer: identity.model.clone(),
             reviewer: reviewer.filter(|_| counts.review.reviewed > 0).map(str::to_owned),
+            retries: identity.settings().get("retries").and_then(Value::as_array).map_or(0, Vec::len),
             functions: counts.functions(),
             accepted: counts.accepted,
             failed: counts.failed(),

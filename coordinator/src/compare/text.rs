@@ -7,7 +7,7 @@ use super::{
     side::{RunFigures, Verdict},
 };
 
-const MAX_LISTED: usize = 50;
+const MAX_LISTED: usize = 20;
 const MAX_DETAIL_CHARS: usize = 160;
 
 impl fmt::Display for RunComparison {
@@ -38,6 +38,9 @@ impl RunComparison {
         row("", &|run| Some(format!("{}: {}", if std::ptr::eq(run, &self.runs[0]) { "A" } else { "B" }, run.path)))?;
         row("writer", &|run| run.writer.clone())?;
         row("reviewer", &|run| run.reviewer.clone())?;
+        if self.runs.iter().any(|run| run.retries > 0) {
+            row("retries, see run.json", &|run| Some(run.retries.to_string()))?;
+        }
         row("accepted functions", &|run| share(run.accepted, run.functions))?;
         row("failed functions", &|run| share(run.failed, run.functions))?;
         row("samples", &|run| Some(run.samples.to_string()))?;

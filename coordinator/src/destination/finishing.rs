@@ -177,6 +177,12 @@ impl Destination {
         let items = run.counts.items;
         let samples = run.counts.samples;
         print_note!("all {} parts are finished: {samples} samples from {items} items", self.part.count);
+        if run.counts.failed() > 0 {
+            print_note!(
+                "{} functions have failed in all parts, which `case2code retry` tries again",
+                run.counts.failed()
+            );
+        }
         Ok(())
     }
 

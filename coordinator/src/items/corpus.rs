@@ -101,12 +101,12 @@ impl Corpus {
         self.index.progress().is_at_limit
     }
 
-    /// Estimates how many items the part would have after its first `seen` ones, if no limit ended it. The estimate is
-    /// from a few files, and does not depend on how far the collector is.
-    pub fn items_after(&self, seen: u64) -> u64 {
+    /// Estimates the items of the part, if no limit ends it and `--exclude` skips so many of the run. The estimate is from a
+    /// few files, and does not depend on how far the collector is.
+    pub fn items_without_limit(&self, excluded: u64) -> u64 {
         let settings = CollectSettings { max_functions: None, ..self.settings.clone() };
-        let items_of_run = collect::items_beyond(0, &self.inputs, &settings).unwrap_or(0);
-        (items_of_run / self.part.count).saturating_sub(seen)
+        let items_of_run = collect::items_beyond(0, &self.inputs, &settings).unwrap_or(0).saturating_sub(excluded);
+        if self.share.is_some() { items_of_run / self.part.count } else { self.numbers.items_before(items_of_run) }
     }
 
     /// Collects all items of the part.

@@ -58,7 +58,7 @@ pub fn estimate(
     if factor > 1.0 {
         text += &dry_run.describe_whole_input(factor)?;
     }
-    if let Some(samples) = max_samples {
+    if let Some(samples) = max_samples.filter(|_| dry_run.functions > 0) {
         text += &dry_run.describe_share_for(samples, factor)?;
     }
     Ok(text + dry_run.model_estimate.limits())

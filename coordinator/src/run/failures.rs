@@ -72,7 +72,14 @@ impl<C: Consumer> Consumer for FailureGuard<C> {
     async fn next(&mut self) -> Option<Delivery> {
         loop {
             let is_run_over = self.admission.is_done();
-            if let Some(FailedOutcome { message, .. }) = self.tally.next_final(is_run_over) {
+
+            // A run that has all the samples of `--max-samples` has worked, however many functions have failed.
+            let final_failure = if self.admission.is_filled() {
+                self.tally.held.pop_front().map(|failure| failure.outcome)
+            } else {
+                self.tally.next_final(is_run_over)
+            };
+            if let Some(FailedOutcome { message, .. }) = final_failure {
                 // The error is ignored because most runs have no such file.
                 let _ = std::fs::remove_file(&self.held_count_file);
                 let receipt = Box::new(AlreadyAcknowledged);

@@ -81,7 +81,7 @@ impl PartRun<'_> {
         let failure_rules = FailureRules {
             expected_failures: match &args.retry {
                 Some(retry) => retry.count,
-                None => snapshot::failed_in_excluded(&args.collect),
+                None => snapshot::counts_of_excluded(&args.collect).failed(),
             },
             needs_verdicts: Assembler::new(&args.assemble, args.shared.seed)?.needs_verdicts(),
         };
@@ -102,13 +102,19 @@ impl PartRun<'_> {
     /// Says how much of the input a run has seen when its budget stops it, and saves that for `case2code report`.
     fn note_share_of_input(&self, corpus: &Corpus, identity: &Identity) -> anyhow::Result<()> {
         let seen_items = self.monitor.reached_item.load(Ordering::Relaxed);
-        let unread_items = corpus.items_after(seen_items);
+        let unread_items = self.items_after(seen_items, corpus);
         if let Some(line) = warnings::unread_input(seen_items, unread_items, identity) {
             print_note!("{line}");
         }
 
         let file = state_file(&self.places.destination.folder, INPUT_ITEMS_FILE);
         saved_state::replace(&file, (seen_items + unread_items).to_string().as_bytes())
+    }
+
+    /// Estimates the items that the part would have after its first `seen` ones, if no limit ended it.
+    fn items_after(&self, seen: u64, corpus: &Corpus) -> u64 {
+        let excluded = snapshot::counts_of_excluded(&self.args.collect).items;
+        corpus.items_without_limit(excluded).saturating_sub(seen)
     }
 
     /// Lists the input, and puts the run's identity together: the input and all settings that change the output.
@@ -268,7 +274,7 @@ impl PartRun<'_> {
 
         let has_reached_limit = is_filled || input.corpus.has_reached_max_functions();
         let finished = FinishedRun {
-            unread_items: if has_reached_limit { input.corpus.items_after(total.items) } else { 0 },
+            unread_items: if has_reached_limit { self.items_after(total.items, input.corpus) } else { 0 },
             usage: json!(usage),
             identity,
             versions: shards.state().versions.clone(),

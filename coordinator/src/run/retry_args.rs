@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Command};
 use llm::batch_mode::BatchArgs;
-use runtime::settings::typed_arguments;
+use runtime::{output_folder::state_file, settings::typed_arguments};
 use sandbox::settings::{CheckArgs, ExecSettings};
 use worker_llm::{roles::RoleArgs, settings::WriterSettings};
 
 use super::fleet::args::FleetArgs;
-use crate::{destination::local_folder, part::Part, restart::advice};
+use crate::{destination::local_folder, identity::derive_run_id, part::Part, restart::advice};
 
 #[derive(Debug, Args)]
 pub(crate) struct RetryArgs {
@@ -42,10 +42,16 @@ pub(crate) struct RetryArgs {
     pub(super) fleet: FleetArgs,
 }
 
+/// The folder in which a retry writes `out`: that folder itself, or a work folder with a name of its own.
+pub(super) fn folder_of_output(out: &Path, work_dir: Option<&Path>) -> PathBuf {
+    let name = format!("retry-{}", derive_run_id(out.to_string_lossy().trim_end_matches('/')));
+    local_folder(out, work_dir, &name, Part::WHOLE)
+}
+
 /// The folder of the run that a retry makes of the failed functions. It is deleted when `out` is finished.
 pub(crate) fn folder_of_retry(out: &Path, work_dir: Option<&Path>) -> PathBuf {
-    let work_folder = local_folder(out, work_dir, "retry", Part::WHOLE);
-    if work_folder == out { runtime::output_folder::state_file(out, "retry") } else { work_folder }
+    let folder = folder_of_output(out, work_dir);
+    if folder == out { state_file(out, "retry") } else { folder.with_extension("functions") }
 }
 
 /// Advises the command that retries the failed functions in `out`. It has those flags of this process that `retry` takes.
@@ -57,7 +63,7 @@ pub(super) fn advice_for_failed(out: &Path, has_parts: bool) -> String {
 
     let mut words = vec!["retry".to_owned(), old_out.clone(), "--out".to_owned(), format!("{stem}{suffix}")];
     for (flag, value) in typed_flags_of_retry().into_iter().filter(|(flag, _)| flag != "--out") {
-        let is_place = ["--work-dir", "--run", "--batch-dir"].contains(&flag.as_str());
+        let is_place = ["--run", "--batch-dir"].contains(&flag.as_str());
         let shown_value = value.map(|value| match value {
             _ if advice::may_be_secret(&flag, &value) => advice::HIDDEN_VALUE.to_owned(),
             _ if is_place => format!("{}{suffix}", without_suffix(value.trim_end_matches('/')).0),

@@ -110,7 +110,9 @@ fn next_steps(run: &RunManifest, destination: &Path) -> Vec<String> {
     }
 
     if has_no_items && run.identity.settings().contains_key("exclude") {
-        return vec!["nothing is new: the runs of --exclude have all items".to_owned()];
+        let is_sampled = run.identity.settings().get("sample").is_some_and(|share| !share.is_null());
+        let advice = if is_sampled { " of this --sample; a larger one has further items" } else { "" };
+        return vec![format!("nothing is new: the runs of --exclude have all items{advice}")];
     }
 
     let report = destination.join("report.html");

@@ -119,18 +119,18 @@ pub fn of_excluded(settings: &mut CollectSettings) -> Result<Vec<TempDir>, Failu
     Ok(snapshots)
 }
 
-/// Returns how many functions have failed in the runs of `--exclude`. A dataset without a `run.json` counts as 0.
-pub fn failed_in_excluded(settings: &CollectSettings) -> u64 {
-    let mut failed = 0;
+/// Adds up the counts of the runs of `--exclude`. A dataset without a `run.json` has none.
+pub fn counts_of_excluded(settings: &CollectSettings) -> RunCounts {
+    let mut total = RunCounts::default();
     for out in &settings.exclude {
         let dataset = settings.snapshots.get(out).unwrap_or(out);
         if let Ok(local) = tokio::task::block_in_place(|| remote::local_path(dataset, remote::Needed::Tables))
             && let Ok(RunManifest { counts, .. }) = read_manifest(&local)
         {
-            failed += counts.failed();
+            total.add(&counts);
         }
     }
-    failed
+    total
 }
 
 /// Returns the number of a finished run's rejections, if their folder is gone.

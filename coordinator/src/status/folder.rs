@@ -103,7 +103,7 @@ impl fmt::Display for FolderStatus {
         }
 
         if self.failed > 0 {
-            writeln!(f, "failed functions: {}, which a later run can try again", self.failed)?;
+            writeln!(f, "failed functions: {}, which `case2code retry` can try again", self.failed)?;
         }
         if let Some(usage) = self.usage.filter(|usage| usage.tokens > 0) {
             writeln!(f, "usage: {usage}")?;

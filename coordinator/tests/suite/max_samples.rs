@@ -7,7 +7,7 @@ use testing::script::Course;
 
 use crate::{
     batch_provider::{Fate, Provider},
-    process::{corpus, counts, crash, expect_exit, parts},
+    process::{command, corpus, counts, crash, expect_exit, parts},
     review::Scene,
 };
 
@@ -95,6 +95,18 @@ fn only_needed_functions_are_paid_for_also_in_batches() {
     let provider = Provider::start(&scene, |_, _| Fate::Answered);
     expect_exit(0, scene.path(), &format!("{} --llm-url {} --batch", line("batched"), provider.url));
     assert_eq!(ids(&scene.path().join("batched")), ids(&scene.path().join("direct")));
+}
+
+#[test]
+fn a_run_that_has_its_samples_ends_although_most_functions_have_failed() {
+    let course_of = |number| if number < 35 { Course::Unreviewed } else { Course::Kept };
+    let scene = Scene::scripted((10..60).map(|number| course_of(number).numbered(number).source()).collect());
+    let line =
+        format!("run corpus --out out --model any --llm-url {} --writer openai --review on --max-samples 2", scene.url);
+
+    // Each stop doubles the failures that the next start tolerates.
+    let has_finished = (0..4).any(|_| command(scene.path(), &line).output().expect("it starts").status.success());
+    assert!(has_finished && counts(&scene.path().join("out"))["samples"] == 2);
 }
 
 #[test]

@@ -112,6 +112,7 @@ fn two_printed_retries_give_a_run_that_every_command_reads() {
     ] {
         assert!(expect_exit(2, folder, &format!("retry {line}")).contains(problem), "{line}");
     }
+    assert!(expect_exit(2, folder, &format!("retry out --out file://{}/new", out.display())).contains("outside"));
 }
 
 #[test]
@@ -149,6 +150,19 @@ fn it_works_on_a_fleet_and_for_derived_functions() {
     refused.lock().expect("no panic").clear();
     fleet.expect_exit(0, "retry out --fleet --out new");
     assert_same_result(&folder.join("new"), &folder.join("calm"));
+}
+
+#[test]
+fn the_writer_does_not_silently_replace_a_reviewer() {
+    let (scene, url, refused) = scene_refusing(&[11]);
+    let folder = scene.path();
+    expect_exit(0, folder, &run_line(&url, "out", "--max-functions 2 --reviewer=--model=big"));
+
+    refused.lock().expect("no panic").clear();
+    let retry = format!("retry out --llm-url {url} --out new");
+    assert!(expect_exit(2, folder, &retry).contains("--reviewer '--model big'"));
+    expect_exit(0, folder, &format!("{retry} --reviewer=--model=big"));
+    assert_eq!(counts(&folder.join("new"))["accepted"], 2);
 }
 
 #[test]

@@ -28,6 +28,8 @@ pub struct BegunFunctions {
     pub window: Option<usize>,
     /// Whether the input has no further function.
     pub has_all_begun: bool,
+    /// Whether the run has the samples of `--max-samples`.
+    pub is_filled: bool,
 }
 
 impl BegunFunctions {

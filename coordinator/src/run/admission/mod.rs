@@ -180,10 +180,15 @@ impl Admission {
     }
 
     /// Gives up the functions under way, because the run has enough samples.
-    pub fn abandon(&self) {
+    pub fn note_filled(&self) {
         let mut functions = self.functions.lock();
         functions.has_all_begun = true;
+        functions.is_filled = true;
         functions.under_way.clear();
+    }
+
+    pub fn is_filled(&self) -> bool {
+        self.functions.lock().is_filled
     }
 
     /// Keeps at most `window` functions under way, apart from those that many later functions have overtaken.

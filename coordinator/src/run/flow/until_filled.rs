@@ -34,7 +34,10 @@ impl<Q: Queue> ItemFlow<'_, Q> {
 
         let publishing = async {
             input_end.set(Some(self.publish_needed(quota, remaining, &send_batches).await?));
-            self.admission.close();
+            // The held failures are judged once nothing is under way, so a quota that is filled by then must be known.
+            if self.count(quota)?.cut.is_none() {
+                self.admission.close();
+            }
             send_batches().await
         };
         let has_end =
@@ -44,8 +47,10 @@ impl<Q: Queue> ItemFlow<'_, Q> {
             end = self.close_shards_until(quota, &closed_below, has_end) => end?,
         };
 
-        // Failures before the end are saved only once nothing is under way.
-        self.admission.abandon();
+        // This lets the held failures before the cut be saved.
+        if self.count(quota)?.cut.is_some() {
+            self.admission.note_filled();
+        }
         self.close_shards_until(quota, &closed_below, |progress| (progress.complete_below >= end).then_some(end))
             .await?;
         feed::close_run(self.queue, self.run, end, self.stop).await

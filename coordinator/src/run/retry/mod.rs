@@ -23,16 +23,19 @@ use runtime::{
     settings::defaults,
 };
 use serde_json::{Map, Value, json};
+use worker_llm::{
+    roles::RoleArgs,
+    settings::{ReviewMode, WriterSettings},
+};
 
 use self::{failed::FailedFunctions, joining::Joining};
 use super::{
     args::RunArgs,
-    retry_args::{RetryArgs, advice_for_failed, folder_of_retry},
+    retry_args::{RetryArgs, advice_for_failed, folder_of_output, folder_of_retry},
     setup::RetryInput,
 };
 use crate::{
     command::{Context, InputArgs, download, run_blocking},
-    destination::local_folder,
     identity::{self, SharedSettings},
     part::Part,
     restart::Places,
@@ -54,8 +57,9 @@ impl RetryArgs {
 
         let out = self.out.clone();
         let inner_folder = folder_of_retry(&out, self.work_dir.as_deref());
-        let work_folder = local_folder(&out, self.work_dir.as_deref(), "run", Part::WHOLE);
-        ensure_is_apart(&work_folder, &from)?;
+        let work_folder = folder_of_output(&out, self.work_dir.as_deref());
+        ensure_is_apart(&out, &self.from)?;
+        ensure_is_apart(&work_folder, &self.from)?;
         let places = Places::open(&out, work_folder.clone(), Part::WHOLE, Command::Run).await?;
         let folder = OutputFolder::open(&work_folder, Command::Assemble)?;
 
@@ -133,6 +137,7 @@ impl RetryArgs {
 
     fn into_run(self, run: &Identity, retry: RetryInput, folder: &Path, has_stages: bool) -> Result<RunArgs, Failure> {
         let assemble = sample_settings(run, self.wording)?;
+        ensure_has_roles(run, &self.writer, &self.roles)?;
         let mut writer = self.writer;
         writer.output.is_retry = true;
 
@@ -177,9 +182,33 @@ fn read_finished_run(folder: &Path, named: &Path) -> Result<RunManifest, Failure
 
 /// Fails if writing to `out` would change the run in `from`.
 fn ensure_is_apart(out: &Path, from: &Path) -> Result<(), Failure> {
-    let existing = std::path::absolute(out)?.ancestors().find_map(|folder| folder.canonicalize().ok());
-    if existing.unwrap_or_default().starts_with(from.canonicalize()?) {
+    if real_place(out)?.starts_with(real_place(from)?) {
         return Err(Failure::Usage(format!("--out {}: it must be outside the run that is retried", out.display())));
+    }
+    Ok(())
+}
+
+/// Returns a URL of a store as it is. Of a path or a `file://` URL, returns the part that exists, without links.
+fn real_place(place: &Path) -> std::io::Result<PathBuf> {
+    let text = place.to_string_lossy();
+    let path = text.strip_prefix("file://").unwrap_or(&text);
+    if remote::is_url(path) {
+        return Ok(place.to_owned());
+    }
+    Ok(std::path::absolute(path)?.ancestors().find_map(|folder| folder.canonicalize().ok()).unwrap_or_default())
+}
+
+/// Fails if a role had a model of its own in `run`, and has none now. The writer would silently take its place.
+fn ensure_has_roles(run: &Identity, writer: &WriterSettings, roles: &RoleArgs) -> Result<(), Failure> {
+    let now = writer.clone().with_roles(roles)?.identity();
+    for role in ["reviewer", "reader"] {
+        let had_own_model = run.settings().get(role).is_some_and(|settings| !settings.is_null());
+        if had_own_model && now[role].is_null() && writer.output.review != ReviewMode::Off {
+            let model = run.settings().get(&format!("{role}_model")).and_then(Value::as_str).unwrap_or("NAME");
+            return Err(Failure::Usage(format!(
+                "the run had its own {role}; give it again, as in --{role} '--model {model}', with its server if it has one"
+            )));
+        }
     }
     Ok(())
 }

@@ -81,7 +81,8 @@ impl FleetStatus {
             text.extend(sink.reviews_off.as_ref().map(|reason| line("reviews", reason)));
             text.extend(sink.changed_models.as_ref().map(|changes| line("models", changes)));
             if sink.failed > 0 {
-                text += &line("failed functions", format_args!("{}, which a later run can try again", sink.failed));
+                text +=
+                    &line("failed functions", format_args!("{}, which `case2code retry` can try again", sink.failed));
             }
         }
 

@@ -11,8 +11,7 @@ mod run;
 
 use std::fmt::{self, Write};
 
-use records::{Sample, answering_models::AnsweringModels};
-use serde::Deserialize as _;
+use records::Sample;
 
 pub use self::{derived_dataset::of_tables, run::render};
 use super::{
@@ -53,11 +52,6 @@ pub fn for_trl(layout: Layout) -> String {
 
     let snippet = recipe("sft").replace("train_dataset=samples", &format!("train_dataset=samples{preparation}"));
     format!("TRL takes the samples {condition}:\n\n{snippet}")
-}
-
-/// Returns a warning if several models have answered under one name. `usage` is the field of that name in `run.json`.
-pub fn changed_models(usage: &serde_json::Value) -> Option<String> {
-    AnsweringModels::deserialize(&usage["answered_by"]).ok()?.changes()
 }
 
 /// Returns a paragraph that says how many samples are variants, and of how many functions. It is empty if `functions`

@@ -204,6 +204,12 @@ impl Credits {
             rows += &format!("| {name} | {commit:.12} | {licenses} | {samples} |\n");
         }
 
+        let all_samples: u64 = self.by_license.values().map(|count| count.samples).sum();
+        let unknown = all_samples - self.samples_by_repository.values().sum::<u64>();
+        if !rows.is_empty() && unknown > 0 {
+            rows += &format!("| unknown | | | {unknown} |\n");
+        }
+
         let header = "| repository | commit | licence | samples |\n| --- | --- | --- | --- |";
         markdown_table(header, rows, self.samples_by_repository.len())
     }

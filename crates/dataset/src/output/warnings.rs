@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use assemble::Task;
+use records::answering_models::AnsweringModels;
 use runtime::manifest::{Identity, WorkerCount};
+use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::{
-    card::changed_models,
-    counts::{RunCounts, RunManifest, has_task, is_snapshot},
-};
+use super::counts::{RunCounts, RunManifest, has_task, is_snapshot};
 
 /// The size of the input is only estimated, so a run that has seen this share may have seen all.
 const NEARLY_ALL: f64 = 0.95;
@@ -31,7 +30,13 @@ pub fn about(run: &RunManifest) -> Vec<String> {
 fn missing_samples(run: &RunManifest) -> Option<String> {
     let samples = run.counts.samples;
     let wanted = run.identity.wanted_samples().filter(|wanted| samples < *wanted && !is_snapshot(&run.identity))?;
-    Some(format!("The input has run out at {samples} of the {wanted} samples that --max-samples asks for."))
+    let shortfall = format!("run out at {samples} of the {wanted} samples that --max-samples asks for");
+    if run.identity.parts > 1 {
+        return Some(format!(
+            "A part's input has {shortfall}. A lower --shard-size divides a small input more evenly."
+        ));
+    }
+    Some(format!("The input has {shortfall}."))
 }
 
 /// Returns a line if a limit has ended a run after `items`, well before the end of its input.
@@ -53,6 +58,11 @@ pub fn unread_input(items: u64, unread_items: u64, identity: &Identity) -> Optio
 pub fn in_two_digits(number: f64) -> String {
     let decimals = (1.0 - number.log10().floor()) as usize;
     format!("{number:.decimals$}")
+}
+
+/// Returns a warning if several models have answered under one name. `usage` is the field of that name in `run.json`.
+pub fn changed_models(usage: &Value) -> Option<String> {
+    AnsweringModels::deserialize(&usage["answered_by"]).ok()?.changes()
 }
 
 /// Returns a line about so many abductions whose lazy calls were not tried, unless there are none.

@@ -7,8 +7,7 @@ use std::fmt;
 use records::Sample;
 
 use super::{
-    ABOUT_DERIVED_FUNCTIONS, ABOUT_SNAPSHOT, CITATION, TAGS, about_variants, add_columns, changed_models, for_trl,
-    sample_columns,
+    ABOUT_DERIVED_FUNCTIONS, ABOUT_SNAPSHOT, CITATION, TAGS, about_variants, add_columns, for_trl, sample_columns,
 };
 use crate::{
     compat,
@@ -20,6 +19,7 @@ use crate::{
         features,
         recipes::recipe,
         rows::{REJECTED, Row, TRAINING, VALIDATION},
+        warnings,
     },
 };
 
@@ -129,8 +129,11 @@ fn about_run(run: &RunManifest) -> String {
     let has_inductions = has_task(&run.identity, Task::Induction);
     let mut text = if has_inductions { format!(" {}", run.counts.review) } else { String::new() };
 
-    if let Some(changes) = changed_models(&run.usage) {
+    if let Some(changes) = warnings::changed_models(&run.usage) {
         text += &format!("\n\n{changes}");
+    }
+    if let Some(line) = warnings::unread_input(run.counts.items, run.counts.unread_items, &run.identity) {
+        text += &format!("\n\n{line}");
     }
     if is_snapshot(&run.identity) {
         text += ABOUT_SNAPSHOT;
