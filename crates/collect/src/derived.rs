@@ -13,13 +13,16 @@ use serde::Deserialize;
 
 use super::{
     Benchmarks, CollectSettings, Index, InputIdentity,
-    candidates::candidates_of,
-    entry::LocatedCode,
-    index::Kind,
-    location::SourceLocation,
-    near_duplicates::{self, MinHashIndex, highest_similarity},
-    parsed::{Problem, reject_if_secret, short},
-    secrets::{self, KnownSecrets},
+    numbering::{
+        index::Kind,
+        near_duplicates::{self, MinHashIndex, highest_similarity},
+    },
+    parsing::{
+        candidates::candidates_of,
+        parsed::{Problem, reject_if_secret, short},
+    },
+    reading::{entry::LocatedCode, location::SourceLocation},
+    surroundings::secrets::{self, KnownSecrets},
 };
 
 /// Collects the function `name` from a program that a model has written.

@@ -12,10 +12,12 @@ use runtime::error::Failure;
 
 use super::{
     CollectSettings, Index, Input,
-    entry::{LocatedCode, RowEntry},
-    location::Position,
-    reader,
-    repository::RepositoryPath,
+    reading::{
+        entry::{LocatedCode, RowEntry},
+        location::Position,
+        reader,
+    },
+    surroundings::repository::RepositoryPath,
 };
 
 /// What is printed about one function.

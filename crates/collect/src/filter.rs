@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use records::{FilterCounts, FlagCounts, Rejection, SkippedRows, UnreadFiles, line, reason::Reason};
 use runtime::error::Failure;
 
-use super::{CollectSettings, Collector, record};
+use super::{CollectSettings, Collector, reading::record};
 
 /// Runs `case2code collect INPUT…`: writes the functions to `out` and the rejections to `rejected`, as JSON Lines.
 ///

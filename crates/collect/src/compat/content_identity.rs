@@ -9,7 +9,7 @@ use std::{
 use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Value, json};
 
-use crate::{CollectSettings, Input, Listing, excluded::parts_of, input::InputKind};
+use crate::{CollectSettings, Input, Listing, listing::input::InputKind, numbering::excluded::parts_of};
 
 /// Returns the `identity` of a command in a form that can be compared with the `saved` one. If that is of format 1, all
 /// local files are read.

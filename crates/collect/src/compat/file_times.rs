@@ -1,6 +1,6 @@
 //! Identifies an input file as a run of 0.7.0 or older did: by its size and its modification time.
 
-use crate::input::{FileVersion, Input};
+use crate::listing::input::{FileVersion, Input};
 
 /// Returns the text and the version that stand for an input in the identity of such a run.
 pub(crate) fn label_and_version(input: Input) -> (String, FileVersion) {

@@ -3,7 +3,7 @@
 use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Value, json};
 
-use crate::{CollectSettings, benchmark_tables::MatchedFolders};
+use crate::{CollectSettings, parsing::benchmark_tables::MatchedFolders};
 
 impl CollectSettings {
     /// Like [`Self::identity`], but keeps the `saved` identity of the benchmarks if the only difference is that the

@@ -14,7 +14,7 @@ use super::{
     mail::{Mail, Outbox, Round, SentLetters},
     spool::{SegmentWriter, SpoolProgress},
 };
-use crate::{CollectSettings, Collector, Index, Inputs, collector::Found};
+use crate::{CollectSettings, Collector, Index, Inputs, numbering::collector::Found};
 
 /// A segment of the spool ends after about this many checkpoints of the index, or when its keys fill the outbox. A
 /// restart repeats the segment that was being written.

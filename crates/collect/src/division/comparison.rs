@@ -17,7 +17,7 @@ use super::{
     keys::{FIRST_FINISHED, GROUP_BYTES, ItemHashKey, KEY_BYTES},
     share::Conflict,
 };
-use crate::{
+use crate::numbering::{
     index::{
         Kind,
         disk::{self, DiskMaps},

@@ -12,10 +12,12 @@ use records::{Function, reason::Reason};
 use super::mail::Outbox;
 use crate::{
     CollectSettings, Files, Item,
-    index::Kind,
-    near_duplicates::{self, SKETCH_BYTES},
-    parsed::{Hashes, ParsedFunction, Similarity, short},
-    unique_ids,
+    numbering::{
+        index::Kind,
+        near_duplicates::{self, SKETCH_BYTES},
+    },
+    parsing::parsed::{Hashes, ParsedFunction, Similarity, short},
+    reading::unique_ids,
 };
 
 /// A key consists of the kind, the hash, the part and the item. The numbers are big-endian, so that sorting the bytes
