@@ -2,7 +2,8 @@
 //! change its prompt.
 
 use llm::{EasyTask, Reply, settings::Api};
-use python::{follow_up_examples_block, without_reasoning};
+use markup::without_reasoning;
+use replies::follow_up_examples_block;
 use serde_json::{Value, json};
 
 use crate::opinion;

@@ -33,7 +33,7 @@ pub(crate) fn is_plain_test(call: &KnownCall) -> bool {
 pub(crate) fn add_to(inputs: &mut GeneratedInputs, is_wanted: impl Fn(&KnownCall) -> bool) {
     let calls = entries_where(&inputs.function, is_wanted);
     if !calls.is_empty()
-        && let Some(examples) = python::merged(&inputs.examples, &python::examples_code(calls))
+        && let Some(examples) = replies::merged(&inputs.examples, &python::examples_code(calls))
     {
         inputs.examples = examples;
     }

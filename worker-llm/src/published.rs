@@ -1,8 +1,10 @@
 //! Reads rows of published data sets that already contain a model's answers, so that no model has to be asked. A
 //! *completion* is one such answer. It holds example inputs for the row's function.
 
-use python::{follow_up_examples_block, merged, normalize, with_module};
+use markup::normalize;
+use python::with_module;
 use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, read_record, reason::Reason};
+use replies::{follow_up_examples_block, merged};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -153,7 +155,7 @@ fn find_function(
 ) -> Result<Function, (Reason, String)> {
     let code = normalize(code);
     let definitions =
-        with_module(&code, |module| module.definitions()).map_err(|error| (Reason::SyntaxError, error.to_string()))?;
+        with_module(&code, extraction::definitions).map_err(|error| (Reason::SyntaxError, error.to_string()))?;
 
     let last_match = definitions.into_iter().rfind(|definition| name.is_none_or(|name| definition.name == name));
     let Some(definition) = last_match else {

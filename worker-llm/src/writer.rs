@@ -10,7 +10,7 @@
 use std::sync::Arc;
 
 use llm::{Client, budget::Budget, request_seed};
-use python::presentation::{split_records, without_clashing_imports};
+use presentation::{split_records, without_clashing_imports};
 use queue::stage::{Input, Stage, StageDecision, StageError};
 use records::{Function, GeneratedInputs, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName};
 use review::writing::{self, WriteStep};

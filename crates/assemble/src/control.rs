@@ -7,8 +7,10 @@
 use std::path::Path;
 
 use basics::{random::Random, usage::UsageError};
-use python::{answer::Arguments, literals::is_literal, presentation::signature};
+use presentation::signature;
+use python::literals::is_literal;
 use records::{Example, Execution, Function, Outcome, RaisedError};
+use replies::Arguments;
 use serde::{Deserialize, Serialize};
 
 use super::{

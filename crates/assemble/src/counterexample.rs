@@ -8,7 +8,7 @@
 use std::ops::Range;
 
 use basics::random::Random;
-use python::presentation::Given;
+use presentation::Given;
 use records::{ExecutedFunction, Origin, Sample};
 
 use super::{

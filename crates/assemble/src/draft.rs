@@ -7,7 +7,8 @@
 
 use std::collections::BTreeSet;
 
-use python::{literals::Value, presentation::Given};
+use presentation::Given;
+use python::literals::Value;
 use records::Mutant;
 
 use super::{

@@ -2,14 +2,16 @@
 
 use inputs::wide::inputs_sentence;
 use minijinja::{Environment, context};
-use python::{literals::repr, presentation::signature};
+use presentation::signature;
+use python::literals::repr;
 use records::{Example, Origin, Sample};
 
-pub use super::masking::masked;
 use super::{
     executed_example::passes_only_data,
     text::{code_block, error_in_one_line},
 };
+
+pub use super::masking::masked;
 
 const TEMPLATE: &str = include_str!("../../../prompts/episode.jinja");
 

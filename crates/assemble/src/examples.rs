@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use python::{AllowedImports, literals::repr, presentation::with_imports, with_module};
+use presentation::with_imports;
+use python::{AllowedImports, literals::repr, with_module};
 use records::{ExecutedFunction, PROCESS_ENDED};
 
 use super::{executed_example::ExecutedExample, inputs::SeenInputs};
@@ -247,8 +248,8 @@ fn are_names_defined(program: &str, calls: &[String]) -> Vec<bool> {
     }
     let parsed = with_module(&source, |module| {
         let allowed_imports = AllowedImports::all();
-        let bindings = module.bindings(&allowed_imports);
-        let definitions = module.definitions();
+        let bindings = extraction::Bindings::of(module, &allowed_imports);
+        let definitions = extraction::definitions(module);
         let callers = definitions.iter().filter(|definition| definition.name.starts_with("__caller_"));
         callers.map(|caller| bindings.needs(caller, usize::MAX).missing.is_empty()).collect()
     });

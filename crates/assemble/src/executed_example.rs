@@ -4,11 +4,9 @@
 
 use std::borrow::Cow;
 
-use python::{
-    answer::Arguments,
-    literals::{is_literal, repr},
-};
+use python::literals::{is_literal, repr};
 use records::{Example, Execution, Mark, Origin, Outcome, RaisedError};
+use replies::Arguments;
 
 use super::text::contains_word;
 

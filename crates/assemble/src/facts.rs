@@ -13,10 +13,8 @@ use std::collections::BTreeMap;
 
 use fixedbitset::FixedBitSet;
 use foldhash::HashMap;
-use python::{
-    literals::Literal,
-    presentation::{Given, constants, vocabulary},
-};
+use presentation::{Given, constants, vocabulary};
+use python::literals::Literal;
 
 use super::{
     candidate::SampleCandidate,

@@ -7,7 +7,7 @@
 
 use basics::profile::Profile;
 use foldhash::HashMap;
-use python::presentation::{imports_of_results, with_imports};
+use presentation::{imports_of_results, with_imports};
 use records::{Example, Measures, Sample, reason::Reason};
 
 use super::{

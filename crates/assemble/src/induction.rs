@@ -8,7 +8,7 @@
 //! shown examples distinguish from the function. The other mutants are *survivors*.
 
 use basics::random::Random;
-use python::presentation::{Given, given, imports_of_results, readable_imports, with_imports};
+use presentation::{Given, given, imports_of_results, readable_imports, with_imports};
 use records::reason::Reason;
 
 use super::{

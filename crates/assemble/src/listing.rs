@@ -3,7 +3,7 @@
 //! The *search* is the automatic search for further inputs. A *mutant* is a copy of the function with one small change,
 //! and a call *kills* it if the result differs. A call is *useful* if a sample may contain it.
 
-use python::presentation::for_reviewer;
+use presentation::for_reviewer;
 use records::{ExecutedFunction, Execution, Origin, review::Listing};
 
 use super::{

@@ -1,7 +1,8 @@
 //! Masks a finished sample for an episode: the function and its parameters get names that reveal nothing.
 
 use inputs::wide::inputs_sentence;
-use python::{literals::strings::quote, presentation::with_masked_parameters, with_module};
+use presentation::with_masked_parameters;
+use python::{literals::strings::quote, with_module};
 use records::{Example, Measures, Sample, Traits};
 
 use super::{

@@ -8,7 +8,8 @@
 
 use std::collections::BTreeSet;
 
-use python::{literals::Literal, presentation::scrambling_module};
+use presentation::scrambling_module;
+use python::literals::Literal;
 use records::MutantKind;
 
 use super::{candidate::SampleCandidate, draft::DesignDraft, executed_example::ExecutedExample, facts::as_written};

@@ -5,11 +5,8 @@
 //! small change. The *rules* are the checks that can reject a function.
 
 use basics::profile::Profile;
-use python::{
-    AllowedImports, CoveragePoints, Module, RemovedParts,
-    presentation::{Signature, signature, tidy, unshadowed},
-    with_module,
-};
+use presentation::{Signature, signature, tidy, unshadowed};
+use python::{AllowedImports, CoveragePoints, Module, RemovedParts, with_module};
 use records::{ExecutedFunction, Function, Mutant};
 
 use super::{
@@ -156,11 +153,11 @@ fn parse(source: &str, function_name: &str, settings: &AssembleSettings) -> Pars
 }
 
 fn undefined_names(module: &Module, function_name: &str) -> Vec<String> {
-    let definition = module.definitions().into_iter().rfind(|definition| definition.name == function_name);
+    let definition = extraction::definitions(module).into_iter().rfind(|definition| definition.name == function_name);
     let Some(definition) = definition else { return Vec::new() };
 
     let all_imports = AllowedImports::all();
-    let unresolved = module.bindings(&all_imports).needs(&definition, MAX_STATEMENTS).missing;
+    let unresolved = extraction::Bindings::of(module, &all_imports).needs(&definition, MAX_STATEMENTS).missing;
     // A name is not undefined if the program binds it anywhere, even where `needs` could not resolve it.
     unresolved.into_iter().filter(|name| !module.binds(name)).collect()
 }
@@ -169,7 +166,8 @@ fn undefined_names(module: &Module, function_name: &str) -> Vec<String> {
 /// does not parse.
 pub(crate) fn parameters_of(program: &str, function_name: &str) -> Option<Vec<String>> {
     let parameters = with_module(program, |module| {
-        let definition = module.definitions().into_iter().rfind(|definition| definition.name == function_name)?;
+        let definition =
+            extraction::definitions(module).into_iter().rfind(|definition| definition.name == function_name)?;
         Some(definition.parameters)
     });
     parameters.ok().flatten()

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use basics::{profile::Profile, random::Random};
-use python::presentation::{hoisted, with_imports, without_unused_imports};
+use presentation::{hoisted, with_imports, without_unused_imports};
 use records::{ExecutedFunction, Rejection, Sample, reason::Reason};
 
 use super::{

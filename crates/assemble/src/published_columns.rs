@@ -1,7 +1,9 @@
 //! Writes the columns that the published Case2Code files have besides `id`, `prompt` and `output`.
 
-use python::{entries, examples_block, literals::strings::json_ascii, without_reasoning};
+use markup::without_reasoning;
+use python::{entries, literals::strings::json_ascii};
 use records::WriteMethod;
+use replies::examples_block;
 use serde_json::{Map, Value, json};
 
 use super::{candidate::SampleCandidate, executed_example::ExecutedExample, settings::AssembleSettings};

@@ -1,9 +1,7 @@
 //! Writes the arguments of calls as people would: with import statements instead of `__import__('m').x`.
 
-use python::{
-    literals::is_literal,
-    presentation::{imports_of_inputs, readable_imports, with_imports},
-};
+use presentation::{imports_of_inputs, readable_imports, with_imports};
+use python::literals::is_literal;
 use records::{ExecutedFunction, Generation, SandboxInfo};
 
 /// Removes `__import__` from the arguments of all calls. Returns the import statements that the arguments then need.

@@ -3,7 +3,8 @@
 //! prompt writes its examples.
 
 use basics::random::Random;
-use python::{literals::repr, presentation::Signature};
+use presentation::Signature;
+use python::literals::repr;
 use records::Function;
 
 use super::{

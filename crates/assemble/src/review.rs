@@ -5,11 +5,8 @@
 //! calls from which a prompt was made.
 
 use basics::profile::Profile;
-use python::{
-    needs_python_2,
-    presentation::{has_helper, has_one_result, interpreter_detail, scrambling_module, triviality, with_imports},
-    with_module,
-};
+use presentation::{has_helper, has_one_result, interpreter_detail, scrambling_module, triviality, with_imports};
+use python::{needs_python_2, with_module};
 use records::{ExecutedFunction, Execution, Function, Sample, Traits, reason::Reason, review::PromptPlan};
 
 use super::{
@@ -25,6 +22,7 @@ use super::{
     samples::assemble_inductions,
     settings::Task,
 };
+
 pub use super::{
     executed_example::returns_input,
     listing::listing,

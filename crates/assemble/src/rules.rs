@@ -6,10 +6,8 @@
 
 use basics::profile::Profile;
 use inputs::parameter_types;
-use python::{
-    literals::{is_literal, repr},
-    presentation::{has_stand_in, interpreter_detail, triviality, unused_parameters},
-};
+use presentation::{has_stand_in, interpreter_detail, triviality, unused_parameters};
+use python::literals::{is_literal, repr};
 use records::{ExecutedFunction, Outcome, Rejection, reason::Reason};
 
 use super::{

@@ -6,7 +6,7 @@
 //! The *record* is the `ExecutedFunction` with all its calls. A sample that is fit only for *episodes* is usable only
 //! where a model may call the function before it answers.
 
-use python::presentation::with_imports;
+use presentation::with_imports;
 use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, reason::Reason, review::Review};
 
 use super::{

@@ -1,6 +1,6 @@
 //! The rules that reject a function as `side_effects`: its real work is something that no result shows.
 
-use python::presentation::{changing_statements, printing_work};
+use presentation::{changing_statements, printing_work};
 use records::Mutant;
 
 use super::{candidate::SampleCandidate, executed_example::ORDINARY_VALUE};

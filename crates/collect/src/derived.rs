@@ -70,7 +70,7 @@ pub fn duplicate_key(program: &str, run: &Identity) -> Option<u64> {
         return None;
     }
 
-    let function = python::CanonicalFunction::of_program(program)?;
+    let function = extraction::CanonicalFunction::of_program(program)?;
     Some(short(function.duplicate_key()))
 }
 
@@ -116,13 +116,15 @@ impl Comparer {
         program: &str,
         is_accepted: bool,
     ) -> anyhow::Result<Option<(Reason, String)>> {
-        let read = |module: &python::Module| (module.similarity_hashes_of_all(), module.canonical_functions());
+        let read = |module: &python::Module| {
+            (extraction::similarity_hashes_of_all(module), extraction::canonical_functions(module))
+        };
         // A program that does not parse cannot be compared, so there is no objection.
         let Ok((hashes, functions)) = python::with_module(program, read) else {
             return Ok(None);
         };
         // The main function is the last one. For a program without functions, the hash of its structure is used.
-        let fingerprint = functions.last().map_or(hashes.structure, python::CanonicalFunction::fingerprint);
+        let fingerprint = functions.last().map_or(hashes.structure, extraction::CanonicalFunction::fingerprint);
 
         if let Some(overlap) = self.benchmarks.overlap(&hashes, || functions) {
             return Ok(Some((Reason::Contaminated, overlap.detail)));

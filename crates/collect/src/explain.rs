@@ -3,11 +3,11 @@
 use std::{io::Write, iter, path::PathBuf};
 
 use anyhow::Context as _;
-use python::{
-    AllowedImports, Annotations, ContextSearch, Definition, Dependencies, Module, RepositoryFile,
-    extract::{Extract, Outline},
-    literals::strings::json_ascii,
+use extraction::{
+    Annotations, ContextSearch, Definition, Dependencies, RepositoryFile,
+    methods::{Extract, Outline},
 };
+use python::{AllowedImports, Module, literals::strings::json_ascii};
 use runtime::error::Failure;
 
 use super::{
@@ -74,7 +74,7 @@ fn explain_code(
     let path = if location.row.is_some() { &raw.id } else { file_path };
 
     let decide = |module: &Module| decisions_in(module, imports, repository.as_ref());
-    match python::with_module_for(&python::normalize(&raw.content), imports, decide) {
+    match python::with_module_for(&markup::normalize(&raw.content), imports, decide) {
         Ok(decisions) => {
             for decision in decisions? {
                 decision.write(path, out).context("writing decisions")?;
@@ -91,14 +91,15 @@ fn decisions_in(
     imports: &AllowedImports,
     repository: Option<&RepositoryPath>,
 ) -> Result<Vec<FunctionDecision>, Failure> {
-    let bindings = module.bindings(imports);
+    let bindings = extraction::Bindings::of(module, imports);
     let mut decisions = decisions_on_methods(module, imports, repository)?;
 
-    for definition in module.definitions() {
+    for definition in extraction::definitions(module) {
         let dependencies = bindings.needs(&definition, usize::MAX);
         let is_found_in_repository = match repository {
             Some(file) if !dependencies.missing.is_empty() => {
-                let context = module.context_from_repository(&definition, &file.path, &|path| file.load(path))?;
+                let context =
+                    extraction::context_from_repository(module, &definition, &file.path, &|path| file.load(path))?;
                 context.is_ok_and(|context| context.is_some())
             }
             _ => false,
@@ -142,8 +143,8 @@ fn decision_on_method(
     let written = extract.write(names, Annotations::All);
     let extended_source = format!("{}\n{}", module.source, written.source);
     let decided = python::with_module_for(&extended_source, imports, |extended| {
-        let definition = extended.definitions().pop()?;
-        Some((extended.bindings(imports).needs(&definition, usize::MAX), definition))
+        let definition = extraction::definitions(extended).pop()?;
+        Some((extraction::Bindings::of(extended, imports).needs(&definition, usize::MAX), definition))
     });
     let Ok(Some((mut dependencies, mut definition))) = decided else { return Ok(None) };
 

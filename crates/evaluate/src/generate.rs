@@ -4,7 +4,7 @@ use std::{cell::RefCell, collections::BTreeSet, path::Path};
 
 use futures_util::{StreamExt, stream};
 use llm::store::AnswerStore;
-use python::without_reasoning;
+use markup::without_reasoning;
 use runtime::{
     error::Failure,
     progress::ProgressDisplay,

@@ -7,14 +7,14 @@ use assemble::{
     Task,
     questions::{QuestionsToCheck, lazy::LazyAnswers},
 };
+use markup::fences::closed_python_blocks;
 use python::{
-    answer::{Arguments, ProgramNames, written_result},
-    closed_python_blocks,
     equality::Equality,
     examples_code,
     literals::{Value, repr::to_expression, strings::quote},
 };
 use records::{Call, Example, ExampleCall, Sample};
+use replies::{Arguments, ProgramNames, written_result};
 use runtime::error::Failure;
 use sandbox::protocol::MAX_EXAMPLES;
 

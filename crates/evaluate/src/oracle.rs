@@ -10,8 +10,9 @@ use inputs::{
     generator::Types,
     search::{MAX_PROCESSES, trial_limit},
 };
-use python::{answer::Arguments, dict_of, examples_code, keyword_arguments, marshalled_examples, with_module};
+use python::{dict_of, examples_code, keyword_arguments, marshalled_examples, with_module};
 use records::{Call, Example, Function, MIN_COMPARED, Origin, Sample};
+use replies::Arguments;
 use runtime::{attempt::StageError, error::Failure};
 use sandbox::Executor;
 
@@ -208,7 +209,7 @@ pub fn code_of<'a>(examples: impl IntoIterator<Item = &'a Example>) -> String {
 
 /// Splits the program of a sample into the function and its context.
 pub fn function_of(sample: &Sample) -> Option<Function> {
-    let definitions = with_module(&sample.code, |module| module.definitions()).ok()?;
+    let definitions = with_module(&sample.code, extraction::definitions).ok()?;
     let definition = definitions.into_iter().rfind(|definition| definition.name == sample.function_name)?;
     let (context, code) = sample.code.split_at(sample.code.rfind(definition.code.trim_end())?);
 

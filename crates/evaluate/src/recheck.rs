@@ -1,6 +1,6 @@
 //! Finds out whether an answer fails only because the sandbox has other versions of packages than its sample had.
 
-use python::{AllowedImports, imports_of, presentation::syntax::Nodes, with_module};
+use python::{AllowedImports, imports_of, syntax::Nodes, with_module};
 use runtime::error::Failure;
 
 use crate::{

@@ -9,11 +9,11 @@ use std::collections::{BTreeSet, HashMap};
 
 use futures_util::future;
 use python::{
-    answer::Program,
     equality::Equality,
     literals::{Value, strings::json_ascii, without_addresses},
 };
 use records::{CallStyle, Calls, Outcome, RaisedError, SingleRun};
+use replies::Program;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 

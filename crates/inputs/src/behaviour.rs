@@ -184,7 +184,7 @@ impl Probe {
         let text = if self.vary_enough(&results) {
             format!("{:?} {results:?}", self.types)
         } else {
-            format!("{:?}", with_module(&function.program(), |module| module.structure_of_all()))
+            format!("{:?}", with_module(&function.program(), extraction::structure_of_all))
         };
         blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
     }

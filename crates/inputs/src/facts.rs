@@ -1,6 +1,7 @@
 //! What the syntax tree of a program says about the inputs that are worth trying.
 
-use python::{AllowedImports, imports_of, literals::Literal, presentation::constants, with_module};
+use presentation::constants;
+use python::{AllowedImports, imports_of, literals::Literal, with_module};
 use ruff_python_ast::{
     Expr, ExprCompare, Stmt,
     visitor::{self, Visitor},

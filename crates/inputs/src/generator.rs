@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use python::{
     literals::Literal,
-    presentation::syntax::{function, last_name},
+    syntax::{function, last_name},
     with_module,
 };
 use records::Call;

@@ -1,6 +1,6 @@
 //! One answer of a model.
 
-use python::{answer::Parts, without_reasoning};
+use markup::{Parts, without_reasoning};
 use serde::{Deserialize, Serialize};
 
 /// What a model has said.

@@ -5,7 +5,7 @@
 
 use python::{
     literals::Literal,
-    presentation::syntax::{last_name, text_of, variable},
+    syntax::{last_name, text_of, variable},
 };
 use records::MutantKind as Kind;
 use ruff_python_ast::{Expr, ExprCall, token::TokenKind};

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use basics::random::Random;
-use python::{Module, presentation::syntax::Nodes};
+use python::{Module, syntax::Nodes};
 use records::MutantKind;
 use ruff_text_size::Ranged;
 

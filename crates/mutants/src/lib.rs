@@ -20,11 +20,12 @@ mod state;
 mod texts;
 
 use basics::random::Random;
-use python::{presentation::syntax::function, with_module};
+use python::{syntax::function, with_module};
 use records::Mutant;
 
-pub use self::compat::classified;
 use self::{choice::choose, operators::find_sites, schema::with_all_mutants};
+
+pub use self::compat::classified;
 
 /// The mutants of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]

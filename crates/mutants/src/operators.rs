@@ -5,6 +5,10 @@
 //! which a variable selects the active one. A *wrap* is text that is inserted around a part of that program. Some wraps
 //! count *steps*, which are loop iterations and calls, so that an endless mutant can be stopped.
 
+use python::{
+    Module,
+    syntax::{Nodes, assignment, first_name, is_remark, last_name, variable},
+};
 use records::MutantKind as Kind;
 use ruff_python_ast::{
     self as ast, CmpOp, Decorator, Expr, ExprContext, Int, Number, Operator, Pattern, Stmt, TString, TypeParams,
@@ -14,11 +18,6 @@ use ruff_python_ast::{
 };
 use ruff_source_file::LineRanges;
 use ruff_text_size::{Ranged, TextRange, TextSize};
-
-use python::{
-    Module,
-    presentation::syntax::{Nodes, assignment, first_name, is_remark, last_name, variable},
-};
 
 use crate::{
     optional::may_be_none_or_empty,

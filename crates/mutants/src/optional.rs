@@ -1,6 +1,6 @@
 //! Mutants that confuse `None` with an empty value or 0.
 
-use python::presentation::syntax::{Nodes, compared_with_none, last_name, variable};
+use python::syntax::{Nodes, compared_with_none, last_name, variable};
 use records::MutantKind as Kind;
 use ruff_python_ast::{Expr, ParameterWithDefault, UnaryOp};
 

@@ -4,7 +4,7 @@
 
 use python::{
     Module,
-    presentation::syntax::{Nodes, last_name},
+    syntax::{Nodes, last_name},
 };
 use records::{Mutant, MutantKind};
 use ruff_python_ast::{CmpOp, Expr, Stmt};

@@ -3,7 +3,7 @@
 
 use python::{
     Module,
-    presentation::syntax::{Nodes, assignment, first_name, last_name, variable},
+    syntax::{Nodes, assignment, first_name, last_name, variable},
 };
 use ruff_python_ast::{Expr, Stmt, StmtClassDef, StmtFunctionDef};
 

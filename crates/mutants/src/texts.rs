@@ -3,7 +3,7 @@
 
 use python::{
     literals::Literal,
-    presentation::syntax::{assignment, first_name, last_name, text_of, variable},
+    syntax::{assignment, first_name, last_name, text_of, variable},
 };
 use records::MutantKind as Kind;
 use ruff_python_ast::{Expr, ExprCall, ExprFString, InterpolatedElement, InterpolatedStringElement, visitor::Visitor};

@@ -7,7 +7,7 @@ use ruff_text_size::{Ranged, TextSize};
 
 use crate::{
     Module,
-    presentation::syntax::{Nodes, function, is_remark, variable},
+    syntax::{Nodes, function, is_remark, variable},
 };
 
 /// A statement or branch of a function. A call reaches it if `code` ran and `unless` did not.

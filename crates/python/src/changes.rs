@@ -9,7 +9,7 @@ use ruff_python_ast::{
 };
 
 /// Returns the names whose values these statements change while their module is imported.
-pub(super) fn changed_names<'a>(statements: impl Iterator<Item = &'a Stmt>) -> HashSet<&'a str> {
+pub fn changed_names<'a>(statements: impl Iterator<Item = &'a Stmt>) -> HashSet<&'a str> {
     let mut visitor = ChangeVisitor::default();
     statements.for_each(|statement| visitor.visit_stmt(statement));
     visitor.names

@@ -3,7 +3,7 @@
 use ruff_python_ast::{Expr, Stmt};
 
 use crate::{
-    presentation::syntax::{Nodes, assignment, last_name},
+    syntax::{Nodes, assignment, last_name},
     with_module,
 };
 

@@ -1,10 +1,11 @@
 //! Splits code into the pieces that a web page shows in different colours.
 
+use markup::fences::OpeningFence;
 use ruff_python_ast::token::TokenKind;
 use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
 use ruff_text_size::Ranged;
 
-use crate::{code_blocks::OpeningFence, depth::max_depth_of_source};
+use crate::depth::max_depth_of_source;
 
 // Code that is longer or nested more deeply than this gets no colours.
 const MAX_BYTES: usize = 1 << 16;
@@ -70,7 +71,7 @@ pub fn of_text(text: &str) -> Vec<Piece<'_>> {
 
         let block_lines = rest.split_inclusive('\n').take_while(|line| !fence.is_closed_by(line));
         let (block, after_block) = rest.split_at(block_lines.map(str::len).sum());
-        if fence.is_python {
+        if fence.is_python() {
             pieces.extend(of_code(block));
         } else {
             pieces.push((PLAIN, block));

@@ -59,7 +59,7 @@ const UNHIDEABLE_MODULES: &[&str] =
     &["__future__", "abc", "builtins", "codecs", "errno", "io", "itertools", "os", "posixpath", "stat", "sys", "time"];
 
 /// Returns the top-level packages of the standard library that the lists above mention.
-pub(super) fn standard_packages() -> &'static BTreeSet<&'static str> {
+pub fn standard_packages() -> &'static BTreeSet<&'static str> {
     static PACKAGES: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
         let names = [stdlib::ALLOWED_MODULES, HARMLESS_NAMES, OUTSIDE_MODULES].concat();
         names.into_iter().filter_map(|name| name.split('.').next()).collect()
@@ -76,9 +76,9 @@ pub struct AllowedImports {
     /// Whether the rules of `--collect broad` apply, which allow the harmless names of further standard modules.
     pub is_broad: bool,
     /// Whether every module is allowed.
-    pub(super) allows_all: bool,
+    pub allows_all: bool,
     /// Whether the collector has the rules of releases after 0.10.0. They resolve all names as Python does, and leave
-    /// changed values to [`ImportedFiles`](crate::ImportedFiles).
+    /// changed values to `extraction::ImportedFiles`.
     pub is_exact: bool,
     /// The standard modules that a module of the project hides. Their names mean that module.
     hidden_modules: Vec<&'static str>,
@@ -103,7 +103,7 @@ impl AllowedImports {
     }
 
     /// Whether a builtin that the module replaces means the module's own value.
-    pub(super) fn follows_replaced_builtins(&self) -> bool {
+    pub fn follows_replaced_builtins(&self) -> bool {
         self.is_broad || self.is_exact
     }
 
@@ -113,12 +113,12 @@ impl AllowedImports {
 
     /// Whether more than the default modules is allowed. Only then can a module be allowed in part, so that it matters
     /// which of its parts the code uses.
-    pub(super) fn allows_further_names(&self) -> bool {
+    pub fn allows_further_names(&self) -> bool {
         self.is_broad || !self.names.is_empty()
     }
 
     /// Whether code may use this module, class or function. `a.b.c` is allowed if `a`, `a.b` or `a.b.c` is listed.
-    pub(super) fn allows_name(&self, full_name: &str) -> bool {
+    pub fn allows_name(&self, full_name: &str) -> bool {
         let mut prefix_ends = memchr::memchr_iter(b'.', full_name.as_bytes()).chain([full_name.len()]);
         self.allows_all || prefix_ends.any(|end| self.is_listed(&full_name[..end]))
     }
@@ -132,7 +132,7 @@ impl AllowedImports {
 
     /// Whether this import may stand inside a function. Nothing checks which parts of such an import the function uses,
     /// so everything that it imports must be harmless.
-    pub(super) fn allows_inner_import(&self, statement: &Stmt) -> bool {
+    pub fn allows_inner_import(&self, statement: &Stmt) -> bool {
         let is_harmless = |name: &str| self.allows_name(name) && !stdlib::may_read_outside(name);
         imports_of(statement, self).iter().all(|(_, import)| import.is_allowed && is_harmless(&import.full_name()))
     }
@@ -179,7 +179,7 @@ impl AllowedImports {
     }
 
     /// Returns the flag of `collect` that would allow all these modules, classes and functions, if one flag is enough.
-    pub(super) fn flag_for<'n>(full_names: impl Iterator<Item = &'n str>) -> Option<String> {
+    pub fn flag_for<'n>(full_names: impl Iterator<Item = &'n str>) -> Option<String> {
         let broad = Self::new(&[], true);
         let (allowed_by_broad, others): (Vec<&str>, Vec<&str>) = full_names.partition(|name| broad.allows_name(name));
         // A mix of both groups would need two flags.

@@ -11,6 +11,7 @@ use super::{
     depth::{max_depth, max_depth_of_source},
     imports::AllowedImports,
     python_2::{is_outdated, python_2_construct},
+    scope::defined_names,
     source::encoding_in_comment,
     statement::{Statement, is_import},
 };
@@ -63,7 +64,7 @@ pub struct Module<'a> {
     pub tokens: &'a Tokens,
     lines: OnceCell<LineIndex>,
     /// The imports that may stand inside a function. This is `None` unless the rules of `--collect broad` apply.
-    pub(super) inner_imports: Option<&'a AllowedImports>,
+    pub inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
     pub statements: Vec<Statement<'a>>,
     /// The first place with syntax that Python 3.13 lacks.
@@ -172,7 +173,8 @@ impl<'a> Module<'a> {
         import_indices.map(|index| self.statement_source(index)).collect()
     }
 
-    pub(super) fn statement(&self, index: usize) -> &Statement<'a> {
+    /// The top-level statement with this index.
+    pub fn statement(&self, index: usize) -> &Statement<'a> {
         &self.statements[index]
     }
 
@@ -183,7 +185,7 @@ impl<'a> Module<'a> {
     }
 
     /// Returns the first line of a statement. Decorators do not count, so this may be the line of `def` or `class`.
-    pub(super) fn statement_line(&self, index: usize) -> u32 {
+    pub fn statement_line(&self, index: usize) -> u32 {
         self.line(match self.statement(index).node {
             Stmt::FunctionDef(def) => def.name.start(),
             Stmt::ClassDef(class) => class.name.start(),
@@ -192,7 +194,7 @@ impl<'a> Module<'a> {
     }
 
     /// Returns the source of a statement with the comments that belong to it, ending in a newline.
-    pub(super) fn statement_source(&self, index: usize) -> String {
+    pub fn statement_source(&self, index: usize) -> String {
         let node = self.statement(index).node;
         let start = node.start().to_usize();
         let end = node.end().to_usize();
@@ -201,6 +203,27 @@ impl<'a> Module<'a> {
         let start_with_comments = start - comment_bytes_above(&self.source[previous_end..start]);
         let end_with_comments = end + comment_bytes_after(node, &self.source[end..]);
         [self.source[start_with_comments..end_with_comments].trim_end(), "\n"].concat()
+    }
+
+    /// Whether the module binds `name`, in any way.
+    pub fn binds(&self, name: &str) -> bool {
+        self.statements.iter().any(|statement| statement.facts().bound_names.contains(name))
+    }
+
+    /// Returns the names that the module's functions and classes declare `global` and assign.
+    pub fn assigned_globals(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for statement in &self.statements {
+            if !statement.node.is_function_def_stmt() && !statement.node.is_class_def_stmt() {
+                continue;
+            }
+
+            // A definition also binds the name after `def` or `class`, which does not count here.
+            let defined = defined_names(statement.node);
+            let assigned = statement.facts().bound_names.iter().filter(|name| !defined.contains(&name.as_ref()));
+            names.extend(assigned.map(ToString::to_string));
+        }
+        names
     }
 }
 

@@ -1,10 +1,11 @@
 //! Turns the code cells of a notebook into plain Python.
 
-use crate::{
-    SyntaxError,
-    code_blocks::{OpeningFence, python_blocks},
-    normalize, with_module,
+use markup::{
+    fences::{OpeningFence, python_blocks},
+    normalize,
 };
+
+use crate::{SyntaxError, with_module};
 
 /// A cell that starts with one of these IPython commands (*cell magics*), such as `%%time`, still contains Python.
 const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];

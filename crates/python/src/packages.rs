@@ -3,7 +3,7 @@
 use super::{
     imports::{AllowedImports, imports_of},
     module::{Module, with_module},
-    presentation::syntax::Nodes,
+    syntax::Nodes,
 };
 
 /// Whether a program imports one of these packages, or anything from one, at any depth.

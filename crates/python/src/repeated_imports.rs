@@ -2,12 +2,10 @@
 
 use foldhash::HashMap;
 
-use crate::{
-    AllowedImports, Import, Module, imports_of, presentation::syntax::Nodes, scope::defined_names, statement::is_import,
-};
+use crate::{AllowedImports, Import, Module, imports_of, scope::defined_names, statement::is_import, syntax::Nodes};
 
 /// The imports of one name that all mean the same.
-pub(super) struct RepeatedImport {
+pub struct RepeatedImport {
     /// The index of the first top-level statement that imports the name.
     pub first_index: usize,
     /// One import that does the work of all of them.
@@ -16,7 +14,7 @@ pub(super) struct RepeatedImport {
 
 impl Module<'_> {
     /// Looks at the names for which `is_repeated` is true, and returns those that have only one meaning.
-    pub(super) fn repeated_imports(
+    pub fn repeated_imports(
         &self,
         allowed: &AllowedImports,
         is_repeated: impl Fn(&str) -> bool,

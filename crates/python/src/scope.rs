@@ -16,7 +16,7 @@ use ruff_text_size::{Ranged, TextRange};
 use super::stdlib;
 
 /// The name of a variable. Inside a class, Python *mangles* private names: `__x` becomes `_Class__x`.
-pub(super) type Name<'a> = Cow<'a, str>;
+pub type Name<'a> = Cow<'a, str>;
 
 /// The index of the module's scope in [`ScopeVisitor::scopes`].
 const MODULE_SCOPE: usize = 0;
@@ -26,7 +26,7 @@ const SCOPE_CAPACITY: usize = 14;
 
 /// Facts about a top-level statement, including nested code.
 #[derive(Debug, Default)]
-pub(super) struct StatementFacts<'a> {
+pub struct StatementFacts<'a> {
     /// The global names that the statement reads, except builtins and the names that the statement defines itself. The
     /// value is true if the read is
     /// *eager*: it happens when the statement runs, and not only when a function is called later.
@@ -37,15 +37,18 @@ pub(super) struct StatementFacts<'a> {
     pub bound_names: BTreeSet<Name<'a>>,
     /// The parameters and other names that are bound in inner scopes, once for each place that binds them.
     pub local_names: Vec<Name<'a>>,
+    /// Whether the statement has a type annotation anywhere.
     pub has_annotation: bool,
     /// Whether the statement is a function that returns a generator.
     pub is_generator: bool,
     /// Whether the statement is a function that uses one of its parameters.
     pub uses_parameters: bool,
+    /// Where its docstrings stand, in source order.
     pub docstrings: Vec<TextRange>,
 }
 
 impl<'a> StatementFacts<'a> {
+    /// Visits the whole statement.
     pub fn of(statement: &'a Stmt) -> Self {
         let mut visitor = ScopeVisitor { scopes: vec![Scope::new(ScopeKind::Module)], ..ScopeVisitor::default() };
         visitor.visit_stmt(statement);
@@ -363,7 +366,7 @@ impl<'a> Visitor<'a> for ScopeVisitor<'a> {
 }
 
 /// Returns the names that the statement defines in a way that can be copied to another program.
-pub(super) fn defined_names(statement: &Stmt) -> Vec<&str> {
+pub fn defined_names(statement: &Stmt) -> Vec<&str> {
     match statement {
         Stmt::FunctionDef(def) => vec![&def.name],
         Stmt::ClassDef(class) => vec![&class.name],
@@ -384,6 +387,6 @@ pub(super) fn defined_names(statement: &Stmt) -> Vec<&str> {
 }
 
 /// Returns the name that an import binds. `import a.b` binds `a`.
-pub(super) fn imported_name(alias: &ast::Alias) -> &str {
+pub fn imported_name(alias: &ast::Alias) -> &str {
     alias.asname.as_deref().unwrap_or_else(|| alias.name.split('.').next().unwrap_or_default())
 }

@@ -10,8 +10,10 @@ use ruff_python_ast::{self as ast, Expr, Operator, Stmt};
 use ruff_text_size::{Ranged, TextRange};
 
 use crate::{
-    AllowedImports, Module, Statement, imports_of,
-    presentation::syntax::{Nodes, edited, last_name, rewritten, variable},
+    AllowedImports, Module, Statement,
+    editing::{edited, rewritten},
+    imports_of,
+    syntax::{Nodes, last_name, variable},
 };
 
 /// The runner's `set_order.py` adds this builtin.

@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 
 use encoding_rs::Encoding;
+use markup::normalize;
 
 /// The bytes are not Python source code.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -61,12 +62,6 @@ fn declared_encoding(bytes: &[u8]) -> Option<String> {
 
     let is_blank_or_comment = |line: &&[u8]| matches!(line.trim_ascii(), [] | [b'#', ..]);
     lines.take(2).take_while(is_blank_or_comment).find_map(encoding_in_comment)
-}
-
-/// Removes a byte order mark and converts all newlines to `\n`, even in string literals, as CPython does.
-pub fn normalize(text: &str) -> Cow<'_, str> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    if text.contains('\r') { Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n")) } else { Cow::Borrowed(text) }
 }
 
 /// Returns the character of each byte in a single-byte encoding, with `None` for an invalid byte.

@@ -6,12 +6,12 @@ use ruff_python_ast::{Stmt, StmtImportFrom};
 use super::{Module, statement::contains_statement};
 
 /// The builtins that numerical modules often replace.
-pub(crate) const NUMERICAL_BUILTINS: [&str; 9] = ["abs", "all", "any", "divmod", "max", "min", "pow", "round", "sum"];
+pub const NUMERICAL_BUILTINS: [&str; 9] = ["abs", "all", "any", "divmod", "max", "min", "pow", "round", "sum"];
 
 impl Module<'_> {
     /// Returns the public names that are bound only before the last star import, and the builtins that star imports
     /// probably replace.
-    pub(super) fn names_hidden_by_star_imports(&self) -> HashSet<&str> {
+    pub fn names_hidden_by_star_imports(&self) -> HashSet<&str> {
         let mut hidden = HashSet::default();
         let Some(star_index) = self.last_star_import(may_change_meanings) else { return hidden };
 

@@ -21,11 +21,13 @@ pub struct Statement<'a> {
 }
 
 impl<'a> Statement<'a> {
-    pub(super) fn new(node: &'a Stmt) -> Self {
+    /// Wraps a node. Its facts are found when they are first needed.
+    pub fn new(node: &'a Stmt) -> Self {
         Self { node, facts: OnceCell::new(), may_bind_inside: OnceCell::new() }
     }
 
-    pub(super) fn facts(&self) -> &StatementFacts<'a> {
+    /// The names that the statement binds and reads.
+    pub fn facts(&self) -> &StatementFacts<'a> {
         self.facts.get_or_init(|| StatementFacts::of(self.node))
     }
 
@@ -52,7 +54,7 @@ impl<'a> Statement<'a> {
 }
 
 /// Whether `is_wanted` is true for the statement or for one inside it.
-pub(super) fn contains_statement(statement: &Stmt, is_wanted: &dyn Fn(&Stmt) -> bool) -> bool {
+pub fn contains_statement(statement: &Stmt, is_wanted: &dyn Fn(&Stmt) -> bool) -> bool {
     let mut search = StatementSearch { is_wanted, is_found: false };
     search.visit_stmt(statement);
     search.is_found
@@ -77,6 +79,7 @@ impl StatementVisitor<'_> for StatementSearch<'_> {
     }
 }
 
-pub(super) fn is_import(statement: &Stmt) -> bool {
+/// Whether the statement is `import …` or `from … import …`.
+pub fn is_import(statement: &Stmt) -> bool {
     matches!(statement, Stmt::Import(_) | Stmt::ImportFrom(_))
 }

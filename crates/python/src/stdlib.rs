@@ -40,7 +40,8 @@ pub const ALLOWED_MODULES: &[&str] = &[
     "statistics", "string", "struct", "textwrap", "types", "typing", "unicodedata", "uuid", "zlib",
 ];
 
-pub(super) fn is_builtin(name: &str) -> bool {
+/// Whether Python defines the name without an import.
+pub fn is_builtin(name: &str) -> bool {
     static NAMES: LazyLock<HashSet<&str>> = LazyLock::new(|| BUILTINS.iter().copied().collect());
     NAMES.contains(name)
 }
@@ -50,6 +51,6 @@ pub(super) fn is_allowed_module(module: &str) -> bool {
 }
 
 /// Whether the name belongs to an allowed module that has members which read the clock or random numbers.
-pub(super) fn may_read_outside(full_name: &str) -> bool {
+pub fn may_read_outside(full_name: &str) -> bool {
     matches!(full_name.split('.').next(), Some("datetime" | "random" | "uuid"))
 }

@@ -9,7 +9,7 @@ use ruff_python_ast::StmtFunctionDef;
 
 use crate::{
     literals::Literal,
-    presentation::syntax::{Nodes, function, variable},
+    syntax::{Nodes, function, variable},
     with_module,
 };
 

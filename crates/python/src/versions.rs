@@ -4,7 +4,7 @@
 use ruff_python_ast::{ExprCall, PythonVersion};
 use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
 
-use crate::{Module, presentation::syntax::Nodes, with_module};
+use crate::{Module, syntax::Nodes, with_module};
 
 /// Whether the `#!` line of a file names Python 2.
 pub fn declares_python_2(source: &str) -> bool {

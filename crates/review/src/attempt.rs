@@ -11,11 +11,11 @@
 
 use std::collections::BTreeSet;
 
-use python::{answer::Arguments, questions_in};
 use records::{
     Comparison, Example, ExecutedFunction, Execution, Mark, Origin,
     review::{Attempt, PromptPlan, Review},
 };
+use replies::{Arguments, questions_in};
 
 use crate::{
     batch::NewCall,

@@ -12,7 +12,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use python::{entries, keyword_arguments, presentation::without_clashing_imports};
+use presentation::without_clashing_imports;
+use python::{entries, keyword_arguments};
 use records::{
     Call, Example, ExecutedFunction, Execution, Mark, Origin, Outcome,
     review::{Additions, Opinion},

@@ -1,15 +1,15 @@
 //! Reads the answer in which a model has derived a new function from a *seed*, which holds the parent function. The
 //! answer should have the function, a sentence about its intent, and a list of calls.
 
-use python::{
-    answer::{WrittenFunction, functions_in},
-    entries, examples_block, family_of, with_module, without_reasoning,
-};
+use extraction::family_of;
+use markup::without_reasoning;
+use python::{entries, with_module};
 use records::{
     Call, Function, GeneratedInputs, Generation,
     derive::{Derivation, Lineage, Seed},
     reason::Reason,
 };
+use replies::{WrittenFunction, examples_block, functions_in};
 
 use crate::batch::has_only_literals;
 
@@ -75,7 +75,7 @@ fn find_new_function(answer: &str, calls: &[Call], parent: &Function) -> Result<
 
 fn is_copy_of(parent: &Function, function: &WrittenFunction) -> bool {
     let Some(family) = family_of(&function.program, &function.name) else { return false };
-    let structure = |code: &str| with_module(code, |module| module.structure_of_all()).ok();
+    let structure = |code: &str| with_module(code, extraction::structure_of_all).ok();
 
     Some(family) == family_of(&parent.code, &parent.name) || structure(&function.program) == structure(&parent.code)
 }

@@ -1,10 +1,8 @@
 //! Checks the source of a *generator* before it runs. A generator is Python code from a model that makes random calls
 //! of a function.
 
-use python::{
-    presentation::{syntax::reads, tidy, without_redefinitions, without_statements_of},
-    with_module,
-};
+use presentation::{tidy, without_redefinitions, without_statements_of};
+use python::{syntax::reads, with_module};
 use records::Function;
 
 use crate::rewrite::{allowed_imports, forbidden_imports};

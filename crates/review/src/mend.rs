@@ -8,7 +8,8 @@
 //! The *collector* is the stage that extracts functions from source files and checks them.
 
 use assemble::{Assembler, Task, assemble};
-use python::{AllowedImports, CanonicalFunction};
+use extraction::CanonicalFunction;
+use python::AllowedImports;
 use records::{Call, ExecutedFunction, Function, GeneratedInputs, Origin, reason::Reason, review::Opinion};
 
 use crate::{

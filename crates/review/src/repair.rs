@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use assemble::{Assembler, review::remedy_for_inputs};
-use python::presentation::unreachable_code;
+use presentation::unreachable_code;
 use records::{
     ExecutedFunction, Execution, GeneratedInputs, Limit, Mutant, Outcome, RepairRequest, StageDecision, reason::Reason,
 };

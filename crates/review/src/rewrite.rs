@@ -6,11 +6,9 @@
 //! The *reviewer* is the model that judges a function. The calls *in use* are those that have not been dropped.
 //! *Fresh* calls are further calls that are in no sample.
 
+use presentation::{new_numbers, split_records, with_imports};
 use python::{
-    AllowedImports, Module, dict_of, examples_code, imports_of,
-    literals::repr::canonical,
-    presentation::{new_numbers, split_records, syntax::Nodes, with_imports},
-    with_module,
+    AllowedImports, Module, dict_of, examples_code, imports_of, literals::repr::canonical, syntax::Nodes, with_module,
 };
 use records::{Comparison, ExecutedFunction, Execution, Function, Outcome, review::Rewrite};
 
@@ -49,12 +47,13 @@ pub fn function_of(program: &str, executed: &ExecutedFunction) -> Result<Functio
 /// Takes the function with the original's name and parameters out of a module. The function must pass the same checks
 /// as one that is collected from a source file.
 fn extract_function(module: &Module, original: &Function, allowed: &AllowedImports) -> Result<Function, String> {
-    let definition = match module.definitions().into_iter().rfind(|definition| definition.name == original.name) {
-        Some(definition) if definition.parameters == original.parameters => definition,
-        _ => return Err("it has another signature".into()),
-    };
+    let definition =
+        match extraction::definitions(module).into_iter().rfind(|definition| definition.name == original.name) {
+            Some(definition) if definition.parameters == original.parameters => definition,
+            _ => return Err("it has another signature".into()),
+        };
 
-    let bindings = module.bindings(allowed);
+    let bindings = extraction::Bindings::of(module, allowed);
     let needs = bindings.needs(&definition, usize::MAX);
     if let Some(name) = needs.missing.first() {
         return Err(format!("it does not define `{name}`"));

@@ -1,6 +1,6 @@
 //! Short hashes by which samples are recognised.
 
-use python::{CanonicalFunction, Fingerprint};
+use extraction::{CanonicalFunction, Fingerprint};
 use records::Sample;
 
 /// A hash of some texts.

@@ -166,7 +166,7 @@ fn invalid(condition: &str, problem: &str) -> Failure {
 /// The position of a benchmark that has the function. Looks at the program, at the original program if a bug in it
 /// was fixed, and at the answer, which may be a model's rewrite of the program.
 fn benchmark_with(sample: &Sample, benchmarks: &Benchmarks) -> Result<Option<usize>, Failure> {
-    let mut programs = python::closed_python_blocks(&sample.completion);
+    let mut programs = markup::fences::closed_python_blocks(&sample.completion);
     programs.extend([&sample.code, &sample.completion].map(String::clone));
     programs.extend(sample.traits.original_code.clone());
 
@@ -175,10 +175,10 @@ fn benchmark_with(sample: &Sample, benchmarks: &Benchmarks) -> Result<Option<usi
     // A text that is not valid Python is skipped.
     for program in &programs {
         _ = python::with_module(program, |module| {
-            let functions = module.canonical_functions();
+            let functions = extraction::canonical_functions(module);
             if !functions.is_empty() {
                 has_function = true;
-                let overlap = benchmarks.overlap(&module.similarity_hashes_of_all(), || functions);
+                let overlap = benchmarks.overlap(&extraction::similarity_hashes_of_all(module), || functions);
                 first_benchmark = first_benchmark.or(overlap.map(|overlap| overlap.benchmark));
             }
         });

@@ -40,7 +40,7 @@ const COLUMNS: [&str; 5] = ["code", "prompt", "behaviour", "family", "original_c
 impl SampleKeys {
     /// Takes the texts of the `COLUMNS`, in their order.
     fn new([code, prompt, behaviour, family, original_code]: [&str; 5]) -> Self {
-        let functions = python::with_module(code, |module| module.canonical_functions()).unwrap_or_default();
+        let functions = python::with_module(code, extraction::canonical_functions).unwrap_or_default();
         let functions = Vec::from_iter(functions.iter().map(|function| short(function.fingerprint())));
         // A missing text gives no key.
         let key = |kind, text: &str| (!text.is_empty()).then(|| hash(&[kind, text]));
@@ -49,7 +49,7 @@ impl SampleKeys {
             prompt: key("prompt", prompt.trim()),
             behaviour: key("behaviour", behaviour),
             // A collected function has no column `family`, so the key of its family is computed from its code.
-            family: key("family", family).or_else(|| key("family", &python::family_of(code, "")?)),
+            family: key("family", family).or_else(|| key("family", &extraction::family_of(code, "")?)),
             functions,
             is_derived: !family.is_empty(),
             // Of the original, only the code is known.

@@ -44,7 +44,7 @@ pub(crate) async fn verify(State(server): State<Arc<Server>>, request: Request) 
 /// Some chat templates end the prompt with the tag that opens the model's thoughts, so the answer lacks that tag. This
 /// copies it to the start of the answer. Otherwise an answer that was cut off while thinking would look final.
 pub(crate) fn add_opening(prompt: &Value, answer: &mut Value) {
-    let opening = prompt.as_str().and_then(python::answer::opening_of_thoughts);
+    let opening = prompt.as_str().and_then(markup::opening_of_thoughts);
     if let Some(opening) = opening
         && let Value::String(text) = answer
     {

@@ -8,8 +8,8 @@ use evaluate::{
     play::Game,
 };
 use llm::store::AnswerStore;
-use python::answer::compiles_as_written;
 use records::{Difficulty, Sample};
+use replies::compiles_as_written;
 use runtime::error::Failure;
 
 use crate::solver::{Solved, Solver};

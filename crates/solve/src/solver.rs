@@ -21,8 +21,8 @@ use evaluate::{
 };
 use futures_util::future::join_all;
 use llm::{Answer, store::AnswerStore};
-use python::answer::compiles_as_written;
 use records::{Difficulty, Sample};
+use replies::compiles_as_written;
 use runtime::error::Failure;
 
 use crate::{

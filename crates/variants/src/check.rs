@@ -10,8 +10,9 @@ use std::{collections::BTreeSet, fmt, ops::Range};
 
 use evaluate::runner::NotRun;
 use inputs::wide;
-use python::{answer::functions_in, dict_of, examples_code, keyword_arguments, marshalled_examples};
+use python::{dict_of, examples_code, keyword_arguments, marshalled_examples};
 use records::{Call, Draws, variants::Setting};
+use replies::functions_in;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -8,7 +8,8 @@
 use std::collections::BTreeSet;
 
 use mutants::mutants_of;
-use python::{presentation::tidy, reformatted};
+use presentation::tidy;
+use python::reformatted;
 use records::variants::{Setting, Variant};
 use runtime::{error::Failure, random::Random};
 use serde::Deserialize;

@@ -12,7 +12,7 @@ use assemble::{
 };
 use inputs::wide::inputs_sentence;
 use minijinja::{Environment, context};
-use python::presentation::signature;
+use presentation::signature;
 use records::{
     ExecutedFunction, Execution, Function, Origin, Outcome, Rejection, Sample, Traits,
     reason::Reason,
@@ -173,7 +173,7 @@ impl<'a> Wording<'a> {
 
 /// Presents a variant as an executed function, so that the crate `assemble` can treat it like any other.
 fn as_executed(id: &str, switched: &Switched, variant: &Variant) -> ExecutedFunction {
-    let definitions = python::with_module(&variant.code, |module| module.definitions()).unwrap_or_default();
+    let definitions = python::with_module(&variant.code, extraction::definitions).unwrap_or_default();
     let definition = definitions.into_iter().rfind(|definition| definition.name == switched.name);
     let start = variant.code.rfind(&format!("def {}(", switched.name)).unwrap_or(0);
     let function = Function {

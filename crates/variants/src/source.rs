@@ -6,8 +6,9 @@
 
 use std::{collections::HashSet, ops::RangeInclusive, sync::LazyLock};
 
-use python::{answer::generator_in, with_module};
+use python::with_module;
 use records::{Sample, Traits, variants::Setting};
+use replies::generator_in;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
@@ -51,7 +52,7 @@ pub(crate) struct Function {
 impl Function {
     /// Reads a file. The error names it and what is wrong with it.
     pub fn read(file: &File) -> Result<Self, Failure> {
-        let text = python::normalize(&file.text);
+        let text = markup::normalize(&file.text);
         let refusal = |problem: String| file.blame(&problem.into());
 
         if let Err(error) = with_module(&text, |_| ()) {

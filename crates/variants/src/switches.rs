@@ -6,11 +6,11 @@
 //! A *setting* gives each switch a value, one bit for each. A *variant* is the function with one setting applied.
 
 use python::{
-    answer::{functions_in, value_in},
     literals::{Literal, strings::quote},
-    presentation::syntax::{Nodes, variable},
+    syntax::{Nodes, variable},
     with_module,
 };
+use replies::{functions_in, value_in};
 use ruff_python_ast::{Expr, Stmt, UnaryOp};
 
 /// Each variant is compared with all settings, so their number must stay small.

@@ -127,7 +127,7 @@ impl DistinctSources {
     /// Adds the function of a sample, and marks the sample's setting as used. `code` is its `switched_code`.
     fn add_variant(&mut self, sample: &Sample, code: &str, is_for_validation: bool) -> Result<(), Failure> {
         let source = self.get_or_read(code, || {
-            let switched = Switched::read(&python::normalize(code))
+            let switched = Switched::read(&markup::normalize(code))
                 .map_err(|problem| invalid(sample, &format!("`switched_code`: {problem}")))?;
             let id = sample.function_id().to_owned();
             let Sample { traits, meta, provenance, .. } = sample.clone();

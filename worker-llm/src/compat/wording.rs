@@ -1,7 +1,7 @@
 //! Words a question as older releases did, and looks for an answer to that wording.
 
 use llm::{CallError, Client, Request};
-use python::presentation::for_reviewer;
+use presentation::for_reviewer;
 use queue::stage::StageError;
 use records::review::Listing;
 

@@ -5,8 +5,9 @@
 //! is used.
 
 use llm::Reply;
-use python::{follow_up_examples_block, merged, without_reasoning};
+use markup::without_reasoning;
 use records::{GeneratedInputs, Generation, WriteMethod, reason::Reason, review::Fault};
+use replies::{follow_up_examples_block, merged};
 use serde_json::Value;
 
 use crate::{

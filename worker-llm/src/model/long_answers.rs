@@ -1,7 +1,7 @@
 //! Sends the requests whose answers hold a whole program, and therefore need more tokens than a list of inputs.
 
 use llm::{CallError, Reply, Request};
-use python::without_reasoning;
+use markup::without_reasoning;
 use serde_json::Value;
 
 use super::ModelWriter;

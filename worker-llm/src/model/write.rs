@@ -6,7 +6,7 @@
 use std::time::Instant;
 
 use llm::CallError;
-use python::without_reasoning;
+use markup::without_reasoning;
 use queue::stage::{StageDecision, StageError};
 use records::{Function, GeneratedInputs, Rejection, reason::Reason};
 

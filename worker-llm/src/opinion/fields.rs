@@ -3,6 +3,8 @@
 //! Models decorate labels in many ways: `**Drop:** 1`, `"drop": [1]`, `| drop | 1 |`, `<drop>1</drop>`, or the heading
 //! `## Drop`. All of these are understood.
 
+use markup::fences::OpeningFence;
+
 const LABELS: [&str; 6] = ["skip", "verdict", "reason", "mask", "drop", "invalid"];
 
 /// At most this many words may stand before a label, as in `My final verdict:`.
@@ -30,21 +32,17 @@ pub fn fields(answer: &str) -> Vec<LabelledField> {
     let mut is_in_python_block = false;
 
     for line in answer.lines() {
-        let fence_language = language_of_fence(line);
-        if let Some(language) = fence_language {
-            is_in_python_block = language.to_lowercase().starts_with("py");
+        // A closing fence looks like an opening one without a language.
+        let fence = OpeningFence::of(line.trim());
+        if let Some(fence) = &fence {
+            is_in_python_block = fence.language.starts_with("py");
         }
 
         // A fence or a line of code counts as an empty line.
-        let is_prose = fence_language.is_none() && !is_in_python_block;
+        let is_prose = fence.is_none() && !is_in_python_block;
         add_line(&mut fields, if is_prose { line } else { "" });
     }
     fields
-}
-
-/// If the line opens or closes a code block, returns the name of the language after the fence, which may be empty.
-fn language_of_fence(line: &str) -> Option<&str> {
-    line.trim().strip_prefix("```").filter(|language| !language.contains('`'))
 }
 
 /// Begins a new field at each label in the line. All other text is appended to the latest field.

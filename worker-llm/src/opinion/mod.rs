@@ -21,21 +21,20 @@ mod numbers;
 mod tokens;
 mod verdict;
 
-use python::{
-    answer::{generator_in, program_in},
-    closed_python_blocks, follow_up_examples_block, merged,
-};
+use markup::fences::closed_python_blocks;
 use records::{
     reason::Reason,
     review::{Fault, Listing, Opinion},
 };
+use replies::{follow_up_examples_block, generator_in, merged, program_in};
 
-pub use self::verdict::VERDICTS;
 use self::{
     calls::ListedCalls,
     fields::{LabelledField, fields},
     verdict::{ReviewerVerdict, explanation, lowercase_words},
 };
+
+pub use self::verdict::VERDICTS;
 
 /// Reads the last verdict of an answer, with its reason or its lists of calls. Returns `None` if there is no verdict,
 /// if it is unclear, or if it keeps the function without a word about its calls.

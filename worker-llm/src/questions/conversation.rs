@@ -4,12 +4,13 @@
 //! from an answer, such as a verdict or a list of calls to drop.
 
 use llm::Request;
-use python::{answer::functions_in, without_reasoning};
+use markup::without_reasoning;
 use queue::stage::StageError;
 use records::{
     Function,
     review::{Listing, Opinion},
 };
+use replies::functions_in;
 use serde_json::{Map, Value, json};
 
 use crate::{

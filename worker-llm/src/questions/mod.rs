@@ -7,15 +7,16 @@ mod conversation;
 pub mod exam;
 
 use llm::request_seed;
-use python::answer::generator_in;
 use queue::stage::StageError;
 use records::{
     ExecutedFunction,
     review::{Listing, Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
 };
+use replies::generator_in;
+
+use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts};
 
 pub use self::conversation::{Conversation, LIMIT_FACTOR, has_code, prompt};
-use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts};
 
 /// The text after the prompt of a blind attempt. It asks the reader for calls whose results cannot be inferred from the
 /// prompt.

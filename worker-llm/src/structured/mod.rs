@@ -7,6 +7,7 @@ mod schema;
 mod values;
 
 use inputs::{Type, parameter_types};
+use markup::blocks::blocks;
 use records::{Function, WriteMethod, reason::Reason};
 use serde_json::{Map, Value, json};
 
@@ -76,7 +77,9 @@ impl InputsSchema {
     /// # Errors
     /// The reason for which the answer contains no inputs: [`Reason::UnparsableCompletion`] if it is no JSON.
     pub fn convert_answer(&self, answer: &str) -> Result<ExtractedInputs, Reason> {
-        let text = without_fence(answer.trim());
+        let answer = answer.trim();
+        let fenced = answer.starts_with("```").then(|| blocks(answer).into_iter().next().unwrap_or_default());
+        let text = fenced.as_ref().map_or(answer, |block| block.text.trim());
         if text.is_empty() {
             return Err(Reason::EmptyCompletion);
         }
@@ -112,13 +115,6 @@ impl InputsSchema {
         }
         if call.is_empty() { None } else { Some(python::dict_of(&call)) }
     }
-}
-
-/// The content of the code block, if the answer begins with one.
-fn without_fence(text: &str) -> &str {
-    let Some(fenced) = text.strip_prefix("```") else { return text };
-    let content = fenced.split_once('\n').map_or("", |(_, content)| content);
-    content.split_once("```").map_or(content, |(content, _)| content).trim()
 }
 
 /// Parses the inputs that precede the cut in a truncated answer. `None` if the text is not JSON or contains no list.

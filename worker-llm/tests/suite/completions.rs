@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use python::{entries, examples_block, without_reasoning};
+use markup::without_reasoning;
+use python::entries;
+use replies::examples_block;
 use serde_json::{Value, json};
 
 fn read(completion: &str) -> Value {

@@ -1,6 +1,6 @@
 //! Decides whether a reader can work a call out by hand.
 
-use python::presentation::{calls_transcendental, opaque_module};
+use presentation::{calls_transcendental, opaque_module};
 
 use crate::executed_example::ExecutedExample;
 

@@ -2,11 +2,9 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use python::{
-    answer::{Arguments, ProgramNames, written_result},
-    literals::repr,
-};
+use python::literals::repr;
 use records::{Execution, Origin, reason::Reason};
+use replies::{Arguments, ProgramNames, written_result};
 
 use super::{by_hand::ByHand, copying, lazy::LazyAnswers, no_question};
 use crate::{

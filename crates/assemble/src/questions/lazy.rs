@@ -2,14 +2,14 @@
 //!
 //! A deduction's lazy answers are compared with the recorded result. An abduction's are calls, which a sandbox has to run.
 
+use presentation::literals_in;
 use python::{
-    answer::AskedFunction,
     equality::{DEFAULT_TOLERANCE, as_literal},
     keyword_arguments,
     literals::{Literal, Value},
-    presentation::literals_in,
 };
 use records::Call;
+use replies::AskedFunction;
 
 use super::reshaped;
 use crate::text::is_word_character;

@@ -123,8 +123,8 @@ fn items_in_code(code: &str, settings: &CollectSettings) -> u64 {
         return (code.matches("def ").count() as u64 * u64::from(settings.derive)).max(1);
     }
 
-    let count_functions = |module: &python::Module| python::extract::Outline::of(module).functions.len();
-    let functions = python::with_module(&python::normalize(code), count_functions).unwrap_or(0);
+    let count_functions = |module: &python::Module| extraction::methods::Outline::of(module).functions.len();
+    let functions = python::with_module(&markup::normalize(code), count_functions).unwrap_or(0);
     functions.max(1) as u64
 }
 

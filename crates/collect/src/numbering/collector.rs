@@ -9,7 +9,7 @@
 
 use std::{ops::Range, path::PathBuf, sync::Arc};
 
-use python::Fingerprint;
+use extraction::Fingerprint;
 use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 

@@ -3,7 +3,7 @@
 //! Similar functions must be in the same split. So must functions of the same *shape*, which differ only in names,
 //! numbers and texts.
 
-use python::Fingerprint;
+use extraction::Fingerprint;
 
 /// Functions with at least this similarity are in the same split.
 pub(crate) const MIN_SIMILARITY: f64 = 0.7;

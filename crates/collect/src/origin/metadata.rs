@@ -1,7 +1,7 @@
 //! Finds the licence in the metadata of a Python package.
 
 use config::{Config, File, FileFormat};
-use python::presentation::syntax::{Nodes, last_name, text_of};
+use python::syntax::{Nodes, last_name, text_of};
 
 use super::small_files::ini_entries;
 

@@ -15,7 +15,7 @@ pub(super) fn read(path: &Path) -> Option<String> {
     // This also decodes UTF-16, if the file begins with its byte order mark.
     let bytes = fs::read(path).ok()?;
     let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
-    Some(python::normalize(&text).into())
+    Some(markup::normalize(&text).into())
 }
 
 /// A line of an INI file that sets a value.

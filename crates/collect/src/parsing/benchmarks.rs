@@ -5,7 +5,8 @@
 
 use std::{collections::HashMap, io, path::PathBuf};
 
-use python::{CanonicalFunction, Fingerprint, Module, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
+use extraction::{CanonicalFunction, Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
+use python::Module;
 use records::Rejection;
 use remote::hub::Commits;
 use runtime::error::Failure;
@@ -143,7 +144,7 @@ impl Benchmarks {
     }
 
     fn add_code(&mut self, task: usize, code: &str) {
-        let parsed = python::with_module(&python::normalize(code), hashes_and_functions_of);
+        let parsed = python::with_module(&markup::normalize(code), hashes_and_functions_of);
         let (hashes, functions) = parsed.unwrap_or_default();
 
         // A class, or code that does not parse, is compared as text.
@@ -227,12 +228,14 @@ impl Benchmarks {
 
 /// Returns the hashes and the canonical forms of the functions in a solution.
 fn hashes_and_functions_of(module: &Module) -> (Vec<SimilarityHashes>, Vec<CanonicalFunction>) {
-    let definitions = module.definitions();
-    let hashes = Vec::from_iter(definitions.iter().map(|definition| module.similarity_hashes(definition, None)));
+    let definitions = extraction::definitions(module);
+    let hashes =
+        Vec::from_iter(definitions.iter().map(|definition| extraction::similarity_hashes(module, definition, None)));
 
     // Each function is listed twice: alone, and together with its *context*, which is the other code that it needs. The
     // input functions of `--derive` have no context, so they can match only the form without one.
-    let mut functions = Vec::from_iter(definitions.iter().map(|definition| module.canonical(definition, None)));
-    functions.extend(module.canonical_functions());
+    let mut functions =
+        Vec::from_iter(definitions.iter().map(|definition| extraction::canonical(module, definition, None)));
+    functions.extend(extraction::canonical_functions(module));
     (hashes, functions)
 }

@@ -8,11 +8,12 @@
 
 use std::sync::Arc;
 
-use inputs::calls::{CallIndex, FileCalls};
-use python::{
-    AllowedImports, Definition, Module, SyntaxError,
-    extract::{FoundFunction, Outline},
+use extraction::{
+    Definition,
+    methods::{FoundFunction, Outline},
 };
+use inputs::calls::{CallIndex, FileCalls};
+use python::{AllowedImports, Module, SyntaxError};
 use records::{Function, RawCode, reason::Reason};
 use runtime::error::Failure;
 
@@ -83,7 +84,7 @@ fn candidates_of_module(
         }
     };
     let header_lines = u32::try_from(header.matches('\n').count()).unwrap_or(u32::MAX);
-    let text = header + &python::normalize(&raw.content);
+    let text = header + &markup::normalize(&raw.content);
 
     let allowed_imports = match repository {
         Some(file) => file.repository.allowed_imports_of(&file.path),
@@ -122,7 +123,7 @@ fn import_header(raw: &RawCode, settings: &CollectSettings) -> Result<String, Sy
     // A name that is bound twice cannot be part of a context, so skip imports that the source repeats.
     let is_repeated = |import: &str| raw.content.lines().any(|line| line.trim_end() == import.trim_end());
     for import in raw.import_code.iter().filter(|import| !is_repeated(import)) {
-        header.push_str(&python::normalize(import));
+        header.push_str(&markup::normalize(import));
         header.push('\n');
     }
 
@@ -146,7 +147,7 @@ fn check_module<'m>(
     let may_accept_a_function = definitions.iter().any(|definition| definition.reasons.is_empty());
     if may_accept_a_function {
         if settings.collect != CollectProfile::Reference {
-            checker.bindings = Some(module.bindings(allowed_imports));
+            checker.bindings = Some(extraction::Bindings::of(module, allowed_imports));
         }
         // The repository keeps the parsed module, so that other files can take code from it. With a header of imports,
         // the module differs from the file, so it must not be stored as that file.
@@ -257,7 +258,8 @@ fn candidate_of_record(
     let context_lines = program.lines().count() - collected.code.lines().count();
 
     let check = |module: &Module| {
-        let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
+        let bindings =
+            (settings.collect != CollectProfile::Reference).then(|| extraction::Bindings::of(module, &allowed_imports));
         let home = &HomeModule::new(module, &allowed_imports, 0, None);
         let checker = FunctionChecker { benchmarks, settings, module, bindings, home };
         // The last function must be in the record's `code`, and not be a helper in the context before it.

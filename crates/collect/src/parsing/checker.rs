@@ -3,7 +3,8 @@
 //! A *plain copy* is the unchanged text of the function. It comes with its *context*: copies of the statements that it
 //! needs, such as imports, constants and helpers.
 
-use python::{Bindings, Definition, Dependencies, Module, Obstacle};
+use extraction::{Bindings, Definition, Dependencies, Obstacle};
+use python::Module;
 use records::{Function, Rejection, reason::Reason};
 use runtime::error::Failure;
 
@@ -39,9 +40,9 @@ pub(crate) struct FunctionChecker<'m, 'a> {
 /// Returns the top-level functions of a module. The `reasons` of each are the basic requirements that it fails.
 pub(crate) fn definitions_in(module: &Module, settings: &CollectSettings) -> Vec<Definition> {
     if settings.has_current_rules() && settings.collect != CollectProfile::Reference {
-        module.definitions_with_all_parameters()
+        extraction::definitions_with_all_parameters(module)
     } else {
-        module.definitions()
+        extraction::definitions(module)
     }
 }
 
@@ -67,15 +68,16 @@ impl FunctionChecker<'_, '_> {
             return Ok(Err((Reason::UndefinedGlobal, message)));
         }
 
-        let context = match self.module.context_from_repository(definition, home.path(), &|path| home.load(path))? {
-            // Only the forbidden part of a module, such as `os.remove`, has a dot.
-            Ok(None) if message.contains('.') => {
-                let obstacle = Obstacle("the allowed imports lack that part of its module".to_owned());
-                return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle))));
-            }
-            Ok(context) => context,
-            Err(obstacle) => return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle)))),
-        };
+        let context =
+            match extraction::context_from_repository(self.module, definition, home.path(), &|path| home.load(path))? {
+                // Only the forbidden part of a module, such as `os.remove`, has a dot.
+                Ok(None) if message.contains('.') => {
+                    let obstacle = Obstacle("the allowed imports lack that part of its module".to_owned());
+                    return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle))));
+                }
+                Ok(context) => context,
+                Err(obstacle) => return Ok(Err((Reason::UndefinedGlobal, self.explained(message, &obstacle)))),
+            };
         Ok(match context.and_then(|context| self.check_program(&(context + &definition.code))) {
             None | Some(Err((Reason::UndefinedGlobal, _))) => Err((Reason::UndefinedGlobal, message)),
             Some(checked) => {
@@ -111,7 +113,7 @@ impl FunctionChecker<'_, '_> {
         let allowed_imports = settings.allowed_imports();
 
         let check_last_function = |module: &Module| {
-            let bindings = Some(module.bindings(&allowed_imports));
+            let bindings = Some(Bindings::of(module, &allowed_imports));
             let home = &HomeModule::new(module, &allowed_imports, 0, None);
             let checker = FunctionChecker { benchmarks, settings, module, bindings, home };
             let last_function = definitions_in(module, settings).pop()?;
@@ -146,7 +148,8 @@ impl FunctionChecker<'_, '_> {
 
         let all_reasons: Vec<&str> = definition.reasons.iter().map(|reason| reason.as_str()).collect();
         let fails_only_for_imports = definition.reasons == [Reason::ImportInside];
-        let flag = if fails_only_for_imports { self.module.flag_for_inner_imports(definition) } else { None };
+        let flag =
+            if fails_only_for_imports { extraction::flag_for_inner_imports(self.module, definition) } else { None };
         Err((*first_reason, all_reasons.join(", ") + &self.flag_hint(flag)))
     }
 
@@ -220,11 +223,11 @@ impl FunctionChecker<'_, '_> {
         let applies = |reason| self.settings.has_current_rules() && self.settings.is_enabled(reason);
 
         if applies(Reason::Redacted)
-            && let Some(mark) = python::redaction_mark(program)
+            && let Some(mark) = extraction::redaction_mark(program)
         {
             return Err((Reason::Redacted, format!("computes with the mark {mark}")));
         }
-        if applies(Reason::ReadsOutside) && python::reads_module_name(program) {
+        if applies(Reason::ReadsOutside) && extraction::reads_module_name(program) {
             return Err((Reason::ReadsOutside, "reads the name of a module".to_owned()));
         }
         Ok(())
@@ -243,7 +246,7 @@ impl FunctionChecker<'_, '_> {
         }
 
         if min_lines > 0 {
-            let lines = self.module.code_lines(definition);
+            let lines = extraction::code_lines(self.module, definition);
             if lines < min_lines {
                 return Err((Reason::TooShort, format!("{lines} lines of code, under --min-lines {min_lines}")));
             }
@@ -252,7 +255,7 @@ impl FunctionChecker<'_, '_> {
     }
 
     fn check_context_length(&self, definition: &Definition, dependencies: &Dependencies) -> Result<(), Problem> {
-        let (code_statements, context_statements) = self.module.statement_counts(definition, dependencies);
+        let (code_statements, context_statements) = extraction::statement_counts(self.module, definition, dependencies);
         let max_context_statements = (MAX_CONTEXT_RATIO * code_statements).min(MAX_CONTEXT_STATEMENTS);
         if context_statements > max_context_statements && self.settings.is_enabled(Reason::ContextTooLong) {
             let hint = [Rejection::FLAG_HINT, "--without-screens context_too_long"].concat();

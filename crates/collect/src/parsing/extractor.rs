@@ -6,9 +6,9 @@
 
 use std::collections::BTreeSet;
 
-use python::{
+use extraction::{
     Annotations, ContextSearch, Obstacle, RepositoryFile,
-    extract::{Extract, FoundFunction, Outline},
+    methods::{Extract, FoundFunction, Outline},
 };
 use records::{Extraction, Function, KnownCall, reason::Reason};
 use runtime::error::Failure;

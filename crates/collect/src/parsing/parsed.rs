@@ -6,7 +6,8 @@
 
 use std::sync::Arc;
 
-use python::{Definition, Dependencies, Fingerprint, Module, SimilarityHashes, UnnamedCode};
+use extraction::{Definition, Dependencies, Fingerprint, SimilarityHashes, UnnamedCode};
+use python::Module;
 use records::{Function, KnownCall, Origin, RawCode, Rejection, reason::Reason};
 
 use super::benchmarks::Benchmarks;
@@ -89,11 +90,11 @@ impl Hashes {
         let mut similarity = None;
 
         if needs_similarity || !benchmarks.is_empty() {
-            let words = module.similarity_hashes(definition, dependencies);
+            let words = extraction::similarity_hashes(module, definition, dependencies);
             let overlap = if settings.is_older() {
                 benchmarks.older_overlap(&words)
             } else {
-                benchmarks.overlap(&words, || module.canonical_with_helpers(definition, dependencies))
+                benchmarks.overlap(&words, || extraction::canonical_with_helpers(module, definition, dependencies))
             };
             if let Some(overlap) = overlap {
                 return Err((Reason::Contaminated, overlap.detail));
@@ -119,7 +120,7 @@ impl Hashes {
         dependencies: Option<&Dependencies>,
         settings: &CollectSettings,
     ) -> Self {
-        let function = module.canonical(definition, dependencies);
+        let function = extraction::canonical(module, definition, dependencies);
         if settings.rejects_renamed_copies() {
             Self { fingerprint: function.duplicate_key(), similarity: None, unnamed: function.into_unnamed() }
         } else {
@@ -135,11 +136,11 @@ impl Hashes {
         settings: &CollectSettings,
     ) -> Self {
         if settings.rejects_renamed_copies()
-            && let Some(unnamed) = module.unnamed_code(definition, dependencies)
+            && let Some(unnamed) = extraction::unnamed_code(module, definition, dependencies)
         {
             return Self { fingerprint: unnamed.fingerprint(), similarity: None, unnamed: Some(unnamed) };
         }
-        Self { fingerprint: module.token_hash(definition, dependencies), similarity: None, unnamed: None }
+        Self { fingerprint: extraction::token_hash(module, definition, dependencies), similarity: None, unnamed: None }
     }
 }
 
@@ -152,7 +153,8 @@ impl Similarity {
     ) -> Self {
         // A sample shows the source of its helpers. So if a helper is for validation, the function takes the shape of that
         // helper, which puts it into the same split.
-        let mut helper_shapes = dependencies.into_iter().flat_map(|needed| module.shapes_of_helpers(needed));
+        let mut helper_shapes =
+            dependencies.into_iter().flat_map(|needed| extraction::shapes_of_helpers(module, needed));
         let shape_for_validation =
             settings.validation.and_then(|share| helper_shapes.find(|shape| splits::is_for_validation(*shape, share)));
 

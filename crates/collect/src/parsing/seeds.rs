@@ -5,7 +5,8 @@
 
 use std::sync::Arc;
 
-use python::{Fingerprint, Module, SeedSource, SyntaxError};
+use extraction::{Fingerprint, SeedSource};
+use python::{Module, SyntaxError};
 use records::{
     Function, RawCode, Sample,
     derive::{Ancestor, Lineage},
@@ -31,7 +32,7 @@ pub(crate) fn seeds_of(
     let EnclosingSource { raw, location, .. } = &**source;
     let reject_all = |reason, detail| vec![Err(source.reject_all(reason, detail))];
 
-    let mut seeds = match find_seeds(&python::normalize(&raw.content)) {
+    let mut seeds = match find_seeds(&markup::normalize(&raw.content)) {
         Ok(seeds) => seeds,
         Err(error) => return reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, 0)),
     };
@@ -60,14 +61,14 @@ pub(crate) fn seeds_of(
 
 /// Lists the functions and methods of a module.
 fn find_seeds(code: &str) -> Result<Vec<SeedSource>, SyntaxError> {
-    let error = match python::with_module(code, |module| module.seeds()) {
+    let error = match python::with_module(code, extraction::seeds) {
         Ok(seeds) => return Ok(seeds),
         Err(error) => error,
     };
 
     // A row may hold one method with its indentation. That parses if a line with a class is put before it. The
     // added line is then taken off the line numbers.
-    let Ok(seeds) = python::with_module(&format!("class _:\n{code}"), |module| module.seeds()) else {
+    let Ok(seeds) = python::with_module(&format!("class _:\n{code}"), extraction::seeds) else {
         return Err(error);
     };
     Ok(seeds.into_iter().map(|seed| SeedSource { line: seed.line - 1, ..seed }).collect())
@@ -92,7 +93,7 @@ fn check(
 
     let unreadable = || (Reason::SyntaxError, "it cannot be read outside of its module".to_owned());
     let hash_function = |module: &Module| {
-        let definitions = module.definitions();
+        let definitions = extraction::definitions(module);
         let definition = definitions.first().ok_or_else(unreadable)?;
         Hashes::of(module, definition, None, benchmarks, settings)
     };
@@ -108,7 +109,7 @@ fn function_of(id: String, seed: SeedSource, raw: &RawCode) -> Function {
     let lineage = Lineage {
         parent: id.clone(),
         level: level.saturating_add(1),
-        family: family.or_else(|| python::family_of(&code, &name)).unwrap_or_default(),
+        family: family.or_else(|| extraction::family_of(&code, &name)).unwrap_or_default(),
         seed: code[..code.floor_char_boundary(MAX_SEED_BYTES)].to_owned(),
         ..Lineage::default()
     };

@@ -34,7 +34,7 @@ pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: ItemR
     let family = match text("family") {
         Some(family) => Some(family.to_owned()),
         // A function that a model has mended stays in the family of its original code. Runs up to 0.8.0 lack this rule.
-        None if rules > ItemRules::V3 => text("original_code").and_then(|code| python::family_of(code, name)),
+        None if rules > ItemRules::V3 => text("original_code").and_then(|code| extraction::family_of(code, name)),
         None => None,
     };
 

@@ -59,7 +59,8 @@ pub(crate) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
 
 /// Whether the cells of a row are like those of a record. Other tables use the same names for their columns.
 fn has_content_of_record(row: &Columns, code: &str) -> bool {
-    let is_one_function = |module: &python::Module| module.statements.len() == 1 && module.definitions().len() == 1;
+    let is_one_function =
+        |module: &python::Module| module.statements.len() == 1 && extraction::definitions(module).len() == 1;
 
     !has_any_value(row, &["import_code", "function_name"])
         && nested::<Meta>(row, "meta").is_ok()
@@ -116,11 +117,11 @@ pub(crate) fn warn_of_lost_columns(has_column: impl Fn(&str) -> bool) {
 
 /// Adds the function in a record to the record's raw code. An error names a column that is not as `collect` writes it.
 pub(crate) fn complete(mut raw: RawCode, row: &Columns) -> Result<RawCode, String> {
-    let mut code = python::normalize(&raw.content).to_string();
+    let mut code = markup::normalize(&raw.content).to_string();
     if !code.ends_with('\n') {
         code.push('\n');
     }
-    let context = python::normalize(text_in(row, "context").unwrap_or_default()).to_string();
+    let context = markup::normalize(text_in(row, "context").unwrap_or_default()).to_string();
     let mut function = Function { code, context, ..Function::default() };
 
     // So far, `raw.meta` has the columns beside `meta`, such as `license`. They win over the entries of `meta`.

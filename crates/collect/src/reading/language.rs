@@ -90,8 +90,8 @@ fn may_be_python(content: &str) -> bool {
     if !content.contains("def ") {
         return false;
     }
-    let is_module = python::with_module(&python::normalize(content), |_| ()).is_ok();
-    is_module || python::standalone(content, &Default::default()).is_some()
+    let is_module = python::with_module(&markup::normalize(content), |_| ()).is_ok();
+    is_module || extraction::standalone(content, &Default::default()).is_some()
 }
 
 fn is_vendored(row: &Columns) -> bool {

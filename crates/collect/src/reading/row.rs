@@ -127,7 +127,7 @@ fn raw_code_of(row: &Columns, location: &SourceLocation, settings: &CollectSetti
     }
 
     // A row may hold a single method. It becomes a function if it does not need its object.
-    if let Some(function) = python::standalone(&raw.content, &settings.allowed_imports()) {
+    if let Some(function) = extraction::standalone(&raw.content, &settings.allowed_imports()) {
         raw.content = function;
     }
     Ok(raw)

@@ -4,7 +4,7 @@
 
 use std::{io::Read as _, sync::Arc};
 
-use python::Fingerprint;
+use extraction::Fingerprint;
 use records::{Function, Meta, RawCode, derive::Lineage, reason::Reason};
 use runtime::{error::Failure, random::Random};
 

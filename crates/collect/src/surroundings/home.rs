@@ -2,7 +2,8 @@
 
 use std::{cell::OnceCell, sync::Arc};
 
-use python::{AllowedImports, ImportedFiles, Module, RepositoryFile};
+use extraction::{ImportedFiles, RepositoryFile};
+use python::{AllowedImports, Module};
 use runtime::error::Failure;
 
 use super::repository::RepositoryPath;

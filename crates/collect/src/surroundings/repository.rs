@@ -8,8 +8,9 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use extraction::RepositoryFile;
 use parking_lot::Mutex;
-use python::{AllowedImports, Module, RepositoryFile};
+use python::{AllowedImports, Module};
 use runtime::error::Failure;
 
 use super::{
@@ -130,11 +131,11 @@ impl Repository {
 
         match &self.modules.storage {
             FileStorage::Rows(_) if self.rows.rejected.contains(path) => Ok(String::new()),
-            FileStorage::Rows(files) => Ok(python::normalize(&files[position].source).into()),
+            FileStorage::Rows(files) => Ok(markup::normalize(&files[position].source).into()),
             FileStorage::Inputs(inputs, _) => {
                 let Some(input) = inputs.get(position) else { return Ok(String::new()) };
                 match read_python_file(&input, &self.settings)? {
-                    Ok(raw) => Ok(python::normalize(&raw.content).into()),
+                    Ok(raw) => Ok(markup::normalize(&raw.content).into()),
                     Err(_rejection) => Ok(String::new()),
                 }
             }

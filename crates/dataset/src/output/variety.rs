@@ -35,7 +35,7 @@ struct ComparedFunction {
 
 impl ComparedFunction {
     fn of(sample: &Sample) -> Self {
-        let token_sequences = python::with_module(&sample.code, |module| module.token_sequences()).unwrap_or_default();
+        let token_sequences = python::with_module(&sample.code, extraction::token_sequences).unwrap_or_default();
         Self { name: sample.function_name.clone(), token_sequences }
     }
 

@@ -3,7 +3,7 @@
 //! its answer.
 
 use llm::Answer;
-use python::answer::BETWEEN_TURNS;
+use markup::BETWEEN_TURNS;
 use serde_json::{Map, Value};
 
 /// Stands at the end of an answer that the model did not finish.

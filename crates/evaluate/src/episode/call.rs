@@ -3,8 +3,9 @@
 //! In an *episode*, a model tries to work out a function whose code is hidden from it, by calling the function through
 //! a tool.
 
-use python::{answer::Arguments, dict_of, examples_code, literals::Literal};
+use python::{dict_of, examples_code, literals::Literal};
 use records::{Call, Outcome, RaisedError, SingleRun};
+use replies::Arguments;
 use serde_json::Value;
 
 use crate::expected::WRONG_SIGNATURE;

@@ -15,7 +15,7 @@ use std::{
 use inputs::Variations;
 use parking_lot::Mutex;
 use python::{
-    presentation::syntax::{Nodes, function, variable},
+    syntax::{Nodes, function, variable},
     with_module,
 };
 use records::{Call, Example, MIN_COMPARED, Origin, Sample, SingleRun};

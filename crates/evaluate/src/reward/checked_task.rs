@@ -6,15 +6,9 @@
 
 use std::collections::HashSet;
 
-use python::{
-    answer::{Arguments, AskedCall, AskedFunction, Program, ProgramNames, final_value, leaves_work_to_class},
-    dict_of,
-    equality::Equality,
-    examples_code,
-    literals::is_literal,
-    with_module,
-};
+use python::{dict_of, equality::Equality, examples_code, literals::is_literal, with_module};
 use records::{Outcome, SingleRun};
+use replies::{Arguments, AskedCall, AskedFunction, Program, ProgramNames, final_value, leaves_work_to_class};
 use runtime::error::Failure;
 use sandbox::protocol::MAX_EXAMPLES;
 

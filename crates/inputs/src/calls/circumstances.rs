@@ -4,7 +4,7 @@
 //! is trusted: one that assigns variables and asserts, in a straight line or in loops.
 
 use foldhash::HashSet;
-use python::presentation::syntax::{Nodes, first_name, last_name, variable};
+use python::syntax::{Nodes, first_name, last_name, variable};
 use ruff_python_ast::{self as ast, Expr, Stmt, name::Name};
 
 /// With these words, a file changes the conditions of tests that do not mention it.

@@ -1,8 +1,7 @@
 //! Reads what a test expects of a value.
 
+use python::syntax::last_name;
 use ruff_python_ast::{CmpOp, Expr, ExprCall, UnaryOp};
-
-use python::presentation::syntax::last_name;
 
 /// The value that a test expects.
 #[derive(Clone, Copy)]

@@ -6,7 +6,7 @@
 use std::{mem, sync::Arc};
 
 use foldhash::HashMap;
-use python::{literals::Literal, presentation::syntax::first_name};
+use python::{literals::Literal, syntax::first_name};
 use records::Origin;
 use ruff_python_ast::{
     self as ast, Expr, Stmt,

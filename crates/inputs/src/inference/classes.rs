@@ -2,7 +2,7 @@
 
 use python::{
     literals::Literal,
-    presentation::syntax::{assignment, last_name, variable},
+    syntax::{assignment, last_name, variable},
 };
 use ruff_python_ast::{Expr, Stmt, StmtClassDef};
 

@@ -17,12 +17,12 @@ mod usage;
 
 use python::{
     Statement,
-    answer::value_in,
     literals::Literal,
-    presentation::syntax::{function, reads},
+    syntax::{function, reads},
     with_module,
 };
 use records::{Call, Draws};
+use replies::value_in;
 
 pub use self::{
     names::with_longer_names,

@@ -3,10 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use python::{
-    literals::Literal,
-    presentation::{constants, texts_in},
-};
+use presentation::{constants, texts_in};
+use python::literals::Literal;
 
 use super::ranges::{PlaceValues, largest};
 

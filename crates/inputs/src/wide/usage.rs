@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use python::{
-    presentation::syntax::{Nodes, text_of, variable},
+    syntax::{Nodes, text_of, variable},
     with_module,
 };
 use ruff_python_ast::{CmpOp, Expr};

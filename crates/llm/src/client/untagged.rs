@@ -6,7 +6,7 @@
 
 use std::time::Instant;
 
-use python::answer::Parts;
+use markup::Parts;
 
 use super::{CallError, Client, Reply};
 use crate::settings::Api;

@@ -1,7 +1,7 @@
 //! A model's reply to one request. A *reply* contains one or more *answers*, which the API calls choices. *Thoughts*
 //! are the reasoning that a model writes before an answer. This module also works out how many tokens they took.
 
-use python::{answer::Parts, without_reasoning};
+use markup::{Parts, without_reasoning};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

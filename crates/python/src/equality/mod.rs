@@ -17,7 +17,7 @@ use crate::{
         Literal,
         repr::{canonical, next_token},
     },
-    presentation::syntax::{Nodes, last_name},
+    syntax::{Nodes, last_name},
     with_module,
 };
 

@@ -6,9 +6,9 @@ use ruff_text_size::{Ranged, TextRange};
 
 use crate::{
     Module,
-    presentation::syntax::{Nodes, first_name, last_name, text_of},
     scope::defined_names,
     statement::is_import,
+    syntax::{Nodes, first_name, last_name, text_of},
     with_module,
 };
 

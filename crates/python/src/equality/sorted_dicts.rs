@@ -6,7 +6,7 @@ use ruff_python_ast::{Expr, Stmt};
 use super::simplify::split_items;
 use crate::{
     literals::{Literal, repr::next_token},
-    presentation::syntax::{Nodes, assignment, function, last_name, variable},
+    syntax::{Nodes, assignment, function, last_name, variable},
     with_module,
 };
 

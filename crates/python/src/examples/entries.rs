@@ -7,7 +7,7 @@ use records::Call;
 use ruff_python_ast::{Expr, ExprCall, ExprDict, Operator, Stmt, token::parenthesized_range};
 use ruff_text_size::{Ranged, TextRange};
 
-use crate::{Module, presentation::syntax::variable, with_module};
+use crate::{Module, syntax::variable, with_module};
 
 /// Returns the entries that `examples = […]`, `examples += […]`, `append` and `extend` put into the list.
 ///
@@ -50,7 +50,7 @@ fn list_entries(module: &Module, value: &Expr) -> Option<Vec<Option<Call>>> {
 }
 
 /// Reads the name and the source of each argument in an entry. A source includes the parentheses around its value.
-pub(super) fn entry_of(module: &Module, entry: &Expr) -> Option<Call> {
+pub fn entry_of(module: &Module, entry: &Expr) -> Option<Call> {
     match entry {
         Expr::Call(call) => entry_of_dict_call(module, call),
         Expr::Dict(dict) => entry_of_dict_literal(module, dict),
@@ -88,7 +88,7 @@ fn entry_of_dict_literal(module: &Module, dict: &ExprDict) -> Option<Call> {
 
 /// How a statement changes the list `examples`.
 #[derive(Clone, Copy)]
-pub(super) enum ListChange<'a> {
+pub enum ListChange<'a> {
     /// `examples = value`
     Assign(&'a Expr),
     /// `examples += value` or `examples.extend(value)`
@@ -98,6 +98,7 @@ pub(super) enum ListChange<'a> {
 }
 
 impl<'a> ListChange<'a> {
+    /// Returns `None` if the statement does not change the list.
     pub fn of(statement: &'a Stmt) -> Option<Self> {
         let is_examples = |expression: &Expr| variable(expression) == Some("examples");
         match statement {

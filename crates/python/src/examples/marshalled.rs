@@ -9,7 +9,7 @@ use ruff_python_ast::{CmpOp, Expr};
 use crate::{
     Module,
     literals::{Literal, plain},
-    presentation::syntax::{Nodes, variable},
+    syntax::{Nodes, variable},
     with_module,
 };
 

@@ -10,16 +10,14 @@
 
 use assemble::{Assembler, Task};
 use inputs::wide;
-use python::{
-    answer::{generator_in, program_in},
-    keyword_arguments,
-};
+use python::keyword_arguments;
 use records::{
     Comparison, ExecutedFunction, Function, ItemOutcome, Rejection, Sample, SandboxInfo, json_size,
     reason::{Reason, StageName},
     review::{Attempt, Fault, Review},
     variants::{Draft, SwitchQuestion, SwitchReply, SwitchRequest, Variant, Variants},
 };
+use replies::{generator_in, program_in};
 use review::{Collect, generator_source};
 
 use super::step::{Next, SwitchPhase, SwitchStep, VariantJob, VariantJobResult};

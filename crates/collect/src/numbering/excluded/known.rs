@@ -4,7 +4,7 @@
 //! - A *key* recognises a function under any id, for example after a move or a small edit.
 
 use anyhow::Context as _;
-use python::CanonicalFunction;
+use extraction::CanonicalFunction;
 use records::{Rejection, Sample, reason::Reason};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -106,7 +106,7 @@ fn digests_of_versions(versions: &[&str], rules: ItemRules) -> Vec<u64> {
 
     let programs = versions.iter().filter_map(|version| program_digest(version));
     // As a parent of `--derive`, the function is recognised by its family.
-    let families = versions.iter().filter_map(|version| python::family_of(version, ""));
+    let families = versions.iter().filter_map(|version| extraction::family_of(version, ""));
     programs.chain(families.map(|family| hash(&family))).collect()
 }
 
@@ -138,7 +138,7 @@ pub(super) fn code_of(record: &Value) -> &str {
 /// Hashes a function with its context. Imports and the function's name are left out, because `assemble` may change
 /// them.
 pub(super) fn program_digest(program: &str) -> Option<u64> {
-    let last_definition = python::with_module(program, |module| module.definitions().pop()).ok()?;
+    let last_definition = python::with_module(program, |module| extraction::definitions(module).pop()).ok()?;
     let name = last_definition?.name;
     let formatted = python::reformatted(program).unwrap_or_else(|| program.to_owned());
 
@@ -160,7 +160,7 @@ pub(super) fn function_digests(code: &str) -> Vec<u64> {
         return Vec::new();
     }
 
-    let functions = python::with_module(&python::normalize(code), |module| module.definitions()).unwrap_or_default();
+    let functions = python::with_module(&markup::normalize(code), extraction::definitions).unwrap_or_default();
     let digests = functions.iter().filter_map(|function| program_digest(&function.code));
 
     // A function that needs no context is a whole program, so `program_digest` gives it the same digest as here. The

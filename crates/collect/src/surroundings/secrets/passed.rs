@@ -19,7 +19,7 @@ pub(super) fn in_source(source: &str) -> Vec<String> {
         return Vec::new();
     }
 
-    let parsed = python::with_module(&python::normalize(source), |module| FileCalls::of(module, "", false, &[]));
+    let parsed = python::with_module(&markup::normalize(source), |module| FileCalls::of(module, "", false, &[]));
     let calls = CallIndex::new(Vec::from_iter(parsed.ok()), 1);
     passed_secrets(&calls).filter(|value| is_distinctive(value)).map(str::to_owned).collect()
 }
