@@ -17,7 +17,7 @@ use llm::{
     price::Prices,
     settings::{LlmSettings, check_range},
 };
-use review::writing::Rules;
+use review::writing::Heuristics;
 use runtime::{error::Failure, profile::Profile, settings::defaults};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -239,12 +239,12 @@ impl WriterSettings {
     }
 
     /// For which functions the builtin rules write the inputs.
-    pub(crate) fn rules(&self) -> Rules {
+    pub(crate) fn rules(&self) -> Heuristics {
         match self.output.writer {
-            WriterKind::Builtin => Rules::Always,
-            WriterKind::Auto if self.output.frugal => Rules::First,
-            WriterKind::Auto => Rules::IfEvident,
-            WriterKind::Openai => Rules::Never,
+            WriterKind::Builtin => Heuristics::Always,
+            WriterKind::Auto if self.output.frugal => Heuristics::First,
+            WriterKind::Auto => Heuristics::IfEvident,
+            WriterKind::Openai => Heuristics::Never,
         }
     }
 

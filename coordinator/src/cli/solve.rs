@@ -1,7 +1,7 @@
 //! `case2code solve`: lets a model answer the samples of a run, and scores its answers.
 //!
 //! The crate `solve` does that work. This module checks the flags, and connects the crate to the source of the answers,
-//! to the sandboxes and to the output folder. A `Part` is one file of the input dataset. An *episode* is a task in
+//! to the sandboxes and to the output folder. A `InputShard` is one file of the input dataset. An *episode* is a task in
 //! which the model may call the hidden function with tools before it answers.
 
 use std::{
@@ -32,7 +32,7 @@ use solve::{
     batch,
     counts::SolveCounts,
     estimate,
-    input::{self, Part},
+    input::{self, InputShard},
     output::Output,
     pages,
     solver::{DEFAULT_ATTEMPTS, Solver},
@@ -133,7 +133,7 @@ fn parse_share_range(text: &str) -> Option<RangeInclusive<f64>> {
 /// The samples to solve.
 struct SolveInput {
     dataset: Dataset,
-    parts: Vec<Part>,
+    shards: Vec<InputShard>,
     sample_count: u64,
 }
 
@@ -155,7 +155,7 @@ impl SolveArgs {
         download(paths, remote::Needed::Samples, context).await?;
 
         let dataset = Dataset::open_finished(&self.dataset)?;
-        let (parts, sample_count) = input::parts(&dataset)?;
+        let (shards, sample_count) = input::shards(&dataset)?;
         // The output inherits the dataset's messages and imports. `--format reference` cannot hold messages.
         self.chat |= dataset.identity.chat && self.format != Format::Reference;
         self.imports.imports.extend_from_slice(&dataset.identity.imports);
@@ -163,12 +163,12 @@ impl SolveArgs {
             return Err(Failure::Usage(conflict.into()));
         }
 
-        let input = SolveInput { dataset, parts, sample_count };
+        let input = SolveInput { dataset, shards, sample_count };
         if self.dry_run {
             return self.print_estimate(&input);
         }
         if let Some(file) = &self.requests {
-            return self.write_requests(file, &input.parts);
+            return self.write_requests(file, &input.shards);
         }
         if self.completions.is_none() && self.model.llm.servers.llm_url.is_empty() {
             return Err(Failure::Usage("give the server of a model with --llm-url URL, or --completions FILE".into()));
@@ -209,7 +209,7 @@ impl SolveArgs {
     /// Carries out `--dry-run`.
     fn print_estimate(&self, input: &SolveInput) -> Result<(), Failure> {
         if let Some(file) = &self.completions {
-            let unknown = read_answers(file, &input.parts)?.unknown_ids().count();
+            let unknown = read_answers(file, &input.shards)?.unknown_ids().count();
             return print(&format!("no model would be called; {unknown} answers have no sample\n"));
         }
 
@@ -217,14 +217,14 @@ impl SolveArgs {
             runtime::print_note!("this counts only first turns; an episode may take one for each call and check");
         }
         let template = self.model.template()?;
-        print(&estimate::describe(&input.parts, self.attempts_of_model(), &self.model.llm, &template)?)
+        print(&estimate::describe(&input.shards, self.attempts_of_model(), &self.model.llm, &template)?)
     }
 
     /// Carries out `--requests`.
-    fn write_requests(&self, file: &Path, parts: &[Part]) -> Result<(), Failure> {
+    fn write_requests(&self, file: &Path, shards: &[InputShard]) -> Result<(), Failure> {
         let seed = self.seed.seed.unwrap_or(0);
         let template = self.model.template()?;
-        let written = batch::write(file, parts, self.attempts_of_model(), (&self.model.llm, &template), seed)?;
+        let written = batch::write(file, shards, self.attempts_of_model(), (&self.model.llm, &template), seed)?;
 
         runtime::print_note!("{written}");
         Ok(())
@@ -233,7 +233,7 @@ impl SolveArgs {
     /// Opens the output folder and the source of the answers. Returns `None` if the output is complete already.
     async fn open_session(&self, input: &SolveInput, context: &Context) -> Result<Option<SolveSession<'_>>, Failure> {
         let out = self.out.as_ref().ok_or_else(|| Failure::Usage("give --out DIR".into()))?;
-        let answer_file = self.completions.as_ref().map(|file| read_answers(file, &input.parts)).transpose()?;
+        let answer_file = self.completions.as_ref().map(|file| read_answers(file, &input.shards)).transpose()?;
         let attempts = match &answer_file {
             Some(file) => file.most_answers().min(self.attempts.unwrap_or(u32::MAX)),
             None => self.attempts_of_model(),
@@ -265,7 +265,7 @@ impl SolveArgs {
     /// The input and the settings that change the output, without the settings of a model that is asked.
     fn identity(&self, input: &SolveInput, answer_file: Option<&AnswerFile>) -> Result<Identity, Failure> {
         let absolute = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
-        let files: Vec<PathBuf> = input.parts.iter().map(|part| absolute(&part.file.path)).collect();
+        let files: Vec<PathBuf> = input.shards.iter().map(|part| absolute(&part.file.path)).collect();
         // With a file, a missing `--attempts` means all of its answers, so the default for a model does not apply.
         let attempts = if answer_file.is_some() { self.attempts } else { Some(self.attempts_of_model()) };
 
@@ -313,7 +313,7 @@ impl SolveArgs {
         let work = async {
             begin(&folder, &mut identity, &runner)?;
             context.telemetry.ready_while(|| true);
-            output.write_all(&solver, &input.parts, input.sample_count, concurrency).await
+            output.write_all(&solver, &input.shards, input.sample_count, concurrency).await
         };
         let counts = tokio::select! {
             counts = unless_stopped(&context.stop, work) => counts,
@@ -351,8 +351,8 @@ impl SolveArgs {
     }
 }
 
-fn read_answers(file: &Path, parts: &[Part]) -> Result<AnswerFile, Failure> {
-    AnswerFile::read(file, parts.iter().flat_map(Part::samples))
+fn read_answers(file: &Path, shards: &[InputShard]) -> Result<AnswerFile, Failure> {
+    AnswerFile::read(file, shards.iter().flat_map(InputShard::samples))
 }
 
 /// Adds the runner's version of Python to the identity, and begins to write to the folder.

@@ -1,7 +1,7 @@
 //! Lets `case2code run` accept the flags of older releases, and join runs in parts that they have begun.
 
 use assemble::AssembleSettings;
-use collect::{CollectSettings, ItemRules};
+use collect::{CollectSettings, CollectorVersion};
 use runtime::manifest::Identity;
 use serde_json::json;
 
@@ -24,5 +24,5 @@ pub fn with_format_of_older_parts(identity: Identity, collect: &CollectSettings)
 /// Whether 0.10.0 or an older release has begun the run. Those collected and asked in the same way for all tasks, and the
 /// run goes on so, because its items are numbered and its answers paid for.
 pub fn treats_all_tasks_alike(run: &Identity) -> bool {
-    ItemRules::of_run(run) < ItemRules::V6
+    CollectorVersion::of_run(run) < CollectorVersion::V6
 }

@@ -41,7 +41,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Says which outcomes count against a run.
 #[derive(Clone, Copy, Debug)]
-pub struct FailureRules {
+pub struct FailurePolicy {
     /// The number of functions that have failed in the runs of `--exclude`. They are tried again and may well fail
     /// again, so the first `expected_failures` failures go straight to the sink.
     pub expected_failures: u64,
@@ -54,7 +54,7 @@ pub struct FailureGuard<C> {
     outcomes: C,
     admission: Arc<Admission>,
     monitor: RunMonitor,
-    rules: FailureRules,
+    rules: FailurePolicy,
     tally: FailureTally<FailedOutcome>,
     held_count_file: PathBuf,
     /// The guard stops the run by setting this to the reason.
@@ -113,7 +113,7 @@ impl<C: Consumer> FailureGuard<C> {
         outcomes: C,
         admission: Arc<Admission>,
         monitor: RunMonitor,
-        rules: FailureRules,
+        rules: FailurePolicy,
         shards: &Shards,
         alarm: Arc<SetOnce<String>>,
     ) -> anyhow::Result<Self> {

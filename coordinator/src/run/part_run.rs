@@ -19,7 +19,7 @@ use worker_exec::plan::ExecutionPlan;
 
 use super::{
     args::RunArgs,
-    failures::FailureRules,
+    failures::FailurePolicy,
     fleet::{self, FleetCoordinator, ledger::Ledger, name::RunName},
     models::RunModels,
     part_job::PartJob,
@@ -56,7 +56,7 @@ struct StageInput<'a> {
     setup: &'a RunSetup,
     corpus: &'a Corpus,
     sample_settings: AssembleSettings,
-    failure_rules: FailureRules,
+    failure_rules: FailurePolicy,
 }
 
 impl PartRun<'_> {
@@ -78,7 +78,7 @@ impl PartRun<'_> {
         changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &args.writer.llm)?;
 
-        let failure_rules = FailureRules {
+        let failure_rules = FailurePolicy {
             expected_failures: match &args.retry {
                 Some(retry) => retry.count,
                 None => snapshot::counts_of_excluded(&args.collect).failed(),

@@ -21,7 +21,7 @@ use worker_exec::{fleet_stage::ExecWorker, metrics::CheckMetrics, review_machine
 
 use super::{
     admission::Admission,
-    failures::FailureRules,
+    failures::FailurePolicy,
     flow::{self, ItemFlow},
     models::RunModels,
 };
@@ -89,7 +89,7 @@ impl<'a> LocalPipeline<'a> {
         corpus: &Corpus,
         shards: Shards,
         destination: &Destination,
-        failure_rules: FailureRules,
+        failure_rules: FailurePolicy,
     ) -> Result<Shards, Failure> {
         let Self { models, monitor, context, .. } = *self;
         let budget = &models.budget;

@@ -7,12 +7,12 @@ use records::{ExecutedFunction, Rejection, Sample, reason::Reason};
 
 use super::{
     compat,
-    rules::rules_of,
+    filters::filters_of,
     settings::{AnswerForm, AssembleSettings, Format, Task},
     wording::Wording,
 };
 
-/// `--skip-filters` accepts these reasons in addition to those in the module `rules`.
+/// `--skip-filters` accepts these reasons in addition to those in the module `filters`.
 const FURTHER_SKIPPABLE_REASONS: [Reason; 10] = [
     Reason::Buggy,
     Reason::FailsOwnTest,
@@ -157,7 +157,7 @@ fn parse_rule(name: &str) -> Result<Reason, UsageError> {
         return Ok(reason);
     }
 
-    let mut skippable: Vec<Reason> = rules_of(Profile::Strict).iter().map(|rule| rule.reason).collect();
+    let mut skippable: Vec<Reason> = filters_of(Profile::Strict).iter().map(|rule| rule.reason).collect();
     skippable.extend(FURTHER_SKIPPABLE_REASONS);
     if let Some(reason) = skippable.iter().find(|reason| reason.as_str() == name) {
         return Ok(*reason);

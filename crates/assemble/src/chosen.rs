@@ -23,7 +23,7 @@ use super::{
 };
 
 /// The parts from which the caller writes the prompt that asks for the function.
-pub struct PromptParts<'a> {
+pub struct PromptContents<'a> {
     /// The name of the function, which may be masked.
     pub function_name: &'a str,
     /// The `def` line of the function.
@@ -50,7 +50,7 @@ pub fn samples(
     executed: &ExecutedFunction,
     shown: Shown,
     assembler: &Assembler,
-    write_prompt: impl Fn(PromptParts, &mut Random) -> String,
+    write_prompt: impl Fn(PromptContents, &mut Random) -> String,
 ) -> Vec<Sample> {
     let settings = &assembler.settings;
     let examples = all_examples(executed);
@@ -78,7 +78,7 @@ struct ChosenSampleWriter<'a, F> {
     write_prompt: F,
 }
 
-impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
+impl<F: Fn(PromptContents, &mut Random) -> String> ChosenSampleWriter<'_, F> {
     /// Finishes a sample that shows the examples with these indices. Returns `None` if the prompt is too long.
     fn write(&self, id: String, task: Task, shown_indices: Vec<usize>, rendered: Rendered) -> Option<Sample> {
         let SampleCandidate { program, examples, .. } = self.candidate;
@@ -113,7 +113,7 @@ impl<F: Fn(PromptParts, &mut Random) -> String> ChosenSampleWriter<'_, F> {
         shown_indices.sort_by_key(|&index| examples[index].size_bytes);
 
         let shown: Vec<&ExecutedExample> = shown_indices.iter().map(|&index| &examples[index]).collect();
-        let parts = PromptParts {
+        let parts = PromptContents {
             function_name: &program.function_name,
             signature: &program.signature.text,
             examples: &self.write_examples(&shown, &mut random),

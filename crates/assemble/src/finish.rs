@@ -11,8 +11,8 @@ use presentation::{imports_of_results, with_imports};
 use records::{Example, Measures, Sample, reason::Reason};
 
 use super::{
-    candidate::SampleCandidate, executed_example::ExecutedExample, published_columns::published_columns,
-    rules::FailedCheck, select::ExampleSelection, settings::AssembleSettings,
+    candidate::SampleCandidate, executed_example::ExecutedExample, filters::FailedCheck,
+    published_columns::published_columns, select::ExampleSelection, settings::AssembleSettings,
 };
 
 pub(crate) const MAX_PROMPT_CHARS: usize = 32_768;

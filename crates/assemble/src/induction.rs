@@ -16,9 +16,9 @@ use super::{
     draft::DesignDraft,
     executed_example::values_with_code,
     facts::RevealedFacts,
+    filters::FailedCheck,
     finish::SampleDesign,
     not_inferable::{has_secret, not_inferable},
-    rules::FailedCheck,
     select,
     settings::AssembleSettings,
 };

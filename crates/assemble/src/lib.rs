@@ -9,7 +9,7 @@
 //!
 //! 1. `examples` drops calls that show nothing, such as repeated inputs.
 //! 2. `program` parses the function and prepares the text of the answer.
-//! 3. `rules` and `side_effects` reject functions that would make bad samples.
+//! 3. `filters` and `side_effects` reject functions that would make bad samples.
 //! 4. `induction` designs the sample. `coverage` and `facts` find out what each example reveals, and `select` uses this
 //!    to choose the shown examples and the tests. `draft` and `not_inferable` have the rules that check this choice.
 //! 5. `render` and `notation` write prompt and answer. The phrases come from `wording`, which reads
@@ -41,6 +41,7 @@ pub mod episode;
 mod examples;
 mod executed_example;
 mod facts;
+mod filters;
 mod finish;
 mod forms;
 mod induction;
@@ -60,7 +61,6 @@ pub mod questions;
 mod readable;
 mod render;
 pub mod review;
-mod rules;
 mod samples;
 mod select;
 mod settings;

@@ -58,7 +58,7 @@ const FEW_EXAMPLES: usize = 4;
 const FACTS_PER_UNSHOWN: usize = 20;
 
 /// If several rules apply, the first one gives the detail.
-const RULES: [fn(&DesignDraft) -> Option<String>; 8] = [
+const FILTERS: [fn(&DesignDraft) -> Option<String>; 8] = [
     too_many_statements,
     unreached_statement,
     rare_result,
@@ -70,7 +70,7 @@ const RULES: [fn(&DesignDraft) -> Option<String>; 8] = [
 ];
 
 pub(crate) fn not_inferable(draft: &DesignDraft) -> Option<String> {
-    RULES.iter().find_map(|rule| rule(draft))
+    FILTERS.iter().find_map(|rule| rule(draft))
 }
 
 /// Whether the function hides something that a reader could not find out even in an episode, with calls of its own

@@ -6,7 +6,7 @@
 
 use basics::profile::Profile;
 use presentation::{Signature, signature, tidy, unshadowed};
-use python::{AllowedImports, CoveragePoints, Module, RemovedParts, with_module};
+use python::{AllowedImports, CoveragePoints, Module, Removals, with_module};
 use records::{ExecutedFunction, Function, Mutant};
 
 use super::{
@@ -132,7 +132,7 @@ struct ParsedProgram {
 
 fn parse(source: &str, function_name: &str, settings: &AssembleSettings) -> ParsedProgram {
     let form = settings.answer_form();
-    let removed = RemovedParts {
+    let removed = Removals {
         comments: form != AnswerForm::Source,
         docstrings: form != AnswerForm::Source && !settings.docstrings,
         annotations: form == AnswerForm::Bare,

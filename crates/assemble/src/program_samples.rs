@@ -12,12 +12,12 @@ use super::{
     candidate::SampleCandidate,
     examples::{all_examples, useful_examples},
     executed_example::{ExecutedExample, values_with_code},
+    filters::{FailedCheck, filters_of},
     finish::{SampleDesign, finish},
     induction,
     program::PreparedProgram,
     provenance::provenance,
     render::{self, Rendered},
-    rules::{FailedCheck, rules_of},
     select,
     settings::{AnswerForm, AssembleSettings, Task},
 };
@@ -88,7 +88,7 @@ fn apply_rules(
         skipped.extend([Reason::NotInferable, Reason::Unmeasured]);
     }
 
-    for rule in rules_of(assembler.settings.profile).iter().filter(|rule| applies(rule.reason, candidate)) {
+    for rule in filters_of(assembler.settings.profile).iter().filter(|rule| applies(rule.reason, candidate)) {
         let Some(detail) = (rule.check)(candidate) else { continue };
         if !skipped.contains(&rule.reason) {
             return Err(FailedCheck { reason: rule.reason, detail });

@@ -13,7 +13,7 @@ use super::{
     program::PreparedProgram,
     settings::Task,
     text::{code_block, fill_template},
-    wording::{ArgumentForm, ExampleFormat, PromptPart, Quoting, Wording},
+    wording::{ArgumentForm, ExampleFormat, PromptSection, Quoting, Wording},
 };
 
 /// The columns `prompt` and `completion` of a sample.
@@ -61,7 +61,7 @@ struct PromptStyle<'a> {
     /// The line that introduces the examples, if they have one.
     examples_header: Option<&'a str>,
     /// The order of the three parts of the prompt.
-    parts: &'a [PromptPart],
+    parts: &'a [PromptSection],
     /// The text that follows each part.
     separators: [&'a str; 3],
     answer: &'a str,
@@ -132,10 +132,10 @@ impl<'a> PromptStyle<'a> {
         let mut prompt = String::new();
         for (part, separator) in self.parts.iter().zip(self.separators) {
             let text = match part {
-                PromptPart::Instruction => instruction,
-                PromptPart::Function if function_part.is_empty() => continue,
-                PromptPart::Function => function_part,
-                PromptPart::Examples => examples_part,
+                PromptSection::Instruction => instruction,
+                PromptSection::Function if function_part.is_empty() => continue,
+                PromptSection::Function => function_part,
+                PromptSection::Examples => examples_part,
             };
             prompt.push_str(text);
             prompt.push_str(separator);

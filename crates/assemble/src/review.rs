@@ -14,11 +14,11 @@ use super::{
     candidate::SampleCandidate,
     examples::useful_examples,
     executed_example::ExecutedExample,
+    filters::filters_of,
     forms::{LONG, forms},
     not_inferable::MAX_STATEMENTS,
     program::PreparedProgram,
     readable::make_readable,
-    rules::rules_of,
     samples::assemble_inductions,
     settings::Task,
 };
@@ -65,7 +65,7 @@ pub fn is_worth_reviewing(executed: &ExecutedFunction, assembler: &Assembler) ->
 }
 
 fn breaks_incurable_rule(candidate: &SampleCandidate, assembler: &Assembler) -> bool {
-    rules_of(Profile::Strict)
+    filters_of(Profile::Strict)
         .iter()
         .filter(|rule| !CURABLE_BY_OTHER_CALLS.contains(&rule.reason) && !assembler.skips(rule.reason))
         .any(|rule| (rule.check)(candidate).is_some())

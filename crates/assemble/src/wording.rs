@@ -88,14 +88,14 @@ pub(crate) struct Order {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Arrangement {
-    pub parts: [PromptPart; 3],
+    pub parts: [PromptSection; 3],
     #[serde(default = "default_weight", deserialize_with = "read_weight")]
     pub weight: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum PromptPart {
+pub(crate) enum PromptSection {
     Instruction,
     Function,
     Examples,
@@ -315,7 +315,7 @@ impl Wording {
     fn check_order(&self) -> Result<(), String> {
         let Order { arrangements, header, positional, quoted, .. } = &self.order;
 
-        let all_parts = [PromptPart::Instruction, PromptPart::Function, PromptPart::Examples];
+        let all_parts = [PromptSection::Instruction, PromptSection::Function, PromptSection::Examples];
         let has_all_parts = |arrangement: &Arrangement| all_parts.iter().all(|part| arrangement.parts.contains(part));
         let can_choose_one = arrangements.iter().any(|arrangement| arrangement.weight > 0);
         if !can_choose_one || !arrangements.iter().all(has_all_parts) {

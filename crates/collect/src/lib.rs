@@ -48,4 +48,4 @@ pub use numbering::{
 pub use origin::names::unknown_license;
 pub use parsing::benchmarks::{Benchmarks, Overlap};
 pub use reading::record::read_function;
-pub use settings::{CollectProfile, CollectSettings, Files, ItemRules};
+pub use settings::{CollectProfile, CollectSettings, CollectorVersion, Files};

@@ -157,7 +157,7 @@ pub struct CollectSettings {
     /// The rules with which the run began.
     #[arg(skip)]
     #[serde(skip)]
-    pub item_rules: ItemRules,
+    pub item_rules: CollectorVersion,
     /// For each unfinished run in `exclude`, a folder with its finished functions.
     #[arg(skip)]
     #[serde(skip)]
@@ -169,7 +169,7 @@ pub struct CollectSettings {
 ///
 /// Each variant says how it differs from the later ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ItemRules {
+pub enum CollectorVersion {
     /// Up to 0.6.0: the repository and the licence of a file are not searched for. Only those methods are items that need no
     /// object.
     V1 = 1,
@@ -189,7 +189,7 @@ pub enum ItemRules {
     V6,
 }
 
-impl ItemRules {
+impl CollectorVersion {
     /// Returns the rules with which a run began. The identity of a run of 0.6.0 or older does not name any.
     pub fn of_run(identity: &Identity) -> Self {
         match identity.settings().get(ITEM_RULES) {
@@ -214,12 +214,12 @@ fn module_name(text: &str) -> Result<String, &'static str> {
 
 impl CollectSettings {
     /// Fixes the commit of each input and benchmark that is on the Hub. A resumed run keeps the commits and the
-    /// [`ItemRules`] of its `saved` identity.
+    /// [`CollectorVersion`] of its `saved` identity.
     ///
     /// # Errors
     /// The Hub does not give a dataset.
     pub fn pinned(self, inputs: &[PathBuf], saved: Option<&Identity>) -> Result<Self, Failure> {
-        let item_rules = saved.map(ItemRules::of_run).unwrap_or_default();
+        let item_rules = saved.map(CollectorVersion::of_run).unwrap_or_default();
         let saved_commits = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
 
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());
@@ -229,17 +229,17 @@ impl CollectSettings {
 
     /// Whether the run began with 0.7.0 or earlier.
     pub fn is_older(&self) -> bool {
-        self.item_rules < ItemRules::V3
+        self.item_rules < CollectorVersion::V3
     }
 
     /// Whether the run began with a release after 0.9.0.
     pub(super) fn has_current_rules(&self) -> bool {
-        self.item_rules > ItemRules::V4
+        self.item_rules > CollectorVersion::V4
     }
 
     /// Whether a function is copied only if it is sure to behave as in its project. Runs of 0.10.0 and older do not check that.
     pub(super) fn copies_exactly(&self) -> bool {
-        self.item_rules > ItemRules::V5 && self.collect != CollectProfile::Reference
+        self.item_rules > CollectorVersion::V5 && self.collect != CollectProfile::Reference
     }
 
     /// Returns the folders and tables to read for `--exclude`. An unfinished run is read from its snapshot.
@@ -252,12 +252,12 @@ impl CollectSettings {
 
     /// Whether every method and every `async` function is an item.
     pub(super) fn counts_all_functions(&self) -> bool {
-        self.item_rules > ItemRules::V1 && self.collect != CollectProfile::Reference
+        self.item_rules > CollectorVersion::V1 && self.collect != CollectProfile::Reference
     }
 
     /// Whether two functions count as duplicates if they differ only in their names.
     pub(super) fn rejects_renamed_copies(&self) -> bool {
-        self.item_rules > ItemRules::V1 && self.collect == CollectProfile::Broad && self.derive == 0
+        self.item_rules > CollectorVersion::V1 && self.collect == CollectProfile::Broad && self.derive == 0
     }
 
     /// Number of threads that parse.

@@ -367,7 +367,7 @@ fn earlier_outputs_are_excluded() -> TestResult {
         items.iter().filter_map(|item| item.outcome.as_ref().ok()).map(|function| &*function.id).collect();
     assert_eq!(ids, ["0", "1", "2", "3"], "it is no duplicate any more");
 
-    let of_older_run = CollectSettings { item_rules: collect::ItemRules::V4, ..settings.clone() };
+    let of_older_run = CollectSettings { item_rules: collect::CollectorVersion::V4, ..settings.clone() };
     let items: Vec<Item> = Collector::new(std::slice::from_ref(&rows), &of_older_run)?.collect::<Result<_, _>>()?;
     let numbered = items.iter().filter_map(|item| Some((item.index, &*item.outcome.as_ref().ok()?.id)));
     assert_eq!(numbered.collect::<Vec<_>>(), [(0, "0"), (1, "1"), (2, "3")]);

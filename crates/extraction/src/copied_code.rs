@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use python::{RemovedParts, with_module};
+use python::{Removals, with_module};
 
 /// The code that a function needs from the files of its repository.
 #[derive(Default)]
@@ -57,7 +57,7 @@ impl CopiedCode {
         // code may read them.
         let reads_docstrings = function_source.contains("__doc__") || own_code.contains("__doc__");
         if !other_code.is_empty() && !reads_docstrings {
-            let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };
+            let removed = Removals { docstrings: true, ..Removals::default() };
             other_code = with_module(&other_code, |module| module.without(removed)).unwrap_or(other_code);
         }
 

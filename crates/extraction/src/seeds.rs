@@ -2,7 +2,7 @@
 //! runnable on its own.
 
 use presentation::without_loose_texts;
-use python::{Module, RemovedParts, with_module};
+use python::{Module, Removals, with_module};
 use ruff_python_ast::{
     self as ast, CmpOp, Expr, Stmt,
     token::TokenKind,
@@ -79,7 +79,7 @@ fn plain_source(def: &ast::StmtFunctionDef) -> String {
     def.decorator_list.clear();
     let source = Generator::new(&Indentation::default(), LineEnding::Lf).stmt(&Stmt::FunctionDef(def)) + "\n";
 
-    let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };
+    let removed = Removals { docstrings: true, ..Removals::default() };
     with_module(&source, |module| without_loose_texts(&module.without(removed), false)).unwrap_or(source)
 }
 

@@ -24,7 +24,7 @@ pub use self::{
 };
 use crate::{
     Input, Parameter, Variations,
-    rules::{guess, hints_of},
+    heuristics::{guess, hints_of},
     shrink::simpler_inputs,
     written::written_inputs,
 };

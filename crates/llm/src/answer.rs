@@ -1,6 +1,6 @@
 //! One answer of a model.
 
-use markup::{Parts, without_reasoning};
+use markup::{SplitAnswer, without_reasoning};
 use serde::{Deserialize, Serialize};
 
 /// What a model has said.
@@ -26,17 +26,17 @@ pub struct Answer {
 impl Answer {
     /// Whether the answer is incomplete: the server has cut it off, or its block of reasoning is never closed.
     pub fn is_unfinished(&self) -> bool {
-        self.is_cut_off || Parts::of(&self.text).is_unfinished
+        self.is_cut_off || SplitAnswer::of(&self.text).is_unfinished
     }
 
     /// Returns the thoughts between `<think>` and `</think>`, and then the text, whatever marks the model has used. If
     /// there are only thoughts, the tag stays open.
     pub fn with_reasoning(&self) -> String {
-        let text_parts = Parts::of(&self.text);
+        let text_parts = SplitAnswer::of(&self.text);
         let text = text_parts.text.trim();
 
-        // All of `reasoning` counts as thoughts. `Parts` only removes the marks that it may have.
-        let reasoning_parts = Parts::of(&self.reasoning);
+        // All of `reasoning` counts as thoughts. `SplitAnswer` only removes the marks that it may have.
+        let reasoning_parts = SplitAnswer::of(&self.reasoning);
         let separate_thoughts = reasoning_parts.thoughts + &reasoning_parts.text;
 
         let mut blocks = vec![separate_thoughts.trim(), text_parts.thoughts.trim()];

@@ -158,7 +158,7 @@ pub(crate) struct SharedServer {
     /// The number of requests that have a slot, but still wait for the rate limiter.
     pub throttled: AtomicUsize,
     /// One claim for each client.
-    claims: Mutex<Vec<Weak<SlotClaim>>>,
+    demands: Mutex<Vec<Weak<SlotDemand>>>,
     /// One circuit for each model that a client has asked for.
     circuits: Mutex<Vec<ProbedCircuit>>,
     in_flight_gauge: IntGauge,
@@ -190,14 +190,14 @@ pub(crate) struct SlotWaiters {
 
 /// How many of a server's slots one client has, and whether it wants more.
 #[derive(Debug)]
-pub(crate) struct SlotClaim {
+pub(crate) struct SlotDemand {
     pub in_flight: AtomicUsize,
     /// Whether the client could have used a slot when it last looked for one.
     pub may_send: AtomicBool,
     waiters: Arc<SlotWaiters>,
 }
 
-impl SlotClaim {
+impl SlotDemand {
     fn wants_slot(&self) -> bool {
         self.waiters.count.load(Ordering::SeqCst) > 0 && self.may_send.load(Ordering::SeqCst)
     }
@@ -232,7 +232,7 @@ impl SharedServer {
             endpoint,
             slots: slots.into(),
             throttled: 0.into(),
-            claims: Mutex::default(),
+            demands: Mutex::default(),
             circuits: Mutex::default(),
         };
 
@@ -240,35 +240,35 @@ impl SharedServer {
         server
     }
 
-    pub fn add_client(&self, waiters: &Arc<SlotWaiters>) -> Arc<SlotClaim> {
-        let claim = Arc::new(SlotClaim { in_flight: 0.into(), may_send: true.into(), waiters: Arc::clone(waiters) });
+    pub fn add_client(&self, waiters: &Arc<SlotWaiters>) -> Arc<SlotDemand> {
+        let demand = Arc::new(SlotDemand { in_flight: 0.into(), may_send: true.into(), waiters: Arc::clone(waiters) });
 
-        let mut claims = self.claims.lock();
-        claims.retain(|earlier| earlier.strong_count() > 0); // forgets the clients that are gone
-        claims.push(Arc::downgrade(&claim));
-        claim
+        let mut demands = self.demands.lock();
+        demands.retain(|earlier| earlier.strong_count() > 0); // forgets the clients that are gone
+        demands.push(Arc::downgrade(&demand));
+        demand
     }
 
     /// Takes a slot for a client. Returns false if no slot is free.
-    pub fn take_slot(&self, claim: &SlotClaim) -> bool {
+    pub fn take_slot(&self, demand: &SlotDemand) -> bool {
         self.with_slots(|slots| {
             if !slots.has_free_slot() {
                 return false;
             }
             slots.in_flight += 1;
-            claim.in_flight.fetch_add(1, Ordering::SeqCst);
+            demand.in_flight.fetch_add(1, Ordering::SeqCst);
             true
         })
     }
 
     /// Frees a slot, and wakes the waiting client that has the fewest slots. So a run with slow requests cannot take
     /// more than its share.
-    pub fn free_slot(&self, claim: &SlotClaim) {
-        claim.in_flight.fetch_sub(1, Ordering::SeqCst);
+    pub fn free_slot(&self, demand: &SlotDemand) {
+        demand.in_flight.fetch_sub(1, Ordering::SeqCst);
         self.with_slots(|slots| slots.in_flight -= 1);
 
-        let claims = self.claims.lock();
-        let candidates = claims.iter().filter_map(Weak::upgrade).filter(|candidate| candidate.wants_slot());
+        let demands = self.demands.lock();
+        let candidates = demands.iter().filter_map(Weak::upgrade).filter(|candidate| candidate.wants_slot());
         if let Some(next) = candidates.min_by_key(|candidate| candidate.in_flight.load(Ordering::SeqCst)) {
             next.waiters.slot_freed.notify_one();
         }

@@ -45,7 +45,7 @@ pub struct Block {
 
 /// An answer without control tokens, in two parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Parts {
+pub struct SplitAnswer {
     /// What the model has thought, without the marks around it.
     pub thoughts: String,
     /// The rest of the answer, which is meant for the user.
@@ -54,11 +54,11 @@ pub struct Parts {
     pub is_unfinished: bool,
 }
 
-impl Parts {
+impl SplitAnswer {
     /// Splits an answer.
     pub fn of(answer: &str) -> Self {
-        let Splitter { parts, is_in_thoughts, .. } = split(answer);
-        Self { is_unfinished: is_in_thoughts, ..parts }
+        let Splitter { answer_so_far, is_in_thoughts, .. } = split(answer);
+        Self { is_unfinished: is_in_thoughts, ..answer_so_far }
     }
 }
 
@@ -77,8 +77,8 @@ fn split(answer: &str) -> Splitter {
         turn += 1;
         let (next, after_next) = split_turn(rest);
         whole.blocks.extend(next.blocks.into_iter().map(|block| Block { turn, ..block }));
-        whole.parts.thoughts += &next.parts.thoughts;
-        whole.parts.text += &next.parts.text;
+        whole.answer_so_far.thoughts += &next.answer_so_far.thoughts;
+        whole.answer_so_far.text += &next.answer_so_far.text;
         whole.is_in_thoughts = next.is_in_thoughts;
         later_turns = after_next;
     }
@@ -164,10 +164,10 @@ impl<'a> LineCursor<'a> {
     }
 }
 
-/// Collects the blocks and the [`Parts`] of one turn.
+/// Collects the blocks and the [`SplitAnswer`] of one turn.
 #[derive(Default)]
 struct Splitter {
-    parts: Parts,
+    answer_so_far: SplitAnswer,
     /// The finished blocks.
     blocks: Vec<Block>,
     current: Block,
@@ -181,7 +181,7 @@ struct Splitter {
 impl Splitter {
     /// Whether the model has neither thought nor said anything yet.
     fn is_at_start(&self) -> bool {
-        let said = &self.parts.text;
+        let said = &self.answer_so_far.text;
         !self.has_seen_thoughts && said.len() < MAX_LEADING_SPACE_BYTES && said.trim().is_empty()
     }
 
@@ -196,7 +196,7 @@ impl Splitter {
         let is_code = self.current.kind == BlockKind::Code || starts_with_any(line, &["  ", "\t", "def "]);
 
         if let Some(length) = self.read_fence(line, rest) {
-            self.add_to_parts(&rest[..length]);
+            self.add_to_answer(&rest[..length]);
             cursor.skip_to_new_line(length);
         } else if let Some(length) = self.read_tag(rest, cursor.is_line_blank, is_code) {
             cursor.skip_to_new_line(length);
@@ -226,12 +226,12 @@ impl Splitter {
 
     fn add_text(&mut self, text: &str) {
         self.current.text.push_str(text);
-        self.add_to_parts(text);
+        self.add_to_answer(text);
     }
 
-    fn add_to_parts(&mut self, text: &str) {
-        let part = if self.is_in_thoughts { &mut self.parts.thoughts } else { &mut self.parts.text };
-        part.push_str(text);
+    fn add_to_answer(&mut self, text: &str) {
+        let section = if self.is_in_thoughts { &mut self.answer_so_far.thoughts } else { &mut self.answer_so_far.text };
+        section.push_str(text);
     }
 
     /// Ends the current block and starts the next. A block is dropped if it is blank or belongs to thoughts.
@@ -298,7 +298,7 @@ impl Splitter {
             if tag.is_among(&ANSWER_TAGS) {
                 self.current.is_tagged = !tag.is_closing;
             }
-            self.add_to_parts(tag.text);
+            self.add_to_answer(tag.text);
         }
         Some(tag.text.len())
     }
@@ -315,7 +315,7 @@ impl Splitter {
         // thoughts.
         if tag.is_closing && !self.has_seen_thoughts {
             self.blocks.clear();
-            self.parts.thoughts = std::mem::take(&mut self.parts.text);
+            self.answer_so_far.thoughts = std::mem::take(&mut self.answer_so_far.text);
         }
 
         self.is_in_thoughts = !tag.is_closing;
@@ -392,7 +392,7 @@ impl<'a> MarkupTag<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::Parts;
+    use super::SplitAnswer;
 
     #[test]
     fn every_family_of_templates_is_split() {
@@ -428,7 +428,7 @@ mod tests {
             };
             let (first, second) = at('T').zip(at('A')).expect("both letters");
             let answer = [&form[..first], thoughts, &form[first + 1..second], text, &form[second + 1..]].concat();
-            let Parts { thoughts: found, text: said, is_unfinished } = Parts::of(&answer);
+            let SplitAnswer { thoughts: found, text: said, is_unfinished } = SplitAnswer::of(&answer);
             assert_eq!((found.trim(), said.trim(), is_unfinished), (thoughts, text, false), "{form}");
         }
     }
@@ -437,7 +437,7 @@ mod tests {
     fn a_prompt_may_end_with_the_beginning_of_thoughts() {
         for end in ["<think>\n", "<seed:think>", "[THINK]", "◁think▷", "<|channel|>analysis<|message|>"] {
             let opening = crate::opening_of_thoughts(&format!("Write f.<｜Assistant｜>{end}")).map(str::to_owned);
-            assert_eq!(Parts::of(&format!("{}\ndef f(): pass", opening.expect(end))).text.trim(), "", "{end}");
+            assert_eq!(SplitAnswer::of(&format!("{}\ndef f(): pass", opening.expect(end))).text.trim(), "", "{end}");
         }
         for prompt in ["<think>\n\n</think>\n\n", "Use <think> tags.<|im_start|>assistant\n", "[/THINK]", ""] {
             assert_eq!(crate::opening_of_thoughts(prompt), None, "{prompt}");
@@ -447,16 +447,18 @@ mod tests {
     #[test]
     fn plain_words_are_no_marks_and_open_thoughts_are_no_text() {
         for answer in ["analysis = 1", "finally, 4", "Here is my response: 4", "a<sep and b>c", "<answer>4</answer>"] {
-            assert_eq!(Parts::of(answer), Parts { text: answer.into(), ..Parts::default() });
+            assert_eq!(SplitAnswer::of(answer), SplitAnswer { text: answer.into(), ..SplitAnswer::default() });
         }
         for answer in ["<think>It is 4", "analysisIt is 4", "<|channel|>analysis<|message|>It is 4"] {
             assert_eq!(
-                Parts::of(answer),
-                Parts { thoughts: "It is 4".into(), text: String::new(), is_unfinished: true }
+                SplitAnswer::of(answer),
+                SplitAnswer { thoughts: "It is 4".into(), text: String::new(), is_unfinished: true }
             );
         }
-        assert_eq!(Parts::of("4<SPECIAL_12><|im_end|><|im_start|>user\nAnd 5?").text, "4");
-        assert!(Parts::of("<|im_start|>system\nHi<|im_start|>user\nf?<|im_start|>assistant\n4").text.ends_with('4'));
-        assert_eq!(Parts::of("analysisA ' is odd.assistantfinal'a'").text, "'a'");
+        assert_eq!(SplitAnswer::of("4<SPECIAL_12><|im_end|><|im_start|>user\nAnd 5?").text, "4");
+        assert!(
+            SplitAnswer::of("<|im_start|>system\nHi<|im_start|>user\nf?<|im_start|>assistant\n4").text.ends_with('4')
+        );
+        assert_eq!(SplitAnswer::of("analysisA ' is odd.assistantfinal'a'").text, "'a'");
     }
 }

@@ -1,7 +1,7 @@
 //! Splits text at its markup: Markdown's fences, tags, and the marks of chat templates. It does not parse Python.
 //!
 //! - A mark is a special token or phrase of a chat template, such as `<|im_end|>`.
-//! - A model's thoughts are its reasoning before the answer. [`Parts`] sets them apart from what it says.
+//! - A model's thoughts are its reasoning before the answer. [`SplitAnswer`] sets them apart from what it says.
 //! - A turn is what a model says until it calls a tool, or reads a tool's output.
 //! - A block is the text between two fences, tags or marks.
 //!
@@ -16,13 +16,13 @@ mod turns;
 
 use std::borrow::Cow;
 
-pub use blocks::Parts;
+pub use blocks::SplitAnswer;
 pub use marks::opening_of_thoughts;
 pub use turns::BETWEEN_TURNS;
 
 /// Returns what a model has said, without its thoughts and its control tokens.
 pub fn without_reasoning(answer: &str) -> String {
-    Parts::of(answer).text
+    SplitAnswer::of(answer).text
 }
 
 /// Removes a byte order mark and converts all newlines to `\n`, even in string literals, as CPython does.

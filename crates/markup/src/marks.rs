@@ -201,7 +201,7 @@ fn special_token_length(text: &str) -> Option<usize> {
 /// Whether a tag with this lowercase name encloses thoughts. Besides the [`THOUGHT_TAGS`], these are all tags that have
 /// `think` as a part of their name, such as `<think>`, `<seed:think>` and `<ifm|think_fast>`.
 pub(super) fn is_thought_tag(name: &str) -> bool {
-    THOUGHT_TAGS.contains(&name) || name.split([':', '_', '|']).any(|part| part == "think")
+    THOUGHT_TAGS.contains(&name) || name.split([':', '_', '|']).any(|section| section == "think")
 }
 
 /// Whether `text` contains a mark that ends thoughts.

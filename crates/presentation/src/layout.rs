@@ -1,7 +1,7 @@
 //! Tidies a program: removes what is unused or repeated, and lays out the rest as people do.
 
 use python::{
-    Module, RemovedParts, Statement,
+    Module, Removals, Statement,
     editing::{edited, removal, rewritten},
     statement::is_import,
     syntax::{Names, Nodes, mentioned},
@@ -70,7 +70,7 @@ pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> Stri
 /// Returns the program as the reviewing model sees it: tidied, without comments, and without strings that are
 /// statements of their own. Docstrings stay if `keeps_docstrings` is set.
 pub fn for_reviewer(program: &str, keeps_docstrings: bool) -> String {
-    let removed = RemovedParts { comments: true, docstrings: !keeps_docstrings, annotations: false };
+    let removed = Removals { comments: true, docstrings: !keeps_docstrings, annotations: false };
     let program = with_module(program, |module| module.without(removed)).unwrap_or_default();
     tidy(&without_needless_pass(&without_loose_texts(&program, keeps_docstrings)))
 }

@@ -46,7 +46,7 @@ pub use imports::{AllowedImports, Import, imports_of};
 pub use module::{Module, SyntaxError, with_module, with_module_for};
 pub use packages::imports_package;
 pub use reformat::reformatted;
-pub use rewrite::RemovedParts;
+pub use rewrite::Removals;
 pub use set_order::with_reversed_sets;
 pub use source::{DecodeError, decode};
 pub use statement::Statement;

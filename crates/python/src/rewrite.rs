@@ -14,7 +14,7 @@ use super::module::Module;
 
 /// What [`Module::without`] removes from a program.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RemovedParts {
+pub struct Removals {
     /// Comments.
     pub comments: bool,
     /// Docstrings, unless the program reads `__doc__`.
@@ -31,7 +31,7 @@ type Edit = (Range<usize>, String);
 
 impl Module<'_> {
     /// Returns the source without the parts that are selected in `removed`.
-    pub fn without(&self, removed: RemovedParts) -> String {
+    pub fn without(&self, removed: Removals) -> String {
         let mut edits: Vec<Edit> = Vec::new();
         if removed.comments {
             let comments = self.tokens.iter().filter(|token| token.kind() == TokenKind::Comment);
@@ -255,15 +255,15 @@ impl<'a> Visitor<'a> for NameUses<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::with_module, RemovedParts};
+    use super::{super::with_module, Removals};
 
-    fn without(source: &str, retouch: RemovedParts) -> String {
+    fn without(source: &str, retouch: Removals) -> String {
         with_module(source, |module| module.without(retouch)).expect("it parses")
     }
 
     #[test]
     fn removed_parts_leave_no_gap() {
-        let retouch = RemovedParts { comments: true, docstrings: true, annotations: false };
+        let retouch = Removals { comments: true, docstrings: true, annotations: false };
         let table = [
             (
                 "# above\ndef f(a):  # here\n    '''Doc.\n\n    More.\n    '''\n\n    return a\n",
@@ -293,7 +293,7 @@ mod tests {
 
     #[test]
     fn annotations_that_nothing_reads_are_removed() {
-        let retouch = RemovedParts { annotations: true, ..RemovedParts::default() };
+        let retouch = Removals { annotations: true, ..Removals::default() };
         let table = [
             (
                 "def f(a: int, *b: str, c: int = 2, d: 'x'=3, e: (int) = (4), g: int = (5)) -> list[int]:\n    e: int = a\n",

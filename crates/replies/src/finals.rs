@@ -27,9 +27,9 @@ const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mist
 /// `Arguments`, as their only argument.
 pub fn final_value(asked: &AskedCall, answer: &str) -> Option<Arguments> {
     let blocks = blocks(answer);
-    let answer_has_claim =
-        blocks.iter().any(|block| equations(asked, &block.text).iter().any(|equation| is_claim(equation, asked)));
-    last_answer(&with_python_in_boxes(blocks), |text| value_in_text(asked, text, answer_has_claim))
+    let answer_has_assertion =
+        blocks.iter().any(|block| equations(asked, &block.text).iter().any(|equation| is_assertion(equation, asked)));
+    last_answer(&with_python_in_boxes(blocks), |text| value_in_text(asked, text, answer_has_assertion))
 }
 
 /// Turns the LaTeX in the boxes of the blocks into Python.
@@ -89,27 +89,27 @@ fn start_of_announcement(prose: &str) -> Option<usize> {
 }
 
 /// Whether the equation is a *claim*: it gives a value for the asked call.
-fn is_claim(equation: &Equation, asked: &AskedCall) -> bool {
+fn is_assertion(equation: &Equation, asked: &AskedCall) -> bool {
     equation.is_asked && !values_of(equation, asked.names).is_empty()
 }
 
 /// Reads the result of the asked call from the last JSON object or claim of `text`, or else from its last value.
-fn value_in_text(asked: &AskedCall, text: &str, answer_has_claim: bool) -> Option<Arguments> {
+fn value_in_text(asked: &AskedCall, text: &str, answer_has_assertion: bool) -> Option<Arguments> {
     let equations = equations(asked, text);
-    let last_claim = equations.iter().rfind(|equation| is_claim(equation, asked));
+    let last_assertion = equations.iter().rfind(|equation| is_assertion(equation, asked));
 
     if let Some(object) = last_object(text, "output")
-        && last_claim.is_none_or(|claim| object.start > claim.line.start)
+        && last_assertion.is_none_or(|assertion| object.start > assertion.line.start)
     {
         return value_in_object(asked, &object.value);
     }
-    if let Some(claim) = last_claim {
-        return later_summary(asked, &text[claim.line.end..]).or_else(|| only_value_of(claim, asked));
+    if let Some(assertion) = last_assertion {
+        return later_summary(asked, &text[assertion.line.end..]).or_else(|| only_value_of(assertion, asked));
     }
 
     // If the answer has a claim elsewhere, a comparison in this text does not replace it.
     let rest = without_other_calls(asked, text, &equations);
-    if answer_has_claim && code_offsets(&rest).any(|offset| rest[offset..].starts_with("==")) {
+    if answer_has_assertion && code_offsets(&rest).any(|offset| rest[offset..].starts_with("==")) {
         return None;
     }
     last_value(&rest, asked.names)
@@ -151,9 +151,9 @@ pub(super) fn as_keyword_arguments(object: &Literal) -> Option<String> {
 }
 
 /// Reads the last line after a claim that sums up or corrects the claim. Lines that only explain it are left out.
-fn later_summary(asked: &AskedCall, after_claim: &str) -> Option<Arguments> {
+fn later_summary(asked: &AskedCall, after_assertion: &str) -> Option<Arguments> {
     let call_opening = format!("{}(", asked.name);
-    for line in after_claim.lines().rev().take(MAX_TRIES) {
+    for line in after_assertion.lines().rev().take(MAX_TRIES) {
         let is_explanation = contains_any(line, &["==", "because", "since", &call_opening]);
         if is_explanation {
             continue;
@@ -172,8 +172,8 @@ fn later_summary(asked: &AskedCall, after_claim: &str) -> Option<Arguments> {
 }
 
 /// Returns the value of a claim, or `None` if it gives different values, as `f(2) == 5 == 4` does.
-fn only_value_of(claim: &Equation, asked: &AskedCall) -> Option<Arguments> {
-    let mut values = values_of(claim, asked.names);
+fn only_value_of(assertion: &Equation, asked: &AskedCall) -> Option<Arguments> {
+    let mut values = values_of(assertion, asked.names);
     values.dedup_by_key(|value| value.entry().replace([' ', '\n'], ""));
     if values.len() == 1 { values.pop() } else { None }
 }

@@ -2,7 +2,7 @@
 
 use crate::{AskedCall, final_value, program_in};
 
-use markup::Parts;
+use markup::SplitAnswer;
 
 const ROLLOUTS: [&str; 7] = [
     "FIRST<tool_call>{}</tool_call>\nuser\n<tool_response>\nOUTPUT\n</tool_response>\nassistant\nLAST",
@@ -37,7 +37,8 @@ fn the_last_turn_with_an_answer_counts_and_a_tool_never_does() {
 
 #[test]
 fn open_thoughts_end_with_their_turn_and_code_may_have_the_marks() {
-    let Parts { text, is_unfinished, .. } = Parts::of("<think>Try 7.\n<tool_response>21</tool_response>Done.");
+    let SplitAnswer { text, is_unfinished, .. } =
+        SplitAnswer::of("<think>Try 7.\n<tool_response>21</tool_response>Done.");
     assert_eq!((&*text, is_unfinished), ("Done.", false));
     let code = "def f(x):\n    return '<tool_response>' + x\n";
     assert_eq!(program_in(code, "f").as_deref().map(str::trim), Some(code.trim()));

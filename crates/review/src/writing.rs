@@ -11,7 +11,7 @@ use crate::builtin;
 
 /// When the rules of the built-in writer write the inputs of a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rules {
+pub enum Heuristics {
     /// The rules write all inputs, because there is no model.
     Always,
     /// The rules go first for every function. The model is asked only if their inputs are too weak.
@@ -22,7 +22,7 @@ pub enum Rules {
     Never,
 }
 
-impl Rules {
+impl Heuristics {
     /// Whether the rules write all inputs of a function although there is a model. They do so for a function that will
     /// be rejected anyway.
     pub fn spare_model(self, function: &Function, asks_questions: bool) -> bool {
@@ -59,8 +59,8 @@ pub enum WriteStep {
 }
 
 /// Returns the step for a function that has no inputs yet. `seed` is the seed of the run.
-pub fn begin(function: Function, rules: Rules, asks_questions: bool, seed: u64) -> WriteStep {
-    if rules == Rules::Always || rules.spare_model(&function, asks_questions) {
+pub fn begin(function: Function, rules: Heuristics, asks_questions: bool, seed: u64) -> WriteStep {
+    if rules == Heuristics::Always || rules.spare_model(&function, asks_questions) {
         return WriteStep::Written(Box::new(builtin::write(&function, seed)));
     }
 
@@ -77,8 +77,8 @@ pub fn begin(function: Function, rules: Rules, asks_questions: bool, seed: u64) 
 
 /// Returns the step for inputs that the machine has sent back. The model repairs only its own inputs. If the rules
 /// wrote them, the model is asked for new ones.
-pub fn repair(request: Box<RepairRequest>, rules: Rules) -> WriteStep {
-    let has_model = rules != Rules::Always;
+pub fn repair(request: Box<RepairRequest>, rules: Heuristics) -> WriteStep {
+    let has_model = rules != Heuristics::Always;
     let is_written_by_model = request.inputs.generation.method.write != WriteMethod::Builtin;
     if has_model && is_written_by_model {
         return WriteStep::Repair(request);

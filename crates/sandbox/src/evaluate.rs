@@ -138,7 +138,7 @@ impl Executor {
         let examples = python::examples_code((0..count).map(|index| format!("dict(index={index})")));
         let job = Job { run, ..Job::new("step", &function.code, &examples, self.cpu_limit * limit_factor) };
 
-        let calls = match self.pool.run_in_parts(id, job, MAX_STEP_TIMEOUTS).await? {
+        let calls = match self.pool.run_split(id, job, MAX_STEP_TIMEOUTS).await? {
             Ok(calls) => calls,
             Err((_, problem)) => {
                 tracing::debug!(id, problem, "a program cannot take its first step");

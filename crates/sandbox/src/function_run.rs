@@ -115,9 +115,9 @@ impl Pool {
     /// The sandboxes failed. This says nothing about the function.
     pub async fn run_carefully(&self, id: &str, job: Job<'_>) -> Result<Calls, StageError> {
         let short_job = Job { cpu_limit: job.cpu_limit.min(MAX_QUICK_LIMIT), ..job.clone() };
-        let Ok(mut calls) = self.run_in_parts(id, short_job, MAX_TIMEOUTS).await? else {
+        let Ok(mut calls) = self.run_split(id, short_job, MAX_TIMEOUTS).await? else {
             // The program may need more time to define the function.
-            return self.run_in_parts(id, job, MAX_TIMEOUTS).await;
+            return self.run_split(id, job, MAX_TIMEOUTS).await;
         };
 
         let slow_indices: Vec<usize> = calls.iter().filter(|call| has_timed_out(call)).map(|call| call.index).collect();
@@ -127,7 +127,7 @@ impl Pool {
 
         let full_job = Job { example_indices: Some(slow_indices), ..job };
         let max_timeouts = 1;
-        let repeated_calls = self.run_in_parts(id, full_job, max_timeouts).await?.unwrap_or_default();
+        let repeated_calls = self.run_split(id, full_job, max_timeouts).await?.unwrap_or_default();
         for repeated in repeated_calls.into_iter().filter(|call| !has_timed_out(call)) {
             if let Some(call) = calls.iter_mut().find(|call| call.index == repeated.index) {
                 *call = repeated;
@@ -138,13 +138,8 @@ impl Pool {
 
     /// Runs a function on its inputs. When a process ends during a call, a new one goes on with the next input. After
     /// `max_timeouts` inputs in a row that hit the time limit, the remaining ones get the outcome `time` too.
-    pub(crate) async fn run_in_parts(
-        &self,
-        id: &str,
-        mut job: Job<'_>,
-        max_timeouts: u32,
-    ) -> Result<Calls, StageError> {
-        let mut run = RunInParts::default();
+    pub(crate) async fn run_split(&self, id: &str, mut job: Job<'_>, max_timeouts: u32) -> Result<Calls, StageError> {
+        let mut run = SplitRun::default();
 
         loop {
             let report = self.run_undisturbed(id, &job).await?;
@@ -165,9 +160,9 @@ impl Pool {
     }
 }
 
-/// What the processes of [`Pool::run_in_parts`] have done so far.
+/// What the processes of [`Pool::run_split`] have done so far.
 #[derive(Default)]
-struct RunInParts {
+struct SplitRun {
     calls: Vec<Call>,
     /// Processes that have hit a time limit since the last finished call.
     timeouts: u32,
@@ -177,7 +172,7 @@ struct RunInParts {
     wall_time: Duration,
 }
 
-impl RunInParts {
+impl SplitRun {
     /// Keeps the calls of one process, and removes their indices from the front of `remaining`.
     fn add_process(&mut self, report: ProcessReport, remaining: &mut Vec<usize>) {
         let ProcessReport { calls: mut new_calls, exit, .. } = report;

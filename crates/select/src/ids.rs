@@ -15,7 +15,7 @@ pub(crate) struct TakenIds {
 }
 
 /// The hash of an id, and the hash of what the id names.
-struct IdClaim {
+struct TakenId {
     id: u64,
     content: u64,
 }
@@ -57,11 +57,11 @@ impl TakenIds {
 }
 
 /// Returns the claims of the function and of the sample. They have the same id if the function has only this sample.
-fn claims(id: &str, sample: &Sample) -> [IdClaim; 2] {
+fn claims(id: &str, sample: &Sample) -> [TakenId; 2] {
     let content = hash(&[&sample.code, sample.prompt.trim_end(), sample.completion.trim_end()]);
     [
-        IdClaim { id: hash(&[Sample::function_id_of(id)]), content: function_of(sample) },
-        IdClaim { id: hash(&[id]), content },
+        TakenId { id: hash(&[Sample::function_id_of(id)]), content: function_of(sample) },
+        TakenId { id: hash(&[id]), content },
     ]
 }
 

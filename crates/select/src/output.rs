@@ -12,7 +12,7 @@ use std::{
 use dataset::{
     input::Dataset,
     output::{
-        Format, Layout, PartWriter,
+        Format, Layout, ShardFileWriter,
         answers::{Demonstration, Preference, ScoredAnswer, Transcript},
         episodes, read,
         rows::Row,
@@ -30,7 +30,7 @@ const PART_ROWS: u64 = 10_000;
 struct SplitWriter<R> {
     folder: PathBuf,
     layout: Layout,
-    writer: Option<PartWriter<R>>,
+    writer: Option<ShardFileWriter<R>>,
     rows: u64,
 }
 
@@ -43,7 +43,7 @@ impl<R: Row> SplitWriter<R> {
     fn add(&mut self, row: R) -> anyhow::Result<()> {
         let writer = match &mut self.writer {
             Some(writer) => writer,
-            none => none.insert(PartWriter::new(&self.folder, self.rows / PART_ROWS, self.layout)?),
+            none => none.insert(ShardFileWriter::new(&self.folder, self.rows / PART_ROWS, self.layout)?),
         };
         writer.add(row)?;
         self.rows += 1;
@@ -51,7 +51,7 @@ impl<R: Row> SplitWriter<R> {
     }
 
     fn finish(&mut self) -> anyhow::Result<()> {
-        self.writer.take().map_or(Ok(()), PartWriter::finish)
+        self.writer.take().map_or(Ok(()), ShardFileWriter::finish)
     }
 }
 

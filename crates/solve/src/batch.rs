@@ -7,7 +7,7 @@ use llm::{Request, batch::write_request_files, request_seed, settings::LlmSettin
 use records::Sample;
 use runtime::error::Failure;
 
-use crate::input::Part;
+use crate::input::InputShard;
 
 /// Writes the requests that a server would get for the first prompts. Returns a description of the files.
 ///
@@ -15,7 +15,7 @@ use crate::input::Part;
 /// A setting is wrong, or a file cannot be read or written.
 pub fn write(
     path: &Path,
-    parts: &[Part],
+    shards: &[InputShard],
     attempts: u32,
     (settings, template): (&LlmSettings, &QuestionTemplate),
     seed: u64,
@@ -34,7 +34,7 @@ pub fn write(
         Ok((0..attempts).map(request).collect())
     };
 
-    let samples = parts.iter().flat_map(Part::samples);
+    let samples = shards.iter().flat_map(InputShard::samples);
     let requests = samples
         .flat_map(|sample| requests_about(sample.map_err(Failure::from)).unwrap_or_else(|failure| vec![Err(failure)]));
     let counts = write_request_files(requests, |index| numbered(path, index))?;

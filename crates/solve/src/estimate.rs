@@ -6,14 +6,14 @@ use evaluate::prompt::QuestionTemplate;
 use llm::{budget::estimated_tokens, price::Tokens, settings::LlmSettings};
 use runtime::error::Failure;
 
-use crate::input::Part;
+use crate::input::InputShard;
 
 /// Describes the first prompt, and the calls, tokens and cost of answering every prompt `attempts` times.
 ///
 /// # Errors
 /// A setting is wrong, or the samples cannot be read.
 pub fn describe(
-    parts: &[Part],
+    shards: &[InputShard],
     attempts: u32,
     settings: &LlmSettings,
     template: &QuestionTemplate,
@@ -22,7 +22,7 @@ pub fn describe(
     let mut samples = 0;
     let mut prompt_tokens = 0;
     let mut answer_tokens = 0;
-    for sample in parts.iter().flat_map(Part::samples) {
+    for sample in shards.iter().flat_map(InputShard::samples) {
         let sample = sample?;
         let prompt = template.render(&sample.prompt, &sample.function_name)?;
         if samples == 0 {

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 /// A file of samples.
 #[derive(Clone, Debug)]
-pub struct Part {
+pub struct InputShard {
     /// The position of the part among all parts of both splits.
     pub position: u64,
     /// The file.
@@ -20,7 +20,7 @@ pub struct Part {
     pub split: &'static str,
 }
 
-impl Part {
+impl InputShard {
     /// Its samples, one at a time.
     pub fn samples(&self) -> impl Iterator<Item = anyhow::Result<Sample>> + use<> {
         input::samples(&self.file).map(|sample| Ok(sample?))
@@ -31,7 +31,7 @@ impl Part {
 ///
 /// # Errors
 /// [`Failure::Usage`] if it has no samples with tests, or two with the same id.
-pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
+pub fn shards(dataset: &Dataset) -> Result<(Vec<InputShard>, u64), Failure> {
     let invalid = |problem: &str| Err(Failure::Usage(format!("{}: {problem}", dataset.path.display())));
     match dataset.samples().next().transpose()? {
         None => return invalid("the run has no samples"),
@@ -58,12 +58,12 @@ pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
         }
     }
 
-    let parts = (0..).zip(&dataset.files).map(|(position, file)| Part {
+    let shards = (0..).zip(&dataset.files).map(|(position, file)| InputShard {
         position,
         file: file.clone(),
         split: dataset.split(file.is_for_validation),
     });
-    Ok((parts.collect(), count))
+    Ok((shards.collect(), count))
 }
 
 /// Returns an assembler that words prompts as the run with this identity did.

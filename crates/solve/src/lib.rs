@@ -18,6 +18,6 @@ pub mod estimate;
 pub mod input;
 pub mod output;
 pub mod pages;
-mod part_files;
 mod revise;
+mod shard_files;
 pub mod solver;

@@ -24,8 +24,8 @@ use runtime::{
 
 use crate::{
     counts::SolveCounts,
-    input::Part,
-    part_files::{FinishedPart, PartFiles},
+    input::InputShard,
+    shard_files::{FinishedShard, ShardFiles},
     solver::{Solved, Solver},
 };
 
@@ -41,9 +41,9 @@ pub struct Output<'a> {
 
 /// A piece of work, in the order of the input. `T` is a sample before or after it is solved.
 enum PartEvent<'a, T> {
-    Sample(&'a Part, T),
+    Sample(&'a InputShard, T),
     /// All samples of the part have come.
-    End(&'a Part),
+    End(&'a InputShard),
 }
 
 /// A sample, and the stored answers of its part.
@@ -55,7 +55,7 @@ struct UnsolvedSample {
 type UnsolvedEvents<'a> = Box<dyn Iterator<Item = anyhow::Result<PartEvent<'a, UnsolvedSample>>> + 'a>;
 
 /// What has been written so far.
-struct WrittenParts {
+struct WrittenShards {
     /// Has a line for each finished part.
     journal: Journal,
     /// The number of parts that an earlier process has finished.
@@ -65,7 +65,7 @@ struct WrittenParts {
     /// The outcomes of all finished parts.
     scoreboard: Scoreboard,
     /// The files of the part that is being written. They are opened for its first sample.
-    open_part: Option<PartFiles>,
+    open_part: Option<ShardFiles>,
 }
 
 impl Output<'_> {
@@ -76,11 +76,11 @@ impl Output<'_> {
     pub async fn write_all(
         &self,
         solver: &Solver<'_>,
-        parts: &[Part],
+        shards: &[InputShard],
         total: u64,
         concurrency: usize,
     ) -> Result<SolveCounts, Failure> {
-        let mut written = self.resume(parts)?;
+        let mut written = self.resume(shards)?;
         // The number of model answers in the parts that were finished before this process started.
         let old_answers = match solver.source {
             AnswerSource::Model(_) => written.counts.answers + written.counts.revisions,
@@ -88,8 +88,8 @@ impl Output<'_> {
         };
 
         let has_failed = Cell::new(false);
-        let remaining = parts.iter().skip(written.finished_before);
-        let events = remaining.flat_map(|part| self.events_of(part)).take_while(|_| !has_failed.get());
+        let remaining = shards.iter().skip(written.finished_before);
+        let events = remaining.flat_map(|shard| self.events_of(shard)).take_while(|_| !has_failed.get());
         let mut results =
             std::pin::pin!(stream::iter(events).map(|event| solve_event(solver, event)).buffered(concurrency));
 
@@ -106,11 +106,11 @@ impl Output<'_> {
                     has_failed.set(true);
                     failure = Some(first);
                 }
-                Ok(PartEvent::Sample(part, solved)) => {
-                    let (items, answers) = self.write_sample(&mut written, part, solved, solver.attempts)?;
+                Ok(PartEvent::Sample(shard, solved)) => {
+                    let (items, answers) = self.write_sample(&mut written, shard, solved, solver.attempts)?;
                     progress.update(items, total, format!("{answers} answers"));
                 }
-                Ok(PartEvent::End(part)) => self.finish_part(&mut written, part)?,
+                Ok(PartEvent::End(shard)) => self.finish_shard(&mut written, shard)?,
             }
         }
 
@@ -122,9 +122,9 @@ impl Output<'_> {
     }
 
     /// Reads which parts an earlier process has finished, and checks that their files are there.
-    fn resume(&self, parts: &[Part]) -> Result<WrittenParts, Failure> {
-        let (journal, finished) = Journal::open_records::<FinishedPart>(&self.folder.state_file("parts.jsonl"))?;
-        let mut written = WrittenParts {
+    fn resume(&self, shards: &[InputShard]) -> Result<WrittenShards, Failure> {
+        let (journal, finished) = Journal::open_records::<FinishedShard>(&self.folder.state_file("parts.jsonl"))?;
+        let mut written = WrittenShards {
             journal,
             finished_before: finished.len(),
             counts: SolveCounts::default(),
@@ -132,10 +132,10 @@ impl Output<'_> {
             open_part: None,
         };
 
-        for (part, FinishedPart { counts, scoreboard }) in parts.iter().zip(finished) {
+        for (shard, FinishedShard { counts, scoreboard }) in shards.iter().zip(finished) {
             // Files of samples are numbered within their split, and files of rejections across both splits.
-            self.folder.ensure_has_shard(part.file.number, counts.samples, 0)?;
-            self.folder.ensure_has_shard(part.position, 0, counts.rejected)?;
+            self.folder.ensure_has_shard(shard.file.number, counts.samples, 0)?;
+            self.folder.ensure_has_shard(shard.position, 0, counts.rejected)?;
             written.counts.add(&counts);
             written.scoreboard.add(scoreboard);
         }
@@ -145,70 +145,70 @@ impl Output<'_> {
     /// Writes the rows of a solved sample. Returns the numbers of all samples and of all answers so far.
     fn write_sample(
         &self,
-        written: &mut WrittenParts,
-        part: &Part,
+        written: &mut WrittenShards,
+        shard: &InputShard,
         solved: Solved,
         attempts: u32,
     ) -> Result<(u64, u64), Failure> {
         let files = match &mut written.open_part {
             Some(files) => files,
-            none => none.insert(PartFiles::new(self.folder.path(), self.layout, part)?),
+            none => none.insert(ShardFiles::new(self.folder.path(), self.layout, shard)?),
         };
 
         // Each sample gets exactly `attempts` outcomes, even if it had fewer answers.
         let missing = if solved.problem.is_some() { Outcome::NotScoreable } else { Outcome::Unanswered };
         let outcomes = solved.outcomes.iter().copied().chain(std::iter::repeat(missing));
         let Sample { id, task, .. } = &solved.sample;
-        let scored = ScoredTask { id, task, split: part.split, lazy_wins: solved.lazy_wins };
+        let scored = ScoredTask { id, task, split: shard.split, lazy_wins: solved.lazy_wins };
         files.scoreboard.add_task(scored, outcomes.take(attempts as usize));
 
-        let rejection = self.rejection(&solved, part);
+        let rejection = self.rejection(&solved, shard);
         files.add(solved, rejection)?;
         Ok((written.counts.items + files.counts.items, written.counts.answers + files.counts.answers))
     }
 
     /// Closes the files of a part, records it in the journal, and then deletes its stored answers.
-    fn finish_part(&self, written: &mut WrittenParts, part: &Part) -> Result<(), Failure> {
+    fn finish_shard(&self, written: &mut WrittenShards, shard: &InputShard) -> Result<(), Failure> {
         let finished = match written.open_part.take() {
             Some(files) => files.finish()?,
-            None => FinishedPart::default(),
+            None => FinishedShard::default(),
         };
         written.journal.append_record(&finished)?;
         written.counts.add(&finished.counts);
         written.scoreboard.add(finished.scoreboard);
 
         failpoint::pass("solve.part_done");
-        fs::remove_file(self.answer_store_path(part))?;
+        fs::remove_file(self.answer_store_path(shard))?;
         Ok(())
     }
 
     /// Returns the path of the file in which the answers to a part are stored until it is finished.
-    fn answer_store_path(&self, part: &Part) -> PathBuf {
-        self.folder.state_file(&format!("answers-{:05}.jsonl", part.position))
+    fn answer_store_path(&self, shard: &InputShard) -> PathBuf {
+        self.folder.state_file(&format!("answers-{:05}.jsonl", shard.position))
     }
 
     /// Lists the samples of a part, followed by its end.
-    fn events_of<'a>(&self, part: &'a Part) -> UnsolvedEvents<'a> {
-        let store = match AnswerStore::open(&self.answer_store_path(part)) {
+    fn events_of<'a>(&self, shard: &'a InputShard) -> UnsolvedEvents<'a> {
+        let store = match AnswerStore::open(&self.answer_store_path(shard)) {
             Ok(store) => Rc::new(store),
             Err(error) => return Box::new([Err(error)].into_iter()),
         };
 
-        let samples = part.samples().map(move |sample| {
-            Ok(PartEvent::Sample(part, UnsolvedSample { sample: sample?, store: Rc::clone(&store) }))
+        let samples = shard.samples().map(move |sample| {
+            Ok(PartEvent::Sample(shard, UnsolvedSample { sample: sample?, store: Rc::clone(&store) }))
         });
-        Box::new(samples.chain([Ok(PartEvent::End(part))]))
+        Box::new(samples.chain([Ok(PartEvent::End(shard))]))
     }
 
     /// Rejects a sample that cannot be scored, or whose pass rate is not wanted.
-    fn rejection(&self, solved: &Solved, part: &Part) -> Option<Rejection> {
+    fn rejection(&self, solved: &Solved, shard: &InputShard) -> Option<Rejection> {
         let (reason, detail) = match &solved.problem {
             Some(problem) => (Reason::Unscorable, problem.clone()),
             None => (Reason::PassRate, self.objection_to_pass_rate(solved)?),
         };
 
         let mut rejection = Rejection::new(&solved.sample.id, reason, detail, &solved.sample);
-        rejection.record[SPLIT] = split_name(part.file.is_for_validation).into();
+        rejection.record[SPLIT] = split_name(shard.file.is_for_validation).into();
         Some(rejection)
     }
 
@@ -232,14 +232,14 @@ async fn solve_event<'a>(
     event: anyhow::Result<PartEvent<'a, UnsolvedSample>>,
 ) -> Result<PartEvent<'a, Solved>, Failure> {
     match event? {
-        PartEvent::Sample(part, UnsolvedSample { sample, store }) => {
+        PartEvent::Sample(shard, UnsolvedSample { sample, store }) => {
             let solved = if sample.is_episode() {
                 solver.play(&sample, &store).await?
             } else {
                 solver.solve(sample, &store).await?
             };
-            Ok(PartEvent::Sample(part, solved))
+            Ok(PartEvent::Sample(shard, solved))
         }
-        PartEvent::End(part) => Ok(PartEvent::End(part)),
+        PartEvent::End(shard) => Ok(PartEvent::End(shard)),
     }
 }

@@ -79,7 +79,7 @@ fn example_answers(out: &Path) -> anyhow::Result<ExampleAnswers> {
 
     // The answers to one sample follow each other.
     let mut answers: Vec<ScoredAnswer> = Vec::new();
-    for answer in parts_to_read(read::parts::<ScoredAnswer>(out)?).iter().flat_map(|part| read::rows(part)) {
+    for answer in parts_to_read(read::parts::<ScoredAnswer>(out)?).iter().flat_map(|shard| read::rows(shard)) {
         let answer: ScoredAnswer = answer?;
         if answers.last().is_some_and(|last| last.id != answer.id) {
             add_sample(&mut sections, std::mem::take(&mut answers));

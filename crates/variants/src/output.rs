@@ -10,7 +10,7 @@ use std::{
     ops::Range,
 };
 
-use dataset::output::{Layout, PartWriter, rows::Row};
+use dataset::output::{Layout, ShardFileWriter, rows::Row};
 use records::Sample;
 use runtime::{error::Failure, output_folder::OutputFolder, progress::ProgressDisplay, saved_state::Journal};
 use serde::{Deserialize, Serialize};
@@ -158,7 +158,7 @@ fn write_part(
 ) -> Result<VariantCounts, Failure> {
     let mut writers = Vec::new();
     for split in Sample::FOLDERS {
-        writers.push(PartWriter::new(&folder.path().join(split), part, layout)?);
+        writers.push(ShardFileWriter::new(&folder.path().join(split), part, layout)?);
     }
 
     let mut counts = VariantCounts::default();
@@ -168,6 +168,6 @@ fn write_part(
         task.samples.into_iter().flatten().try_for_each(|sample| writer.add(sample))?;
     }
 
-    writers.into_iter().try_for_each(PartWriter::finish)?;
+    writers.into_iter().try_for_each(ShardFileWriter::finish)?;
     Ok(counts)
 }

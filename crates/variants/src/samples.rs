@@ -7,7 +7,7 @@
 
 use assemble::{
     Assembler,
-    chosen::{self, PromptParts, Shown},
+    chosen::{self, PromptContents, Shown},
     provenance,
 };
 use inputs::wide::inputs_sentence;
@@ -126,7 +126,13 @@ impl<'a> Wording<'a> {
     }
 
     /// Writes a prompt that says what all variants do, and lists what this one may do.
-    fn prompt(&self, parts: PromptParts, variant: &Variant, distractors: Option<usize>, random: &mut Random) -> String {
+    fn prompt(
+        &self,
+        parts: PromptContents,
+        variant: &Variant,
+        distractors: Option<usize>,
+        random: &mut Random,
+    ) -> String {
         let Self { switched, inputs, .. } = self;
         let ListedSwitches { rules, choices } = self.list_switches(variant, distractors, random);
 

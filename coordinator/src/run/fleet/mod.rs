@@ -57,7 +57,7 @@ use self::{
 };
 use super::{
     admission::Admission,
-    failures::FailureRules,
+    failures::FailurePolicy,
     flow::{self, ItemFlow},
     models::has_batches,
     part_job::PartJob,
@@ -93,7 +93,7 @@ pub struct FleetCoordinator<'a> {
     pub corpus: &'a Corpus,
     pub monitor: &'a RunMonitor,
     pub context: &'a Context,
-    pub failure_rules: FailureRules,
+    pub failure_rules: FailurePolicy,
     /// Whether the queues may hold begun functions. If so, the queues stay on the broker when this process ends.
     pub may_have_queued_functions: Cell<bool>,
 }

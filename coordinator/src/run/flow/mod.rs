@@ -23,7 +23,7 @@ use tokio::sync::{SetOnce, mpsc::Receiver};
 
 use super::{
     admission::Admission,
-    failures::{self, FailureGuard, FailureRules},
+    failures::{self, FailureGuard, FailurePolicy},
 };
 use crate::{
     items::{
@@ -58,7 +58,7 @@ pub struct ItemFlow<'a, Q> {
     pub run: &'a RunOpen,
     pub admission: &'a Arc<Admission>,
     pub monitor: &'a RunMonitor,
-    pub failure_rules: FailureRules,
+    pub failure_rules: FailurePolicy,
     /// If the flow stops because most functions fail, this is set to the reason.
     pub alarm: Arc<SetOnce<String>>,
     pub on_published: Option<OnPublished<'a>>,

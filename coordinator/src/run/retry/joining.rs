@@ -10,7 +10,7 @@ use anyhow::Context as _;
 use assemble::AssembleSettings;
 use collect::KnownFunctions;
 use dataset::{
-    output::{Layout, PartWriter, counts::RunManifest, read, rows::REJECTED},
+    output::{Layout, ShardFileWriter, counts::RunManifest, read, rows::REJECTED},
     stages::{self, StageWriter},
 };
 use records::{RawRejection, message::ItemKey};
@@ -119,7 +119,7 @@ impl Joining {
 /// Copies a table of rejections without the functions that were tried again. Returns the hashes of their ids.
 fn write_rejections(table: &Path, shard: u64, out: &Path, layout: Layout) -> anyhow::Result<HashSet<u64>> {
     let mut retried = HashSet::new();
-    let mut writer = PartWriter::new(&out.join(REJECTED), shard, layout)?;
+    let mut writer = ShardFileWriter::new(&out.join(REJECTED), shard, layout)?;
 
     for rejection in read::rows::<RawRejection>(table) {
         let rejection = rejection?;

@@ -8,7 +8,7 @@ use replies::{Arguments, ProgramNames, written_result};
 
 use super::{by_hand::ByHand, copying, lazy::LazyAnswers, no_question};
 use crate::{
-    assembler::Assembler, candidate::SampleCandidate, executed_example::ExecutedExample, rules::FailedCheck,
+    assembler::Assembler, candidate::SampleCandidate, executed_example::ExecutedExample, filters::FailedCheck,
     settings::Task,
 };
 

@@ -20,11 +20,11 @@ pub(crate) use self::choice::Choice;
 use crate::{
     assembler::Assembler,
     candidate::SampleCandidate,
+    filters::{FailedCheck, applies_to_questions},
     finish::{SampleDesign, finish},
     program_samples::{sample_id, unfinished_sample, with_candidate},
     readable::make_readable,
     render,
-    rules::{FailedCheck, applies_to_questions},
     settings::Task,
 };
 

@@ -22,7 +22,7 @@ use crate::{
     CollectSettings, Digests, Input, Inputs,
     origin::Origins,
     reading::{subjects, unique_ids::hash},
-    settings::ItemRules,
+    settings::CollectorVersion,
 };
 
 /// The origins of this many files are found together. The *origin* of a file is its repository and its licence.
@@ -249,7 +249,7 @@ fn add_origins(
 ) -> Result<(), Failure> {
     let sources: Vec<&mut Input> = inputs.iter_mut().filter(|input| input.kind.is_source()).collect();
     // Runs up to 0.6.0, which have the rules `V1`, do not search for origins.
-    if sources.is_empty() || settings.item_rules == ItemRules::V1 {
+    if sources.is_empty() || settings.item_rules == CollectorVersion::V1 {
         return Ok(());
     }
 

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     CollectSettings, Input, Inputs,
-    settings::{Files, ItemRules},
+    settings::{CollectorVersion, Files},
 };
 
 /// A folder with one of these entries is a virtual environment.
@@ -84,7 +84,7 @@ impl FolderWalk<'_> {
         // walked again without its ignore files. Runs up to 0.6.0 do not do that.
         let is_empty_subfolder = number != FolderTree::ROOT && tree.entries(number).len() == 0;
         let may_be_all_ignored = is_empty_subfolder && ignore_files == IgnoreFiles::Obeyed;
-        if may_be_all_ignored && self.settings.item_rules > ItemRules::V1 && folder.join(".git").exists() {
+        if may_be_all_ignored && self.settings.item_rules > CollectorVersion::V1 && folder.join(".git").exists() {
             return self.add_all(folder, IgnoreFiles::Disregarded);
         }
 

@@ -15,7 +15,7 @@ use crate::{
     compat::file_times,
     numbering::excluded::parts_of,
     parsing::benchmark_tables::{MatchedFolders, tables_of},
-    settings::ItemRules,
+    settings::CollectorVersion,
 };
 
 /// What an identity hashes of one file. The *label* is its name, with further texts that must not change, such as an
@@ -128,7 +128,7 @@ impl CollectSettings {
         let mut identity = json!(self);
         // `item_rules` is the version of the rules by which items are collected. The identity of a run begun by 0.6.0
         // or older has no such field, and must stay as it is.
-        if self.item_rules > ItemRules::V1 {
+        if self.item_rules > CollectorVersion::V1 {
             identity[ITEM_RULES] = json!(self.item_rules as u8);
         }
         if !self.decontaminate.is_empty() {
@@ -164,7 +164,7 @@ impl CollectSettings {
                 let metadata = fs::metadata(&table)?;
                 // Tables of rejections are large, and nothing else needs to read them. So only their sizes count.
                 let has_rejections = table.parent().is_some_and(|parent| parent.ends_with("rejected"));
-                if has_rejections && self.item_rules > ItemRules::V3 {
+                if has_rejections && self.item_rules > CollectorVersion::V3 {
                     sizes_of_rejections.push((String::new(), FileVersion::of_size(metadata.len())));
                 } else {
                     hashed_tables.push(Input::local(table, String::new(), Some(&metadata)));

@@ -18,7 +18,7 @@ use crate::{
     CollectSettings,
     compat::file_names::is_legacy_name,
     origin::Origin,
-    settings::{Files, ItemRules},
+    settings::{CollectorVersion, Files},
 };
 
 /// Lists the inputs that a URL names, sorted by path. Like a local argument, it may name a file, a folder or a pattern.
@@ -77,7 +77,7 @@ fn inputs_of(
 }
 
 fn input_of(name: String, object: Object, settings: &CollectSettings) -> Input {
-    let has_origin = settings.item_rules > ItemRules::V1;
+    let has_origin = settings.item_rules > CollectorVersion::V1;
     Input {
         path: PathBuf::from(&object.url),
         kind: InputKind::of_name(&name),

@@ -7,7 +7,7 @@ use std::{fs, path::Path};
 
 use super::{
     metadata,
-    names::{Claim, families_in},
+    names::{Declaration, families_in},
     older,
     small_files::read,
     statement,
@@ -28,29 +28,30 @@ const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_
 const LICENSES_FOLDER: &str = "LICENSES";
 
 /// Returns the claims of the licence files and metadata files among `names`, which are entries of `folder`.
-pub(super) fn claims_in(folder: &Path, names: &[String], is_older: bool) -> Vec<Claim> {
-    let mut claims: Vec<Claim> = names.iter().filter_map(|name| of_license_file(folder, name, is_older)).collect();
+pub(super) fn declarations_in(folder: &Path, names: &[String], is_older: bool) -> Vec<Declaration> {
+    let mut declarations: Vec<Declaration> =
+        names.iter().filter_map(|name| of_license_file(folder, name, is_older)).collect();
     if !is_older {
-        claims.extend(names.iter().filter_map(|name| of_further_terms(folder, name)));
+        declarations.extend(names.iter().filter_map(|name| of_further_terms(folder, name)));
     }
 
     // Release 0.7.0 looks into the folder of licences only if there is no licence file.
-    let reads_licenses_folder = !is_older || claims.is_empty();
+    let reads_licenses_folder = !is_older || declarations.is_empty();
     if reads_licenses_folder && names.iter().any(|name| name == LICENSES_FOLDER) {
-        claims.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER), is_older));
+        declarations.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER), is_older));
     }
 
     // The text of the LGPL 3 only adds to that of the GPL 3, so a project under the LGPL ships both texts. The GPL is
     // then no second licence.
-    if claims.iter().any(|claim| claim.exact() == Some("LGPL-3.0")) {
-        claims.retain(|claim| claim.exact() != Some("GPL-3.0"));
+    if declarations.iter().any(|declaration| declaration.exact() == Some("LGPL-3.0")) {
+        declarations.retain(|declaration| declaration.exact() != Some("GPL-3.0"));
     }
 
     for name in names.iter().filter(|name| metadata::FILES.contains(&name.as_str())) {
         let text = read(&folder.join(name)).unwrap_or_default();
-        claims.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field, is_older)));
+        declarations.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field, is_older)));
     }
-    claims
+    declarations
 }
 
 /// Whether the file with this path is read to find the licence of the code beside it.
@@ -84,31 +85,31 @@ fn sorted_names(folder: &Path, is_wanted: impl Fn(&String) -> bool) -> Option<Ve
 }
 
 /// Judges the text of a licence file, or a field of metadata.
-fn of_text(text: &str, is_older: bool) -> Claim {
+fn of_text(text: &str, is_older: bool) -> Declaration {
     if is_older { older::of_text(text) } else { statement::of_file(text) }
 }
 
 /// Returns `None` if the file is no licence file.
-fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Claim> {
+fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Declaration> {
     let kind = LicenseName::of(name)?;
     let path = folder.join(name);
     if path.is_dir() {
         return None;
     }
 
-    let claim = match read(&path) {
+    let declaration = match read(&path) {
         Some(text) if covers_whole_folder(name, is_older) => of_text(&text, is_older),
-        _ => Claim::Unclear,
+        _ => Declaration::Unclear,
     };
-    if claim.exact().is_some() {
-        return Some(claim);
+    if declaration.exact().is_some() {
+        return Some(declaration);
     }
 
     match kind {
         // A file such as `apache.txt` may be about something else.
         LicenseName::OfLicense => None,
-        LicenseName::General if is_older => Some(Claim::Unclear),
-        LicenseName::General => Some(claim),
+        LicenseName::General if is_older => Some(Declaration::Unclear),
+        LicenseName::General => Some(declaration),
     }
 }
 
@@ -125,17 +126,17 @@ fn covers_whole_folder(name: &str, is_older: bool) -> bool {
     families_in(name).other_words.split_whitespace().all(is_neutral)
 }
 
-fn of_licenses_folder(folder: &Path, is_older: bool) -> Vec<Claim> {
-    let claim_of = |name: String| match read(&folder.join(name)) {
+fn of_licenses_folder(folder: &Path, is_older: bool) -> Vec<Declaration> {
+    let declaration_of = |name: String| match read(&folder.join(name)) {
         Some(text) => of_text(&text, is_older),
-        None => Claim::Unclear,
+        None => Declaration::Unclear,
     };
 
-    names_in(folder).unwrap_or_default().into_iter().map(claim_of).collect()
+    names_in(folder).unwrap_or_default().into_iter().map(declaration_of).collect()
 }
 
 /// Judges a file that is named in [`FURTHER_TERMS`]. It is read like a comment, because it need not speak of a licence.
-fn of_further_terms(folder: &Path, name: &str) -> Option<Claim> {
+fn of_further_terms(folder: &Path, name: &str) -> Option<Declaration> {
     if !may_have_further_terms(name) {
         return None;
     }

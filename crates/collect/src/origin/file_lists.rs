@@ -19,16 +19,16 @@ use glob::{MatchOptions, Pattern};
 use serde_json::Value;
 
 use super::{
-    evidence::{claims_in, names_in},
+    evidence::{declarations_in, names_in},
     metadata,
-    names::Claim,
+    names::Declaration,
     small_files::read,
     statement,
 };
 
 /// What a list says about one file.
 pub(super) struct ListedLicense<'l> {
-    pub claim: &'l Claim,
+    pub declaration: &'l Declaration,
     /// The pattern that names the file. It is empty for a file of an installed package.
     pub pattern: &'l str,
     /// Whether the claim also holds for a file that names its own licence.
@@ -39,7 +39,7 @@ pub(super) struct ListedLicense<'l> {
 #[derive(Default)]
 pub(super) struct FileLists {
     /// If several rules match a file, the last of them applies.
-    rules: Vec<PatternRule>,
+    rules: Vec<LicensedPattern>,
     packages: Vec<InstalledPackage>,
     /// For each installed file or top-level module, without its extension, the position of its package in `packages`.
     package_by_path: HashMap<PathBuf, usize>,
@@ -49,7 +49,7 @@ struct InstalledPackage {
     /// Its folder `….dist-info` or `….egg-info`.
     metadata_folder: PathBuf,
     /// This is read when it is first needed.
-    claim: OnceLock<Claim>,
+    declaration: OnceLock<Declaration>,
 }
 
 impl FileLists {
@@ -74,10 +74,10 @@ impl FileLists {
 
     /// Parses the list in `file` and adds its rules. A list that cannot be read makes the licences of all files
     /// unclear.
-    fn add_rules(&mut self, file: &Path, parse: fn(&str) -> Option<Vec<PatternRule>>) {
+    fn add_rules(&mut self, file: &Path, parse: fn(&str) -> Option<Vec<LicensedPattern>>) {
         match read(file).and_then(|text| parse(&text)) {
             Some(rules) => self.rules.extend(rules),
-            None => self.rules.extend(PatternRule::new("*", "NOASSERTION", Star::CrossesFolders)),
+            None => self.rules.extend(LicensedPattern::new("*", "NOASSERTION", Star::CrossesFolders)),
         }
     }
 
@@ -93,22 +93,22 @@ impl FileLists {
                 self.package_by_path.insert(Path::new(path).with_extension(""), self.packages.len());
             }
         }
-        self.packages.push(InstalledPackage { metadata_folder, claim: OnceLock::new() });
+        self.packages.push(InstalledPackage { metadata_folder, declaration: OnceLock::new() });
     }
 
     /// Returns what the lists say about `file`, or `None` if no list includes it. The path is relative to the folder.
     pub fn license_of(&self, file: &Path) -> Option<ListedLicense<'_>> {
         if let Some(rule) = self.rules.iter().rfind(|rule| rule.matches(file)) {
             return Some(ListedLicense {
-                claim: &rule.claim,
+                declaration: &rule.declaration,
                 pattern: rule.pattern.as_str(),
                 is_binding: rule.is_binding,
             });
         }
 
         let package = self.package_of(file)?;
-        let claim = package.claim.get_or_init(|| claim_of_package(&package.metadata_folder));
-        Some(ListedLicense { claim, pattern: "", is_binding: false })
+        let declaration = package.declaration.get_or_init(|| declaration_of_package(&package.metadata_folder));
+        Some(ListedLicense { declaration, pattern: "", is_binding: false })
     }
 
     fn package_of(&self, file: &Path) -> Option<&InstalledPackage> {
@@ -124,10 +124,10 @@ impl FileLists {
 }
 
 /// Gives a licence to the files that match a pattern.
-struct PatternRule {
+struct LicensedPattern {
     pattern: Pattern,
     star: Star,
-    claim: Claim,
+    declaration: Declaration,
     is_binding: bool,
 }
 
@@ -138,7 +138,7 @@ enum Star {
     CrossesFolders,
 }
 
-impl PatternRule {
+impl LicensedPattern {
     /// Creates a rule that is not binding. Returns `None` if the pattern is not valid.
     fn new(pattern: &str, license: &str, mut star: Star) -> Option<Self> {
         // In these lists, `[` is an ordinary character.
@@ -153,11 +153,11 @@ impl PatternRule {
             }
         };
 
-        let claim = match Claim::of_name(license) {
-            Claim::Exact(expression) => Claim::Exact(expression),
-            _ => Claim::Unclear,
+        let declaration = match Declaration::of_name(license) {
+            Declaration::Exact(expression) => Declaration::Exact(expression),
+            _ => Declaration::Unclear,
         };
-        Some(Self { pattern, star, claim, is_binding: false })
+        Some(Self { pattern, star, declaration, is_binding: false })
     }
 
     fn matches(&self, file: &Path) -> bool {
@@ -168,7 +168,7 @@ impl PatternRule {
 }
 
 /// Reads `REUSE.toml`. Returns `None` if it is not valid.
-fn rules_of_reuse(text: &str) -> Option<Vec<PatternRule>> {
+fn rules_of_reuse(text: &str) -> Option<Vec<LicensedPattern>> {
     let toml = Config::builder().add_source(File::from_str(text, FileFormat::Toml)).build().ok()?;
     let toml: Value = toml.try_deserialize().ok()?;
 
@@ -186,7 +186,7 @@ fn rules_of_reuse(text: &str) -> Option<Vec<PatternRule>> {
         let is_binding = annotation["precedence"].as_str().is_some_and(|precedence| precedence != "closest");
 
         for pattern in one_or_more_texts(&annotation["path"]) {
-            rules.push(PatternRule { is_binding, ..PatternRule::new(pattern, &license, Star::StaysInFolder)? });
+            rules.push(LicensedPattern { is_binding, ..LicensedPattern::new(pattern, &license, Star::StaysInFolder)? });
         }
     }
     Some(rules)
@@ -201,7 +201,7 @@ fn one_or_more_texts(value: &Value) -> Vec<&str> {
 }
 
 /// Reads `.reuse/dep5`, which has the format of Debian's copyright files. Returns `None` if it is not valid.
-fn rules_of_dep5(text: &str) -> Option<Vec<PatternRule>> {
+fn rules_of_dep5(text: &str) -> Option<Vec<LicensedPattern>> {
     let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
 
     let mut rules = Vec::new();
@@ -212,7 +212,7 @@ fn rules_of_dep5(text: &str) -> Option<Vec<PatternRule>> {
         let license = name.replace(" or ", " OR ").replace(" and ", " AND ").replace("Expat", "MIT");
 
         for pattern in files.iter().flat_map(|line| line.split_whitespace()) {
-            rules.push(PatternRule::new(pattern, &license, Star::CrossesFolders)?);
+            rules.push(LicensedPattern::new(pattern, &license, Star::CrossesFolders)?);
         }
     }
     Some(rules)
@@ -229,23 +229,24 @@ fn dep5_field<'t>(paragraph: &[&'t str], key: &str) -> Option<Vec<&'t str>> {
 }
 
 /// Returns what the metadata and the licence files of an installed package agree on.
-fn claim_of_package(metadata_folder: &Path) -> Claim {
+fn declaration_of_package(metadata_folder: &Path) -> Declaration {
     let text = read(&metadata_folder.join("METADATA")).unwrap_or_default();
-    let mut claims: Vec<Claim> =
+    let mut declarations: Vec<Declaration> =
         metadata::licenses_of_package(&text).iter().map(|field| statement::of_file(field)).collect();
 
     // An expression with `AND` already covers the code that the package bundles. The licence files of that code would
     // only seem to contradict it.
-    let covers_bundled_code = claims.iter().filter_map(Claim::exact).any(|license| license.contains(" AND "));
+    let covers_bundled_code =
+        declarations.iter().filter_map(Declaration::exact).any(|license| license.contains(" AND "));
     if !covers_bundled_code {
         let folders =
             [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
         for folder in folders {
             // Runs with the rules of 0.7.0 read no lists of files, so they never get here.
             let is_older = false;
-            claims.extend(claims_in(&folder, &names_in(&folder).unwrap_or_default(), is_older));
+            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), is_older));
         }
     }
 
-    Claim::agreed(&claims).unwrap_or(Claim::ANY)
+    Declaration::agreed(&declarations).unwrap_or(Declaration::ANY)
 }

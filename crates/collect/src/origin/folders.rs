@@ -19,7 +19,7 @@ use super::{
     git::WorkTree,
     header,
     known::Origin,
-    names::Claim,
+    names::Declaration,
     small_files,
 };
 
@@ -34,7 +34,7 @@ const VENDOR_FOLDERS: [&str; 15] = [
 /// What one folder says about the files below it.
 struct FolderFacts {
     /// What its licence files and its package metadata agree on.
-    claim: Option<Claim>,
+    declaration: Option<Declaration>,
     lists: FileLists,
     /// `None` unless the folder is the top of a clone.
     work_tree: Option<WorkTree>,
@@ -45,19 +45,19 @@ struct FolderFacts {
 impl FolderFacts {
     fn read(path: &Path, is_older: bool) -> Result<Self, Failure> {
         let names = evidence::names_beside_code(path);
-        let claims = match &names {
-            None => vec![Claim::Unclear],
-            Some(names) if is_older => evidence::claims_in(path, names, is_older),
+        let declarations = match &names {
+            None => vec![Declaration::Unclear],
+            Some(names) if is_older => evidence::declarations_in(path, names, is_older),
             Some(names) => {
                 let about_folder: Vec<String> = names.iter().filter(|name| !is_sidecar(name)).cloned().collect();
-                evidence::claims_in(path, &about_folder, is_older)
+                evidence::declarations_in(path, &about_folder, is_older)
             }
         };
 
         // Release 0.7.0 knows neither lists of files nor sidecars.
         let names = if is_older { Vec::new() } else { names.unwrap_or_default() };
         Ok(Self {
-            claim: Claim::agreed(&claims),
+            declaration: Declaration::agreed(&declarations),
             lists: FileLists::read(path, &names),
             work_tree: WorkTree::in_folder(path)?,
             has_sidecars: names.iter().any(|name| name.ends_with(".license")),
@@ -169,12 +169,13 @@ impl Origins {
         }
 
         // In an unpacked archive, only the licence shows where the project begins.
-        let may_be_root = |parent: &ParentFolder| parent.facts.work_tree.is_some() || parent.facts.claim.is_some();
+        let may_be_root =
+            |parent: &ParentFolder| parent.facts.work_tree.is_some() || parent.facts.declaration.is_some();
         origin.depth = parents.iter().rposition(may_be_root);
         origin.root = origin.depth.map(|depth| parents[depth].path.to_owned());
 
-        let inherited = claim_of_sidecar(file, &parents).unwrap_or_else(|| nearest_claim(file, &parents));
-        origin.license = inherited.claim.as_ref().and_then(Claim::exact).map(str::to_owned);
+        let inherited = declaration_of_sidecar(file, &parents).unwrap_or_else(|| nearest_declaration(file, &parents));
+        origin.license = inherited.declaration.as_ref().and_then(Declaration::exact).map(str::to_owned);
         origin.is_binding = inherited.is_binding;
         origin
     }
@@ -215,14 +216,14 @@ fn nearest_work_tree<'a>(parents: &[ParentFolder<'a>]) -> Option<(usize, &'a Wor
 }
 
 /// What the surroundings of a file say about its licence.
-struct InheritedClaim {
-    claim: Option<Claim>,
+struct InheritedDeclaration {
+    declaration: Option<Declaration>,
     /// See [`Origin::is_binding`].
     is_binding: bool,
 }
 
 /// Returns `None` if the file has no sidecar.
-fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedClaim> {
+fn declaration_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedDeclaration> {
     if !parents.first()?.facts.has_sidecars {
         return None;
     }
@@ -230,7 +231,7 @@ fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedCl
     let text = small_files::read(&file.with_added_extension("license"))?;
     // A sidecar stands for the header of its file, so it is turned into a comment and read like one.
     let as_comment = format!("#{}", text.replace('\n', "\n#"));
-    Some(InheritedClaim { claim: header::claim_of(&as_comment), is_binding: true })
+    Some(InheritedDeclaration { declaration: header::declaration_of(&as_comment), is_binding: true })
 }
 
 /// Walks up through the `parents` of a file, which begin with the nearest.
@@ -238,49 +239,50 @@ fn claim_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<InheritedCl
 /// The *border* is the first folder that has a licence of its own, or other people's code. Its claim holds for the
 /// file, unless a list of files names the file. A list in a folder above the border applies in only two cases: the
 /// matching pattern begins with the path of the border, or the list's claim is binding and the border has a claim too.
-fn nearest_claim(file: &Path, parents: &[ParentFolder]) -> InheritedClaim {
+fn nearest_declaration(file: &Path, parents: &[ParentFolder]) -> InheritedDeclaration {
     let mut border: Option<&Path> = None;
-    let mut border_claim: Option<&Claim> = None;
+    let mut border_declaration: Option<&Declaration> = None;
 
     for parent in parents {
         if let Some(listed) = parent.facts.lists.license_of(relative(file, parent.path)) {
             let reaches_file =
                 border.is_none_or(|border| Path::new(listed.pattern).starts_with(relative(border, parent.path)));
-            let overrides_border = listed.is_binding && border_claim.is_some();
+            let overrides_border = listed.is_binding && border_declaration.is_some();
 
             if (reaches_file || overrides_border)
-                && let Some(inherited) = claim_with_list(&listed, parent, border_claim)
+                && let Some(inherited) = declaration_with_list(&listed, parent, border_declaration)
             {
                 return inherited;
             }
         }
 
-        if border.is_none() && (parent.facts.claim.is_some() || is_vendor_folder(parent.path)) {
+        if border.is_none() && (parent.facts.declaration.is_some() || is_vendor_folder(parent.path)) {
             border = Some(parent.path);
-            border_claim = parent.facts.claim.as_ref();
+            border_declaration = parent.facts.declaration.as_ref();
         }
     }
 
-    InheritedClaim { claim: border_claim.cloned(), is_binding: false }
+    InheritedDeclaration { declaration: border_declaration.cloned(), is_binding: false }
 }
 
 /// Combines what a list in `folder` says about a file with the claim of the border. Returns `None` if the list names no
 /// licence, and there is no other claim.
-fn claim_with_list(
+fn declaration_with_list(
     listed: &ListedLicense,
     folder: &ParentFolder,
-    border_claim: Option<&Claim>,
-) -> Option<InheritedClaim> {
+    border_declaration: Option<&Declaration>,
+) -> Option<InheritedDeclaration> {
     // Only the list of an installed package has no pattern. Outside a vendor folder, that package is taken for the
     // project itself, which is being developed there. So the licence file beside the metadata must agree with it.
     let is_own_package = listed.pattern.is_empty() && !is_vendor_folder(folder.path);
-    let claim_beside = if is_own_package { folder.facts.claim.as_ref() } else { None };
+    let declaration_beside = if is_own_package { folder.facts.declaration.as_ref() } else { None };
 
-    let claims: Vec<Claim> = border_claim.or(claim_beside).into_iter().chain([listed.claim]).cloned().collect();
-    if claims == [Claim::ANY] {
+    let declarations: Vec<Declaration> =
+        border_declaration.or(declaration_beside).into_iter().chain([listed.declaration]).cloned().collect();
+    if declarations == [Declaration::ANY] {
         return None;
     }
-    Some(InheritedClaim { claim: Claim::agreed(&claims), is_binding: listed.is_binding })
+    Some(InheritedDeclaration { declaration: Declaration::agreed(&declarations), is_binding: listed.is_binding })
 }
 
 fn relative<'p>(path: &'p Path, folder: &Path) -> &'p Path {

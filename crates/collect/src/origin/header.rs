@@ -2,7 +2,7 @@
 
 use super::{
     comments::{CommentBlock, comment_blocks},
-    names::{Claim, families_in},
+    names::{Declaration, families_in},
     statement,
     vocabulary::{has_limiting_word, is_legal},
 };
@@ -24,14 +24,14 @@ const SIGNS: [&str; 10] = [
 ];
 
 /// Returns `None` if the file says nothing about its licence. The source need not be valid Python.
-pub(crate) fn claim_of(source: &str) -> Option<Claim> {
+pub(crate) fn declaration_of(source: &str) -> Option<Declaration> {
     let mut blocks = comment_blocks(source, has_sign);
     blocks.retain(|block| (block.is_at_top || has_sign(&block.text)) && is_legal(&block.text));
 
     match spdx_tags(&blocks)[..] {
-        [] => claim_of_prose(&blocks),
-        [tag] => Some(claim_of_tag(tag, &blocks)),
-        _ => Some(Claim::Unclear),
+        [] => declaration_of_prose(&blocks),
+        [tag] => Some(declaration_of_tag(tag, &blocks)),
+        _ => Some(Declaration::Unclear),
     }
 }
 
@@ -48,27 +48,27 @@ fn spdx_tags(blocks: &[CommentBlock]) -> Vec<&str> {
 }
 
 /// An SPDX line decides, unless a comment contradicts it.
-fn claim_of_tag(tag: &str, blocks: &[CommentBlock]) -> Claim {
-    let Claim::Exact(license) = Claim::of_name(tag) else { return Claim::Unclear };
+fn declaration_of_tag(tag: &str, blocks: &[CommentBlock]) -> Declaration {
+    let Declaration::Exact(license) = Declaration::of_name(tag) else { return Declaration::Unclear };
 
     let is_in_doubt = blocks.iter().any(|block| contradicts(&block.text, &license));
-    if is_in_doubt { Claim::Unclear } else { Claim::Exact(license) }
+    if is_in_doubt { Declaration::Unclear } else { Declaration::Exact(license) }
 }
 
 /// Judges the comments of a file that has no SPDX line.
-fn claim_of_prose(blocks: &[CommentBlock]) -> Option<Claim> {
-    let claims: Vec<Claim> = blocks.iter().filter_map(|block| statement::of_comment(&block.text)).collect();
+fn declaration_of_prose(blocks: &[CommentBlock]) -> Option<Declaration> {
+    let declarations: Vec<Declaration> = blocks.iter().filter_map(|block| statement::of_comment(&block.text)).collect();
     let has_block_at_top = blocks.first().is_some_and(|block| block.is_at_top);
 
-    match Claim::agreed(&claims)? {
+    match Declaration::agreed(&declarations)? {
         // A statement beside one function does not speak for the others. So only its families are kept: they can
         // contradict the licence of the folder, but cannot give the file a licence.
-        Claim::Exact(license) if !has_block_at_top => {
+        Declaration::Exact(license) if !has_block_at_top => {
             let families = families_in(&license).families;
-            Some(if families.is_empty() { Claim::Unclear } else { Claim::Vague(families) })
+            Some(if families.is_empty() { Declaration::Unclear } else { Declaration::Vague(families) })
         }
-        Claim::Vague(families) if families.is_empty() => None,
-        claim => Some(claim),
+        Declaration::Vague(families) if families.is_empty() => None,
+        declaration => Some(declaration),
     }
 }
 
@@ -82,9 +82,9 @@ fn contradicts(comment: &str, license: &str) -> bool {
     match statement::of_comment(&prose) {
         None => false,
         // Beside an SPDX line, an unclear comment counts only if it limits something, or names another licence.
-        Some(Claim::Unclear) => {
+        Some(Declaration::Unclear) => {
             has_limiting_word(&prose) || !families_in(&prose).families.is_subset(&families_in(license).families)
         }
-        Some(claim) => !claim.fits(license),
+        Some(declaration) => !declaration.fits(license),
     }
 }

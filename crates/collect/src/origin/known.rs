@@ -51,12 +51,12 @@ impl Origin {
             return older::license_of(source, inherited);
         }
 
-        let Some(claim) = header::claim_of(source) else { return self.license.clone() };
-        let confirmed = inherited.filter(|license| claim.confirms(license));
+        let Some(declaration) = header::declaration_of(source) else { return self.license.clone() };
+        let confirmed = inherited.filter(|license| declaration.confirms(license));
         if self.is_binding && confirmed.is_none() {
             return None;
         }
 
-        claim.exact().or(confirmed).map(str::to_owned)
+        declaration.exact().or(confirmed).map(str::to_owned)
     }
 }

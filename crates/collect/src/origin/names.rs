@@ -45,7 +45,7 @@ const RESTRICTIONS: [&str; 6] =
 
 /// What a file or a text says about the licence.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Claim {
+pub(crate) enum Declaration {
     /// It gives an SPDX expression.
     Exact(String),
     /// It names only families, such as BSD, or none at all.
@@ -54,7 +54,7 @@ pub(crate) enum Claim {
     Unclear,
 }
 
-impl Claim {
+impl Declaration {
     /// The claim that is compatible with every licence. The text "see LICENSE" makes this claim.
     pub const ANY: Self = Self::Vague(BTreeSet::new());
 
@@ -82,22 +82,22 @@ impl Claim {
     }
 
     /// Returns what all these claims agree on, or `None` if the list is empty.
-    pub fn agreed(claims: &[Self]) -> Option<Self> {
-        if claims.is_empty() {
+    pub fn agreed(declarations: &[Self]) -> Option<Self> {
+        if declarations.is_empty() {
             return None;
         }
 
         // Among the expressions that fit all claims, choose the longest, because it is the most specific. For example,
         // `GPL-3.0-or-later` is preferred to `GPL-3.0`.
-        let fits_all = |license: &&str| claims.iter().all(|claim| claim.fits(license));
-        let longest = claims.iter().filter_map(Self::exact).filter(fits_all).max_by_key(|license| license.len());
+        let fits_all = |license: &&str| declarations.iter().all(|declaration| declaration.fits(license));
+        let longest = declarations.iter().filter_map(Self::exact).filter(fits_all).max_by_key(|license| license.len());
         if let Some(license) = longest {
             return Some(Self::Exact(license.to_owned()));
         }
 
         let mut all_families = BTreeSet::new();
-        for claim in claims {
-            let Self::Vague(families) = claim else { return Some(Self::Unclear) };
+        for declaration in declarations {
+            let Self::Vague(families) = declaration else { return Some(Self::Unclear) };
             all_families.extend(families);
         }
         Some(Self::Vague(all_families))
@@ -230,9 +230,9 @@ pub fn unknown_license(name: &str) -> Option<String> {
         return None;
     }
 
-    let claim = Claim::of_name(name);
+    let declaration = Declaration::of_name(name);
     // The ids are reversed, so that the newest version wins among equally similar ids.
-    Some(runtime::settings::suggestion(claim.exact().unwrap_or(name), ids().rev()))
+    Some(runtime::settings::suggestion(declaration.exact().unwrap_or(name), ids().rev()))
 }
 
 /// Whether the `accepted` licences are enough to use code under an SPDX expression.
@@ -248,7 +248,7 @@ pub(crate) fn is_satisfied(expression: &str, accepted: &[String]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Claim, is_satisfied};
+    use super::{Declaration, is_satisfied};
 
     #[test]
     fn a_name_counts_only_if_it_can_mean_one_licence() {
@@ -267,7 +267,7 @@ mod tests {
             ("MIT for non-commercial use", None),
             ("LICENSE.txt", None),
         ] {
-            assert_eq!(Claim::of_name(name).exact(), expected, "{name}");
+            assert_eq!(Declaration::of_name(name).exact(), expected, "{name}");
         }
     }
 

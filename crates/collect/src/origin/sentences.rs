@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    names::{Claim, NamedFamilies, families_in},
+    names::{Declaration, NamedFamilies, families_in},
     paragraphs::{is_copyright, paragraphs},
     vocabulary::{Vocabulary, has_limiting_word, is_legal, is_name},
     words::{addresses, written_words},
@@ -44,21 +44,21 @@ pub(super) enum TextKind {
 }
 
 /// Returns the claim of each sentence that says something about the licence.
-pub(super) fn claims_in(text: &str, kind: TextKind) -> Vec<Claim> {
+pub(super) fn declarations_in(text: &str, kind: TextKind) -> Vec<Declaration> {
     let mut judge = SentenceJudge { kind, follows_copyright: false, is_paragraph_legal: false };
-    let mut claims = Vec::new();
+    let mut declarations = Vec::new();
 
     for paragraph in paragraphs(text) {
         judge.is_paragraph_legal = false;
         for sentence in paragraph {
-            let claim = judge.next_claim(&sentence);
-            if claim == Some(Claim::Unclear) {
+            let declaration = judge.next_declaration(&sentence);
+            if declaration == Some(Declaration::Unclear) {
                 tracing::trace!(sentence, "a sentence may change the licence");
             }
-            claims.extend(claim);
+            declarations.extend(declaration);
         }
     }
-    claims
+    declarations
 }
 
 /// Judges sentences in order, because the meaning of a sentence depends on those before it.
@@ -71,11 +71,11 @@ struct SentenceJudge {
 }
 
 impl SentenceJudge {
-    fn next_claim(&mut self, sentence: &str) -> Option<Claim> {
+    fn next_declaration(&mut self, sentence: &str) -> Option<Declaration> {
         if is_legal(sentence) {
             self.is_paragraph_legal = true;
             self.follows_copyright = false;
-            return Some(claim_of_sentence(sentence));
+            return Some(declaration_of_sentence(sentence));
         }
 
         let is_credit = is_copyright(sentence);
@@ -90,12 +90,12 @@ impl SentenceJudge {
         // In a licence file, every sentence is about the terms.
         if self.kind != TextKind::Comment {
             self.follows_copyright = false;
-            return Some(claim_of_sentence(sentence));
+            return Some(declaration_of_sentence(sentence));
         }
 
         // In a comment, a word such as "not" or "only" matters only near the terms or in a copyright line.
         let may_limit_use = (self.is_paragraph_legal || is_credit) && has_limiting_word(sentence);
-        may_limit_use.then_some(Claim::Unclear)
+        may_limit_use.then_some(Declaration::Unclear)
     }
 }
 
@@ -118,39 +118,39 @@ fn may_be_title(sentence: &str) -> bool {
 
 /// Returns the claim of one sentence. The sentence is allowed to name licences and to refer to a file. If it has any
 /// other word that is not known to be harmless, the claim is unclear.
-fn claim_of_sentence(sentence: &str) -> Claim {
+fn declaration_of_sentence(sentence: &str) -> Declaration {
     // GNU notices end with these words and a link. The "not" in them limits nothing.
     let sentence = sentence.trim_start_matches("If not, see");
 
-    let claim = claim_of_name(without_key(sentence));
-    if claim.exact().is_some() {
-        return claim;
+    let declaration = declaration_of_name(without_key(sentence));
+    if declaration.exact().is_some() {
+        return declaration;
     }
 
     let named = families_in(&with_usual_names(without_subject(sentence)));
-    let Some(version) = version_numbers(&named) else { return Claim::Unclear };
+    let Some(version) = version_numbers(&named) else { return Declaration::Unclear };
     if names_unknown_license(&named, &version) {
-        return Claim::Unclear;
+        return Declaration::Unclear;
     }
 
     let words = &named.other_words;
     let is_only_similar = words.contains(" style ") || words.contains(" compatible ");
     if !is_only_similar && let Some(family) = named.only_family() {
         let or_later = if words.contains(" later ") && version.len() == 1 { "or later" } else { "" };
-        return Claim::of_name(&format!("{family} {} {or_later}", version.join(" ")));
+        return Declaration::of_name(&format!("{family} {} {or_later}", version.join(" ")));
     }
 
     let mut families = named.families;
     add_linked_families(&mut families, sentence);
-    Claim::Vague(families)
+    Declaration::Vague(families)
 }
 
 /// Reads an SPDX expression, or the full name of a licence.
-fn claim_of_name(name: &str) -> Claim {
+fn declaration_of_name(name: &str) -> Declaration {
     let name = name.trim_matches([' ', '.', '"', '\'', '#', '*']);
     let listed = spdx::identifiers::LICENSES.iter().find(|license| license.full_name.eq_ignore_ascii_case(name));
 
-    Claim::of_name(listed.map_or(name, |license| license.name))
+    Declaration::of_name(listed.map_or(name, |license| license.name))
 }
 
 /// Leaves out the key in a sentence such as `License: MIT` or `__license__ = "MIT"`.

@@ -8,7 +8,7 @@ use foldhash::HashMap;
 use parking_lot::Mutex;
 
 use super::{
-    names::Claim,
+    names::Declaration,
     sentences::{self, LINKED, TextKind},
     texts::{self, LicenseMatch, Rarity},
     words::Words,
@@ -20,74 +20,74 @@ const MAX_REMEMBERED: usize = 100_000;
 const MIN_TEXT_WORDS: usize = 18;
 
 /// Returns what a licence file or a field of metadata says.
-pub(super) fn of_file(text: &str) -> Claim {
-    read_with_cache(text, TextKind::Terms).unwrap_or(Claim::ANY)
+pub(super) fn of_file(text: &str) -> Declaration {
+    read_with_cache(text, TextKind::Terms).unwrap_or(Declaration::ANY)
 }
 
 /// Returns what a comment or docstring says, or `None` if it is not about a licence.
-pub(super) fn of_comment(text: &str) -> Option<Claim> {
+pub(super) fn of_comment(text: &str) -> Option<Declaration> {
     read_with_cache(text, TextKind::Comment)
 }
 
 /// Remembers the results of [`read`], because many files have the same text.
-fn read_with_cache(text: &str, kind: TextKind) -> Option<Claim> {
-    static CACHE: LazyLock<Mutex<HashMap<blake3::Hash, Option<Claim>>>> = LazyLock::new(Mutex::default);
+fn read_with_cache(text: &str, kind: TextKind) -> Option<Declaration> {
+    static CACHE: LazyLock<Mutex<HashMap<blake3::Hash, Option<Declaration>>>> = LazyLock::new(Mutex::default);
 
     let key = blake3::Hasher::new().update(&[kind as u8]).update(text.as_bytes()).finalize();
-    if let Some(claim) = CACHE.lock().get(&key) {
-        return claim.clone();
+    if let Some(declaration) = CACHE.lock().get(&key) {
+        return declaration.clone();
     }
 
-    let claim = read(text, kind);
+    let declaration = read(text, kind);
     if CACHE.lock().len() < MAX_REMEMBERED {
-        CACHE.lock().insert(key, claim.clone());
+        CACHE.lock().insert(key, declaration.clone());
     }
-    claim
+    declaration
 }
 
-fn read(text: &str, kind: TextKind) -> Option<Claim> {
+fn read(text: &str, kind: TextKind) -> Option<Declaration> {
     let words = Words::of(text);
-    if let Some(claim) = known_license_in(text, &words, kind, Rarity::Common) {
-        return Some(claim);
+    if let Some(declaration) = known_license_in(text, &words, kind, Rarity::Common) {
+        return Some(declaration);
     }
 
-    let claim = agreed(sentences::claims_in(text, kind));
-    if claim != Some(Claim::Unclear) {
-        return claim;
+    let declaration = agreed(sentences::declarations_in(text, kind));
+    if declaration != Some(Declaration::Unclear) {
+        return declaration;
     }
 
     // Comparing with the rare licences takes long. So a comment is compared only if it mentions warranty. Nearly every
     // licence mentions warranty, and few other comments do.
     let may_be_license = kind == TextKind::Terms || words.words.iter().any(|word| word.starts_with("warrant"));
-    if may_be_license && let Some(claim) = known_license_in(text, &words, kind, Rarity::Rare) {
-        return Some(claim);
+    if may_be_license && let Some(declaration) = known_license_in(text, &words, kind, Rarity::Rare) {
+        return Some(declaration);
     }
-    Some(Claim::Unclear)
+    Some(Declaration::Unclear)
 }
 
 /// Searches the text for the wording of a known licence. A match is accepted only if the sentences before and after the
 /// match do not contradict that licence.
-fn known_license_in(text: &str, words: &Words, kind: TextKind, rarity: Rarity) -> Option<Claim> {
+fn known_license_in(text: &str, words: &Words, kind: TextKind, rarity: Rarity) -> Option<Declaration> {
     if words.words.len() < MIN_TEXT_WORDS {
         return None;
     }
 
     let kind_before = if kind == TextKind::Terms { TextKind::Title } else { kind };
-    texts::find(text, words, rarity).find_map(|LicenseMatch { claim, range }| {
-        let mut claims = vec![claim];
-        claims.extend(sentences::claims_in(&text[..range.start], kind_before));
-        claims.extend(sentences::claims_in(&text[range.end..], kind));
+    texts::find(text, words, rarity).find_map(|LicenseMatch { declaration, range }| {
+        let mut declarations = vec![declaration];
+        declarations.extend(sentences::declarations_in(&text[..range.start], kind_before));
+        declarations.extend(sentences::declarations_in(&text[range.end..], kind));
 
-        agreed(claims).filter(|claim| *claim != Claim::Unclear)
+        agreed(declarations).filter(|declaration| *declaration != Declaration::Unclear)
     })
 }
 
-/// Like [`Claim::agreed`], for claims that may come from a link to an unknown page. Such a link says nothing new if a
+/// Like [`Declaration::agreed`], for claims that may come from a link to an unknown page. Such a link says nothing new if a
 /// licence is named too. If none is named, the page may have any terms.
-fn agreed(mut claims: Vec<Claim>) -> Option<Claim> {
+fn agreed(mut declarations: Vec<Declaration>) -> Option<Declaration> {
     let mut has_link = false;
-    for claim in &mut claims {
-        if let Claim::Vague(families) = claim
+    for declaration in &mut declarations {
+        if let Declaration::Vague(families) = declaration
             && families.contains(LINKED)
         {
             families.remove(LINKED);
@@ -95,8 +95,8 @@ fn agreed(mut claims: Vec<Claim>) -> Option<Claim> {
         }
     }
 
-    let claim = Claim::agreed(&claims)?;
-    Some(if has_link && claim == Claim::ANY { Claim::Unclear } else { claim })
+    let declaration = Declaration::agreed(&declarations)?;
+    Some(if has_link && declaration == Declaration::ANY { Declaration::Unclear } else { declaration })
 }
 
 #[cfg(test)]

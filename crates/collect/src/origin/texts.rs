@@ -10,7 +10,7 @@ use foldhash::HashSet;
 use similar::{Algorithm, DiffOp};
 
 use super::{
-    names::{Claim, families_in},
+    names::{Declaration, families_in},
     references::{GNU_NOTICE, REFERENCES, Reference, ReferenceWords},
     vocabulary::{Vocabulary, is_name},
     words::{Words, addresses},
@@ -34,7 +34,7 @@ pub(super) enum Rarity {
 
 /// A licence that was found in a text.
 pub(super) struct LicenseMatch {
-    pub claim: Claim,
+    pub declaration: Declaration,
     /// The bytes of the licence. The caller must still judge what stands before and after them.
     pub range: Range<usize>,
 }
@@ -110,11 +110,11 @@ fn align(text: &str, words: &Words, reference: &Reference) -> Option<LicenseMatc
     let next_word = words.places.get(last_run.in_text.end).map_or(text.len(), |place| place.start);
     range.end += bytes_of_closing_addresses(&text[range.end..next_word], reference);
 
-    let claim = match reference.id {
-        GNU_NOTICE => claim_of_gnu_notice(&text[range.clone()]),
-        id => Claim::Exact(id.to_owned()),
+    let declaration = match reference.id {
+        GNU_NOTICE => declaration_of_gnu_notice(&text[range.clone()]),
+        id => Declaration::Exact(id.to_owned()),
     };
-    Some(LicenseMatch { claim, range })
+    Some(LicenseMatch { declaration, range })
 }
 
 /// Returns the runs that a diff finds, in order.
@@ -195,7 +195,7 @@ fn is_harmless(reference: &Reference, missing: Range<usize>, added: &[Cow<str>],
 }
 
 /// Reads the licence and its version from the first sentence of a GNU notice.
-fn claim_of_gnu_notice(notice: &str) -> Claim {
+fn declaration_of_gnu_notice(notice: &str) -> Declaration {
     let first_sentence = notice.split("in the hope").next().unwrap_or_default();
     let named = families_in(first_sentence);
 
@@ -204,7 +204,7 @@ fn claim_of_gnu_notice(notice: &str) -> Claim {
     let numbers: Vec<&str> = after_version.split(' ').take_while(|word| word.parse::<u8>().is_ok()).collect();
 
     match named.only_family() {
-        Some(family) if !numbers.is_empty() => Claim::of_name(&format!("{family} v{}", numbers.join("."))),
-        _ => Claim::Vague(named.families),
+        Some(family) if !numbers.is_empty() => Declaration::of_name(&format!("{family} v{}", numbers.join("."))),
+        _ => Declaration::Vague(named.families),
     }
 }

@@ -10,14 +10,14 @@ use serde_json::Value;
 use tables::Columns;
 
 use super::location::SourceLocation;
-use crate::settings::ItemRules;
+use crate::settings::CollectorVersion;
 
 /// The columns that are read from a sample, in addition to those of any other row.
 pub(crate) const SAMPLE_COLUMNS: [&str; 8] =
     ["switched_code", "original_code", "function_name", "task", "level", "family", "meta", "split"];
 
 /// Returns what a row says about its function. Returns `None` if the row is not a sample.
-pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: ItemRules) -> Option<Ancestor> {
+pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: CollectorVersion) -> Option<Ancestor> {
     let text = |column: &str| row.get(column).and_then(Value::as_str).filter(|text| !text.is_empty());
     let level = row.get("level").and_then(Value::as_f64).or_else(|| text("level")?.parse().ok());
 
@@ -34,7 +34,9 @@ pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: ItemR
     let family = match text("family") {
         Some(family) => Some(family.to_owned()),
         // A function that a model has mended stays in the family of its original code. Runs up to 0.8.0 lack this rule.
-        None if rules > ItemRules::V3 => text("original_code").and_then(|code| extraction::family_of(code, name)),
+        None if rules > CollectorVersion::V3 => {
+            text("original_code").and_then(|code| extraction::family_of(code, name))
+        }
         None => None,
     };
 

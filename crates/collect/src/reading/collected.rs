@@ -15,7 +15,7 @@ use super::record::{PACKED, Packed};
 use crate::{
     CollectSettings,
     parsing::size_limit::{MAX_DEPTH, depth},
-    settings::ItemRules,
+    settings::CollectorVersion,
 };
 
 /// The columns to read besides `id` and `code`. All belong to records except `function_name`. Only samples have that
@@ -26,7 +26,7 @@ pub(crate) const COLUMNS: [&str; 9] =
 /// Whether this run recognises records. A run that began with 0.8.0 or older took them for raw code. It goes on doing
 /// so, because its items must not change.
 pub(crate) fn are_read(settings: &CollectSettings) -> bool {
-    settings.item_rules > ItemRules::V3 && matches!(settings.content_column.as_str(), "content" | "code")
+    settings.item_rules > CollectorVersion::V3 && matches!(settings.content_column.as_str(), "content" | "code")
 }
 
 /// Whether a row is a record. A record may lack columns: the user's filter may have dropped them, and CSV and Parquet

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     CollectSettings,
     origin::{names::is_satisfied, rows},
-    settings::ItemRules,
+    settings::CollectorVersion,
 };
 
 /// Returns the licence of a row: a name, or a list of names.
@@ -76,7 +76,7 @@ fn is_accepted(name: &str, settings: &CollectSettings) -> bool {
     let is_listed = settings.licenses.iter().any(|accepted| accepted.trim().eq_ignore_ascii_case(name.trim()));
 
     // The name may also be an expression such as `MIT OR Apache-2.0`. Runs of 0.6.0 and older do not read those.
-    let reads_expressions = settings.item_rules > ItemRules::V1;
+    let reads_expressions = settings.item_rules > CollectorVersion::V1;
     is_listed || (reads_expressions && is_satisfied(name, &settings.licenses))
 }
 

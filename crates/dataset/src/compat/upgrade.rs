@@ -18,7 +18,7 @@ use serde_json::{Map, Value};
 use super::{UNKNOWN_ORIGIN, replace_origins};
 use crate::output::columns::Column;
 use crate::output::layout::Layout;
-use crate::output::parts::PartWriter;
+use crate::output::parts::ShardFileWriter;
 use crate::output::read;
 use crate::output::rows::Row;
 
@@ -66,7 +66,7 @@ fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
                 continue;
             }
 
-            let mut writer = PartWriter::<R>::new(&folder, shard, layout)?;
+            let mut writer = ShardFileWriter::<R>::new(&folder, shard, layout)?;
             for row in read::rows(&part) {
                 writer.add(row?)?;
             }

@@ -42,7 +42,7 @@ pub mod warnings;
 
 pub use assemble::Format;
 pub use layout::Layout;
-pub use parts::PartWriter;
+pub use parts::ShardFileWriter;
 pub use read::{read_rejections, read_samples};
 
 pub use crate::compat::upgrade::upgrade_parts;

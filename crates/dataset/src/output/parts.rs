@@ -35,7 +35,7 @@ const ROW_GROUP_BYTES: usize = 128 << 20;
 const CREATED_BY: &str = "case2code version 1";
 
 /// Writes a file `part-NNNNN`. The same rows always give the same bytes.
-pub struct PartWriter<R> {
+pub struct ShardFileWriter<R> {
     file: AtomicFile,
     layout: Layout,
     /// `None` before the first batch.
@@ -67,7 +67,7 @@ impl RowWriter {
     }
 }
 
-impl<R: Row> PartWriter<R> {
+impl<R: Row> ShardFileWriter<R> {
     /// Prepares the part of a shard in `folder`, which is one of [`Row::FOLDERS`]. The file is created with the first rows.
     pub fn new(folder: &Path, shard: u64, layout: Layout) -> io::Result<Self> {
         let file = AtomicFile::new(folder, &format!("part-{shard:05}.{}", layout.extension()))?;

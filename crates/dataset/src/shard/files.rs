@@ -10,7 +10,7 @@ use records::{RawRejection, Rejection, Sample};
 use super::{ClosedShard, Screen, Target, assembly::AssembledItem, summary::ShardSummary};
 use crate::{
     output::{
-        PartWriter,
+        ShardFileWriter,
         rows::{REJECTED, TRAINING, VALIDATION},
     },
     stages::StageWriter,
@@ -22,9 +22,9 @@ pub(super) struct ShardFiles {
     collector_counts: ShardSummary,
     /// `None` unless the run keeps its complete records.
     stages: Option<StageWriter>,
-    training: PartWriter<Sample>,
-    validation: PartWriter<Sample>,
-    rejections: PartWriter<RawRejection>,
+    training: ShardFileWriter<Sample>,
+    validation: ShardFileWriter<Sample>,
+    rejections: ShardFileWriter<RawRejection>,
 }
 
 impl ShardFiles {
@@ -33,9 +33,9 @@ impl ShardFiles {
             function_counts: ShardSummary::default(),
             collector_counts: ShardSummary::default(),
             stages: if keep_stages { Some(StageWriter::new(out, shard)?) } else { None },
-            training: PartWriter::new(&out.join(TRAINING), shard, layout)?,
-            validation: PartWriter::new(&out.join(VALIDATION), shard, layout)?,
-            rejections: PartWriter::new(&out.join(REJECTED), shard, layout)?,
+            training: ShardFileWriter::new(&out.join(TRAINING), shard, layout)?,
+            validation: ShardFileWriter::new(&out.join(VALIDATION), shard, layout)?,
+            rejections: ShardFileWriter::new(&out.join(REJECTED), shard, layout)?,
         })
     }
 
@@ -104,7 +104,7 @@ impl ShardFiles {
 
 /// Adds the samples of one function to the part in `folder`.
 fn add_samples(
-    part: &mut PartWriter<Sample>,
+    part: &mut ShardFileWriter<Sample>,
     folder: &'static str,
     samples: Vec<Sample>,
     screen: &mut impl Screen,

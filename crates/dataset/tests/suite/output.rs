@@ -8,7 +8,7 @@ use std::{
 use assemble::{AssembleSettings, Assembler};
 use dataset::{
     output::{
-        Format, Layout, PartWriter, card,
+        Format, Layout, ShardFileWriter, card,
         counts::{RunCounts, RunManifest},
         credits::Credits,
         read_rejections, read_samples, report,
@@ -60,8 +60,8 @@ fn rejections() -> Vec<Rejection> {
 
 fn write(format: Format, out: &Path, shard: u64, samples: &[Sample], rejections: &[Rejection]) -> anyhow::Result<()> {
     let (mut data, mut rejected) = (
-        PartWriter::new(&out.join("data"), shard, format.into())?,
-        PartWriter::new(&out.join("rejected"), shard, format.into())?,
+        ShardFileWriter::new(&out.join("data"), shard, format.into())?,
+        ShardFileWriter::new(&out.join("rejected"), shard, format.into())?,
     );
     samples.iter().try_for_each(|row| data.add(row.clone()))?;
     rejections.iter().try_for_each(|row| rejected.add(row.clone()))?;
@@ -92,7 +92,8 @@ fn chat_samples_contain_messages() {
     for (format, _) in FORMATS {
         let out = tempfile::tempdir().expect("a folder");
         let data = out.path().join("data");
-        let mut part = PartWriter::new(&data, 0, Layout { format, chat: true, ..Layout::default() }).expect("a folder");
+        let mut part =
+            ShardFileWriter::new(&data, 0, Layout { format, chat: true, ..Layout::default() }).expect("a folder");
         part.add(sample(1)).and_then(|()| part.finish()).expect("a part");
         let prompt = sample(1).prompt.trim_end().to_owned();
         if format == Format::Jsonl {

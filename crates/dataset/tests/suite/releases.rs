@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 
 use anyhow::Result;
 use assemble::{AssembleSettings, Assembler};
-use dataset::output::{Format, Layout, PartWriter, read::parts, read_rejections, read_samples, upgrade_parts};
+use dataset::output::{Format, Layout, ShardFileWriter, read::parts, read_rejections, read_samples, upgrade_parts};
 use records::Sample;
 use serde_json::{Map, Value};
 use tempfile::TempDir;
@@ -35,7 +35,7 @@ fn upgraded_parts_are_like_new_parts_with_the_same_rows() -> Result<()> {
                 (copy_of(release, format)?, TempDir::new()?, assembler(format, legacy_columns)?);
             let (samples, rejections) = (read_samples(out.path())?, read_rejections(out.path())?);
             assert!(samples[0].completion.contains("def ") && !rejections.is_empty());
-            let mut writer = PartWriter::new(&new.path().join("data"), 0, Layout::of(assembler.settings()))?;
+            let mut writer = ShardFileWriter::new(&new.path().join("data"), 0, Layout::of(assembler.settings()))?;
             samples[..samples.len() / 2].iter().try_for_each(|sample| writer.add(sample.clone()))?;
             writer.finish()?;
             let mut expected = fs::read(&parts::<Sample>(new.path())?[0])?;

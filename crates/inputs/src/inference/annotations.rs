@@ -8,7 +8,7 @@ use ruff_python_ast::{Expr, ExprSubscript, Operator};
 
 use super::{
     evaluate::Evaluator,
-    graph::{Trait, ValueId, ValuePart},
+    graph::{Component, Trait, ValueId},
     kind::ValueKind,
     objects::kind_named,
 };
@@ -79,12 +79,12 @@ impl Evaluator<'_> {
         let is_fixed_tuple =
             name.eq_ignore_ascii_case("tuple") && !arguments.iter().any(Expr::is_ellipsis_literal_expr);
         for (position, argument) in (0..).zip(arguments) {
-            let part = match position {
-                _ if is_fixed_tuple => ValuePart::Item(position),
-                0 => ValuePart::Element,
-                _ => ValuePart::DictValue,
+            let component = match position {
+                _ if is_fixed_tuple => Component::Item(position),
+                0 => Component::Element,
+                _ => Component::DictValue,
             };
-            let inner_value = self.graph.part(value, part);
+            let inner_value = self.graph.component(value, component);
             self.add_declared_type(inner_value, argument, weight);
         }
     }

@@ -8,7 +8,7 @@ use ruff_python_ast::Expr;
 
 use super::{
     evaluate::{Evaluator, NUMBER, SEQUENCE},
-    graph::{Trait, ValueId, ValuePart},
+    graph::{Component, Trait, ValueId},
     kind::ValueKind,
     objects::CLASS,
 };
@@ -48,7 +48,7 @@ impl<'a> Evaluator<'a> {
             "getattr" | "hasattr" => {
                 self.graph.vote(object, &[ValueKind::Object], 3);
                 match sources.get(1).and_then(|attribute| self.literal(attribute)) {
-                    Some(Literal::Str(attribute)) => self.graph.part(object, ValuePart::Attribute(attribute)),
+                    Some(Literal::Str(attribute)) => self.graph.component(object, Component::Attribute(attribute)),
                     _ => self.graph.new_value(),
                 }
             }
@@ -68,7 +68,7 @@ impl<'a> Evaluator<'a> {
                 self.graph.new_value_of(if name == "int" { ValueKind::Int } else { ValueKind::Float })
             }
             "str" => {
-                let text = self.graph.part(argument, ValuePart::Text);
+                let text = self.graph.component(argument, Component::Text);
                 self.graph.vote(text, &[ValueKind::Str], 3)
             }
             "bin" | "chr" | "hex" | "oct" => {

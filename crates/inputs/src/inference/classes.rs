@@ -8,7 +8,7 @@ use ruff_python_ast::{Expr, Stmt, StmtClassDef};
 
 use super::{
     evaluate::Evaluator,
-    graph::{ValueId, ValuePart},
+    graph::{Component, ValueId},
     kind::ValueKind,
 };
 
@@ -65,7 +65,7 @@ impl<'a> Evaluator<'a> {
                 continue;
             }
 
-            let field_value = self.graph.part(value, ValuePart::Attribute(name.to_owned()));
+            let field_value = self.graph.component(value, Component::Attribute(name.to_owned()));
             self.add_declared_type(field_value, &field.annotation, weight);
             fields.push((name.to_owned(), field_value));
         }

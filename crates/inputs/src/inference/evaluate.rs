@@ -12,7 +12,7 @@ use ruff_python_ast::{
 };
 
 use super::{
-    graph::{Graph, Trait, ValueId, ValuePart},
+    graph::{Component, Graph, Trait, ValueId},
     kind::ValueKind,
 };
 use crate::topics::Topic;
@@ -58,7 +58,7 @@ impl<'a> Visitor<'a> for Evaluator<'a> {
             // A returned literal, as in `return None`, is not merged with the other results.
             Stmt::Return(ast::StmtReturn { value: Some(value), .. }) if !value.is_literal_expr() => {
                 let value = self.value_of(value);
-                let returned = self.graph.part(self.function, ValuePart::Returned);
+                let returned = self.graph.component(self.function, Component::Returned);
                 self.graph.unify(returned, value);
             }
             Stmt::FunctionDef(definition) => self.visit_function(definition),
@@ -137,12 +137,12 @@ impl<'a> Evaluator<'a> {
     /// Binds the names of the parameters. Each is a part of the function, both by its name and by its position.
     fn define_parameters(&mut self, function: ValueId, parameters: &'a ast::Parameters) {
         if let Some(rest) = &parameters.vararg {
-            let value = self.graph.part(function, ValuePart::Entry(rest.name.to_string()));
+            let value = self.graph.component(function, Component::Entry(rest.name.to_string()));
             self.names.insert(&rest.name, value);
         }
         for (position, parameter) in (0..).zip(parameters.iter_non_variadic_params()) {
-            let value = self.graph.part(function, ValuePart::Entry(parameter.name().to_string()));
-            self.graph.facts(function).parts.insert(ValuePart::Item(position), value);
+            let value = self.graph.component(function, Component::Entry(parameter.name().to_string()));
+            self.graph.facts(function).components.insert(Component::Item(position), value);
             self.names.insert(parameter.name(), value);
             if let Some(default) = parameter.default() {
                 let default = self.value_of(default);
@@ -158,17 +158,17 @@ impl<'a> Evaluator<'a> {
     /// Records a call: unifies each argument with its parameter, and returns the value that stands for the result.
     pub fn call(&mut self, function: ValueId, arguments: &[ValueId], keywords: &[(&str, ValueId)]) -> ValueId {
         self.graph.vote(function, &[ValueKind::Function], 3);
-        let by_position = (0..).zip(arguments).map(|(position, value)| (ValuePart::Item(position), *value));
-        let by_name = keywords.iter().map(|(name, value)| (ValuePart::Entry((*name).to_string()), *value));
-        for (part, argument) in by_position.chain(by_name) {
-            let parameter = self.graph.part(function, part);
+        let by_position = (0..).zip(arguments).map(|(position, value)| (Component::Item(position), *value));
+        let by_name = keywords.iter().map(|(name, value)| (Component::Entry((*name).to_string()), *value));
+        for (component, argument) in by_position.chain(by_name) {
+            let parameter = self.graph.component(function, component);
             self.graph.unify(parameter, argument);
             // The argument of a recursive call may decide how deep the recursion goes.
             if self.graph.is_same(function, self.function) {
                 self.graph.add_trait(parameter, Trait::Small);
             }
         }
-        self.graph.part(function, ValuePart::Returned)
+        self.graph.component(function, Component::Returned)
     }
 
     fn assign(&mut self, target: &'a Expr, value: ValueId) {
@@ -177,7 +177,7 @@ impl<'a> Evaluator<'a> {
             Expr::Tuple(ast::ExprTuple { elts, .. }) | Expr::List(ast::ExprList { elts, .. }) => {
                 self.graph.vote(value, &[ValueKind::List], 1);
                 for (position, target) in (0..).zip(elts) {
-                    let item = self.graph.part(value, ValuePart::Item(position));
+                    let item = self.graph.component(value, Component::Item(position));
                     self.assign(target, item);
                 }
             }
@@ -201,7 +201,7 @@ impl<'a> Evaluator<'a> {
     pub fn element_of(&mut self, iterated: ValueId) -> ValueId {
         self.graph.vote(iterated, SEQUENCE, 2);
         self.graph.add_trait(iterated, Trait::Inspected);
-        self.graph.part(iterated, ValuePart::Element)
+        self.graph.component(iterated, Component::Element)
     }
 
     pub fn require_small_int(&mut self, value: ValueId) {
@@ -227,7 +227,7 @@ impl<'a> Evaluator<'a> {
 
     pub fn new_list_of_tuples(&mut self, items: &[ValueId]) -> ValueId {
         let tuple = self.graph.new_value_of(ValueKind::Tuple);
-        self.graph.facts(tuple).parts.extend((0..).map(ValuePart::Item).zip(items.iter().copied()));
+        self.graph.facts(tuple).components.extend((0..).map(Component::Item).zip(items.iter().copied()));
         self.graph.new_list_of(tuple)
     }
 
@@ -306,21 +306,21 @@ impl<'a> Evaluator<'a> {
         if &attribute.attr == "str" && self.graph.pandas.is_some() {
             return self.graph.vote(object, &[ValueKind::Str], 1);
         }
-        self.graph.part(object, ValuePart::Attribute(attribute.attr.to_string()))
+        self.graph.component(object, Component::Attribute(attribute.attr.to_string()))
     }
 
     fn value_of_tuple(&mut self, tuple: &'a ast::ExprTuple) -> ValueId {
         let value = self.graph.new_value_of(ValueKind::Tuple);
         for (position, element) in (0..).zip(&tuple.elts) {
             let item = self.value_of(element);
-            self.graph.facts(value).parts.insert(ValuePart::Item(position), item);
+            self.graph.facts(value).components.insert(Component::Item(position), item);
         }
         value
     }
 
     fn value_of_dict(&mut self, dict: &'a ast::ExprDict) -> ValueId {
         let whole = self.value_of_collection(ValueKind::Dict, dict.iter_keys().flatten());
-        let common = self.graph.part(whole, ValuePart::DictValue);
+        let common = self.graph.component(whole, Component::DictValue);
         for expression in dict.iter_values() {
             let value = self.value_of(expression);
             self.graph.unify(common, value);
@@ -345,14 +345,14 @@ impl<'a> Evaluator<'a> {
         let returned = self.value_of(&lambda.body);
         self.names = outer_names;
 
-        self.graph.facts(function).parts.insert(ValuePart::Returned, returned);
+        self.graph.facts(function).components.insert(Component::Returned, returned);
         function
     }
 
     /// Returns a collection of this kind, whose elements all have one type.
     fn value_of_collection(&mut self, kind: ValueKind, elements: impl IntoIterator<Item = &'a Expr>) -> ValueId {
         let collection = self.graph.new_value_of(kind);
-        let common = self.graph.part(collection, ValuePart::Element);
+        let common = self.graph.component(collection, Component::Element);
         for element in elements {
             let element = self.value_of(element);
             self.graph.unify(common, element);
@@ -362,8 +362,12 @@ impl<'a> Evaluator<'a> {
 
     /// The elements at constant indices.
     pub fn items_of(&mut self, collection: ValueId) -> Vec<ValueId> {
-        let parts = &self.graph.facts(collection).parts;
-        parts.iter().filter(|(part, _)| matches!(part, ValuePart::Item(_))).map(|(_, value)| *value).collect()
+        let components = &self.graph.facts(collection).components;
+        components
+            .iter()
+            .filter(|(component, _)| matches!(component, Component::Item(_)))
+            .map(|(_, value)| *value)
+            .collect()
     }
 
     /// Returns the value of `collection[key]`. The key may be a slice.
@@ -399,22 +403,22 @@ impl<'a> Evaluator<'a> {
         match literal {
             Some(Literal::Str(name)) => {
                 graph.vote(collection, &[ValueKind::Dict], 3);
-                return graph.part(collection, ValuePart::Entry(name));
+                return graph.component(collection, Component::Entry(name));
             }
             Some(Literal::Int(position)) => {
                 graph.vote(collection, SEQUENCE, 2);
-                return graph.part(collection, ValuePart::Item(position));
+                return graph.component(collection, Component::Item(position));
             }
             _ => {}
         }
 
-        let element = graph.part(collection, ValuePart::Element);
+        let element = graph.component(collection, Component::Element);
         // If the key is also an element, as in `if key in collection`, then the collection is a dict.
         if graph.may_be(collection, ValueKind::Dict) || graph.may_be(key, ValueKind::Str) || graph.is_same(element, key)
         {
             graph.vote(collection, &[ValueKind::Dict], 4);
             graph.unify(element, key);
-            return graph.part(collection, ValuePart::DictValue);
+            return graph.component(collection, Component::DictValue);
         }
 
         graph.vote(collection, SEQUENCE, 2);

@@ -36,7 +36,7 @@ const MAX_DEPTH: usize = 5;
 
 /// A part of a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum ValuePart {
+pub(super) enum Component {
     /// An element of a collection, or a key of a dict.
     Element,
     /// A value of a dict.
@@ -106,7 +106,7 @@ pub(super) struct ValueFacts {
     pub class: Option<(String, Vec<(String, ValueId)>)>,
     /// Integers that are typical of the value's name.
     pub range: Option<(i64, i64)>,
-    pub parts: BTreeMap<ValuePart, ValueId>,
+    pub components: BTreeMap<Component, ValueId>,
 }
 
 #[derive(Debug, Default)]
@@ -134,7 +134,7 @@ impl Graph {
 
     pub fn new_list_of(&mut self, element: ValueId) -> ValueId {
         let list = self.new_value_of(ValueKind::List);
-        self.facts(list).parts.insert(ValuePart::Element, element);
+        self.facts(list).components.insert(Component::Element, element);
         list
     }
 
@@ -184,16 +184,16 @@ impl Graph {
     }
 
     /// Returns a part of a value. The part is added if it is new.
-    pub fn part(&mut self, value: ValueId, part: ValuePart) -> ValueId {
-        if let Some(known) = self.facts(value).parts.get(&part) {
+    pub fn component(&mut self, value: ValueId, component: Component) -> ValueId {
+        if let Some(known) = self.facts(value).components.get(&component) {
             return *known;
         }
 
         let added = self.new_value();
-        if let ValuePart::Entry(name) | ValuePart::Attribute(name) = &part {
+        if let Component::Entry(name) | Component::Attribute(name) = &component {
             self.add_evidence_of_name(added, name);
         }
-        self.facts(value).parts.insert(part, added);
+        self.facts(value).components.insert(component, added);
         added
     }
 
@@ -207,7 +207,7 @@ impl Graph {
         };
 
         if let Some(TextName { topic, is_plural, is_text }) = text_name(name) {
-            let text = if is_plural { self.part(value, ValuePart::Element) } else { value };
+            let text = if is_plural { self.component(value, Component::Element) } else { value };
             if is_text {
                 self.vote(text, &[ValueKind::Str], 1);
             }
@@ -216,17 +216,17 @@ impl Graph {
     }
 
     /// Returns a value and its parts, which are nested at most [`MAX_TEXT_LEVELS`] deep. Each comes before its own parts.
-    pub fn with_parts(&self, value: ValueId) -> Vec<ValueId> {
+    pub fn with_components(&self, value: ValueId) -> Vec<ValueId> {
         let mut values = Vec::new();
-        self.collect_parts(value, MAX_TEXT_LEVELS, &mut values);
+        self.collect_components(value, MAX_TEXT_LEVELS, &mut values);
         values
     }
 
-    fn collect_parts(&self, value: ValueId, levels: usize, values: &mut Vec<ValueId>) {
+    fn collect_components(&self, value: ValueId, levels: usize, values: &mut Vec<ValueId>) {
         values.push(value);
         if levels > 0 {
-            for part in self.facts[self.root(value)].parts.values() {
-                self.collect_parts(*part, levels - 1, values);
+            for component in self.facts[self.root(value)].components.values() {
+                self.collect_components(*component, levels - 1, values);
             }
         }
     }
@@ -234,16 +234,16 @@ impl Graph {
     /// Returns the parts that stand for the elements of a value: the one that a loop over the value yields, and those
     /// that are accessed with a constant index.
     pub fn elements_of(&mut self, value: ValueId) -> Vec<ValueId> {
-        let parts = &self.facts(value).parts;
-        let is_element = |part: &ValuePart| matches!(part, ValuePart::Element | ValuePart::Item(_));
-        parts.iter().filter(|(part, _)| is_element(part)).map(|(_, element)| *element).collect()
+        let components = &self.facts(value).components;
+        let is_element = |component: &Component| matches!(component, Component::Element | Component::Item(_));
+        components.iter().filter(|(component, _)| is_element(component)).map(|(_, element)| *element).collect()
     }
 
     /// Returns the literals that a value and its parts are compared or combined with.
     pub fn constants_of(&mut self, value: ValueId) -> Vec<Literal> {
         let mut constants = Vec::new();
-        for part in self.with_parts(value) {
-            for constant in &self.facts(part).constants {
+        for component in self.with_components(value) {
+            for constant in &self.facts(component).constants {
                 if !constants.contains(constant) {
                     constants.push(constant.clone());
                 }
@@ -308,14 +308,16 @@ impl Graph {
 
     /// Whether `inner` is a part of `outer`, or a part of one of its parts.
     fn contains(&self, outer: ValueId, inner: ValueId, depth: usize) -> bool {
-        let mut parts = self.facts[self.root(outer)].parts.values();
-        depth < MAX_DEPTH && parts.any(|part| self.is_same(*part, inner) || self.contains(*part, inner, depth + 1))
+        let mut components = self.facts[self.root(outer)].components.values();
+        depth < MAX_DEPTH
+            && components
+                .any(|component| self.is_same(*component, inner) || self.contains(*component, inner, depth + 1))
     }
 }
 
 impl ValueFacts {
-    /// Adds the facts of another value. A part that both values have is added to `parts_to_merge`.
-    fn absorb(&mut self, other: Self, parts_to_merge: &mut Vec<(ValueId, ValueId)>) {
+    /// Adds the facts of another value. A part that both values have is added to `components_to_merge`.
+    fn absorb(&mut self, other: Self, components_to_merge: &mut Vec<(ValueId, ValueId)>) {
         for (kind, weight) in other.votes {
             *self.votes.entry(kind).or_default() += weight;
         }
@@ -333,10 +335,10 @@ impl ValueFacts {
             }
         }
 
-        for (part, value) in other.parts {
-            match self.parts.get(&part) {
-                Some(known) => parts_to_merge.push((*known, value)),
-                None => _ = self.parts.insert(part, value),
+        for (component, value) in other.components {
+            match self.components.get(&component) {
+                Some(known) => components_to_merge.push((*known, value)),
+                None => _ = self.components.insert(component, value),
             }
         }
     }

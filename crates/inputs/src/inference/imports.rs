@@ -26,7 +26,7 @@ pub fn imports_for_inputs(function: &Function, packages: &[String]) -> String {
         parameter_types(&(import_lines(&imports) + &function.program()), &function.name).unwrap_or_default();
     imports.retain(|(package, alias)| {
         parameters.iter().any(|parameter| parameter.kind.package() == Some(alias))
-            || imports_only_parts(function, package)
+            || imports_only_components(function, package)
     });
     import_lines(&imports)
 }
@@ -45,7 +45,7 @@ fn is_unused_name(function: &Function, name: &str) -> bool {
 
 /// Whether the program uses the package without importing it as a whole. After `from numpy import sqrt`, a function may
 /// take arrays, but no input could build one.
-fn imports_only_parts(function: &Function, package: &str) -> bool {
+fn imports_only_components(function: &Function, package: &str) -> bool {
     let imports_whole = |module: &Module| {
         let allowed = python::AllowedImports::all();
         let mut imports = module.statements.iter().flat_map(|statement| python::imports_of(statement.node, &allowed));

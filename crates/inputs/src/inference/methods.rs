@@ -8,7 +8,7 @@ use ruff_python_ast::Expr;
 
 use super::{
     evaluate::{Evaluator, SEQUENCE},
-    graph::{Trait, ValueId, ValuePart},
+    graph::{Component, Trait, ValueId},
     kind::ValueKind,
 };
 use crate::{texts::FragmentPosition, topics::has_word};
@@ -64,9 +64,9 @@ impl Evaluator<'_> {
                 self.graph.new_value_of(ValueKind::Int)
             }
             Some(ValueKind::File) => self.result_of_file_method(object, name),
-            Some(ValueKind::Bytes) => self.graph.part(object, ValuePart::Text),
+            Some(ValueKind::Bytes) => self.graph.component(object, Component::Text),
             Some(ValueKind::Str) => self.result_of_text_method(object, name, arguments, last_argument),
-            Some(ValueKind::List) if name == "pop" => self.graph.part(object, ValuePart::Element),
+            Some(ValueKind::List) if name == "pop" => self.graph.component(object, Component::Element),
             Some(ValueKind::List) if matches!(name, "append" | "insert" | "remove") => {
                 self.add_element(object, last_argument)
             }
@@ -81,7 +81,7 @@ impl Evaluator<'_> {
             Some(_) => self.graph.new_value(),
             None => {
                 self.graph.vote(object, &[ValueKind::Object], 3);
-                let method = self.graph.part(object, ValuePart::Attribute(name.into()));
+                let method = self.graph.component(object, Component::Attribute(name.into()));
                 self.call(method, arguments, &[])
             }
         }
@@ -89,7 +89,7 @@ impl Evaluator<'_> {
 
     /// Notes that `value` has the type of the collection's elements, and returns that element.
     fn add_element(&mut self, collection: ValueId, value: ValueId) -> ValueId {
-        let element = self.graph.part(collection, ValuePart::Element);
+        let element = self.graph.component(collection, Component::Element);
         self.graph.unify(element, value);
         element
     }
@@ -108,7 +108,7 @@ impl Evaluator<'_> {
 
     fn result_of_file_method(&mut self, file: ValueId, name: &str) -> ValueId {
         self.graph.vote(file, &[ValueKind::File], 20);
-        let content = self.graph.part(file, ValuePart::Element);
+        let content = self.graph.component(file, Component::Element);
         match name {
             "read" | "readline" => content,
             "readlines" => self.graph.new_list_of(content),
@@ -122,8 +122,8 @@ impl Evaluator<'_> {
                 self.item_at(dict, arguments[0], self.literal(&sources[0]))
             }
             "items" | "keys" | "values" => {
-                let key = self.graph.part(dict, ValuePart::Element);
-                let value = self.graph.part(dict, ValuePart::DictValue);
+                let key = self.graph.component(dict, Component::Element);
+                let value = self.graph.component(dict, Component::DictValue);
                 match name {
                     "items" => self.new_list_of_tuples(&[key, value]),
                     "keys" => self.graph.new_list_of(key),
@@ -191,9 +191,9 @@ impl Evaluator<'_> {
     fn text_after_method(&mut self, text: ValueId, name: &str) -> ValueId {
         match name {
             "partition" | "rpartition" | "rsplit" | "split" | "splitlines" => {
-                let pieces = self.graph.part(text, ValuePart::Pieces);
+                let pieces = self.graph.component(text, Component::Pieces);
                 self.graph.vote(pieces, &[ValueKind::List], 3);
-                let piece = self.graph.part(pieces, ValuePart::Element);
+                let piece = self.graph.component(pieces, Component::Element);
                 self.graph.vote(piece, &[ValueKind::Str], 3);
                 pieces
             }

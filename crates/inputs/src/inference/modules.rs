@@ -7,7 +7,7 @@ use ruff_python_ast::Stmt;
 
 use super::{
     evaluate::{Evaluator, NUMBER},
-    graph::{Trait, ValueId, ValuePart},
+    graph::{Component, Trait, ValueId},
     kind::ValueKind,
     objects::kind_with_member,
     patterns::{formatted_times, matching_texts},
@@ -51,9 +51,9 @@ impl Evaluator<'_> {
 
     /// Returns the result of a module's function. `full_name` is the function with its module, such as `os.path.join`.
     pub fn result_of_module_call(&mut self, full_name: &str, arguments: &[ValueId]) -> ValueId {
-        let mut parts = full_name.split('.');
-        let module = parts.next().unwrap_or_default();
-        let name = parts.next_back().unwrap_or_default();
+        let mut components = full_name.split('.');
+        let module = components.next().unwrap_or_default();
+        let name = components.next_back().unwrap_or_default();
         let Some(&first) = arguments.first() else { return self.graph.new_value() };
 
         if let Some(result) = self.known_result(module, name, arguments) {
@@ -209,7 +209,7 @@ impl Evaluator<'_> {
     pub fn add_columns(&mut self, frame: ValueId, names: ValueId) {
         for name in self.graph.constants_of(names) {
             if let Literal::Str(name) = name {
-                self.graph.part(frame, ValuePart::Entry(name));
+                self.graph.component(frame, Component::Entry(name));
             }
         }
     }

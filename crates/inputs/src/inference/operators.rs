@@ -8,7 +8,7 @@ use ruff_python_ast::{self as ast, CmpOp, Expr, Operator};
 
 use super::{
     evaluate::{Evaluator, NUMBER, SEQUENCE},
-    graph::{ValueId, ValuePart},
+    graph::{Component, ValueId},
     kind::ValueKind,
 };
 use crate::texts::{FragmentPosition, text_in};
@@ -154,7 +154,7 @@ impl<'a> Evaluator<'a> {
 
         // In any other case, the member has the type of the container's elements.
         self.graph.vote(container, SEQUENCE, 1);
-        let element = self.graph.part(container, ValuePart::Element);
+        let element = self.graph.component(container, Component::Element);
         self.graph.unify(element, member);
         for item in self.items_of(container) {
             self.graph.unify(item, member);

@@ -143,7 +143,9 @@ fn matching_text(pattern: &Hir, random: &mut Random, steps_left: &mut usize) -> 
             (0..count).map(|_| matching_text(&repetition.sub, random, steps_left)).collect()
         }
         HirKind::Capture(group) => matching_text(&group.sub, random, steps_left),
-        HirKind::Concat(parts) => parts.iter().map(|part| matching_text(part, random, steps_left)).collect(),
+        HirKind::Concat(components) => {
+            components.iter().map(|component| matching_text(component, random, steps_left)).collect()
+        }
         HirKind::Alternation(choices) => matching_text(random.pick(choices), random, steps_left),
     }
 }

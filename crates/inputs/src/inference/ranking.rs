@@ -49,7 +49,7 @@ impl Graph {
 
     /// Returns the votes of a value, without those for arrays and data frames that it cannot be.
     fn possible_votes(&mut self, value: ValueId) -> Votes {
-        let is_number = self.may_be(value, ValueKind::Int) && self.facts(value).parts.is_empty();
+        let is_number = self.may_be(value, ValueKind::Int) && self.facts(value).components.is_empty();
         let mut votes = self.facts(value).votes.clone();
         votes.retain(|kind, count| match kind {
             // With exactly this count, the only vote for a data frame is from the name `df`. If the value is used as a

@@ -8,7 +8,7 @@ use ruff_python_ast::{AnyParameterRef, Expr, StmtFunctionDef, visitor::Visitor};
 
 use super::{
     evaluate::Evaluator,
-    graph::{ANNOTATION_WEIGHT, Graph, Trait, ValueId, ValuePart},
+    graph::{ANNOTATION_WEIGHT, Component, Graph, Trait, ValueId},
     kind::ValueKind,
     names,
     parameter::{Parameter, Type},
@@ -50,7 +50,7 @@ fn infer_parameters(module: &Module, definition: &StmtFunctionDef, is_variadic: 
 
     let mut parameters = Vec::new();
     for (position, parameter) in leading.chain(variadic).chain(keyword_only).enumerate() {
-        let value = evaluator.graph.part(function, ValuePart::Entry(parameter.name().to_string()));
+        let value = evaluator.graph.component(function, Component::Entry(parameter.name().to_string()));
         add_annotation(&mut evaluator, value, parameter);
         if position == 0 {
             add_topic_of_function(&mut evaluator.graph, value, &definition.name, parameter.name());
@@ -68,7 +68,7 @@ fn add_annotation(evaluator: &mut Evaluator, value: ValueId, parameter: AnyParam
     let mut annotated = value;
     if parameter.is_variadic() {
         evaluator.graph.vote(value, &[ValueKind::List], ANNOTATION_WEIGHT);
-        annotated = evaluator.graph.part(value, ValuePart::Element);
+        annotated = evaluator.graph.component(value, Component::Element);
     }
     if let Some(annotation) = parameter.annotation() {
         evaluator.add_declared_type(annotated, annotation, ANNOTATION_WEIGHT);

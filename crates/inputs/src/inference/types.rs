@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use python::literals::Literal;
 
 use super::{
-    graph::{ANNOTATION_WEIGHT, Graph, Trait, ValueId, ValuePart},
+    graph::{ANNOTATION_WEIGHT, Component, Graph, Trait, ValueId},
     kind::ValueKind,
     modules::is_column,
     objects::{CLASS, STANDARD_OBJECTS},
@@ -103,13 +103,13 @@ impl Graph {
         let facts = self.facts(value);
         let piece =
             facts.traits.iter().find_map(|known| if let Trait::Piece(role) = known { Some(*role) } else { None });
-        let is_inspected =
-            facts.traits.contains(&Trait::Inspected) || facts.parts.keys().any(|part| *part != ValuePart::Text);
+        let is_inspected = facts.traits.contains(&Trait::Inspected)
+            || facts.components.keys().any(|component| *component != Component::Text);
         let mut text = TextType { topic: facts.topic, piece, is_inspected, ..TextType::default() };
 
-        for part in self.with_parts(value) {
-            let role = self.position_in_text(value, part);
-            let facts = self.facts(part);
+        for component in self.with_components(value) {
+            let role = self.position_in_text(value, component);
+            let facts = self.facts(component);
             text.is_numeric |= facts.traits.contains(&Trait::Numeric);
 
             let compared = facts.constants.iter().filter_map(text_in).map(|text| Fragment { text, role });
@@ -123,25 +123,25 @@ impl Graph {
     }
 
     /// Returns where a part stands in a text. For example, what `text[0]` is compared with is a prefix of `text`.
-    fn position_in_text(&mut self, text: ValueId, part: ValueId) -> FragmentPosition {
+    fn position_in_text(&mut self, text: ValueId, component: ValueId) -> FragmentPosition {
         let known_positions = [
-            (ValuePart::Item(0), FragmentPosition::Prefix),
-            (ValuePart::Item(-1), FragmentPosition::Suffix),
-            (ValuePart::Text, FragmentPosition::Whole),
+            (Component::Item(0), FragmentPosition::Prefix),
+            (Component::Item(-1), FragmentPosition::Suffix),
+            (Component::Text, FragmentPosition::Whole),
         ];
-        for (known_part, position) in known_positions {
-            if let Some(&known) = self.facts(text).parts.get(&known_part)
-                && self.is_same(known, part)
+        for (known_component, position) in known_positions {
+            if let Some(&known) = self.facts(text).components.get(&known_component)
+                && self.is_same(known, component)
             {
                 return position;
             }
         }
-        if self.is_same(text, part) { FragmentPosition::Whole } else { FragmentPosition::Inside }
+        if self.is_same(text, component) { FragmentPosition::Whole } else { FragmentPosition::Inside }
     }
 
     /// The kinds that a value may have. The most likely one comes first.
     fn likely_kinds(&mut self, value: ValueId) -> Vec<ValueKind> {
-        let is_converted_to_text = self.facts(value).parts.contains_key(&ValuePart::Text);
+        let is_converted_to_text = self.facts(value).components.contains_key(&Component::Text);
         let looks_for_text = is_converted_to_text && !self.text_type(value).fragments.is_empty();
         self.ranked_kinds(value, looks_for_text)
     }
@@ -160,7 +160,7 @@ impl Graph {
             ValueKind::Frame | ValueKind::Series => self.type_of_frame(value, kind, depth),
             ValueKind::Standard(row) => Type::Expressions(STANDARD_OBJECTS[row].expressions),
             ValueKind::File => {
-                let content = self.part(value, ValuePart::Element);
+                let content = self.component(value, Component::Element);
                 let content_kind =
                     if self.may_be(content, ValueKind::Bytes) { ValueKind::Bytes } else { ValueKind::Str };
                 Type::File(Box::new(self.type_of_kind(content, content_kind, depth + 1)))
@@ -168,8 +168,8 @@ impl Graph {
             ValueKind::Str => Type::Str(self.text_type(value)),
             ValueKind::Bytes => Type::Bytes(self.text_type(value)),
             ValueKind::List | ValueKind::Tuple | ValueKind::Set => self.type_of_collection(value, kind, depth),
-            ValueKind::Iterator => Type::Iterator(self.type_of_part(value, ValuePart::Element, depth)),
-            ValueKind::Function => Type::Function(self.type_of_part(value, ValuePart::Returned, depth)),
+            ValueKind::Iterator => Type::Iterator(self.type_of_component(value, Component::Element, depth)),
+            ValueKind::Function => Type::Function(self.type_of_component(value, Component::Returned, depth)),
             ValueKind::Dict => self.type_of_dict(value, depth),
             ValueKind::Object => self.type_of_object(value, depth),
         }
@@ -183,12 +183,12 @@ impl Graph {
     }
 
     fn type_of_dict(&mut self, value: ValueId, depth: usize) -> Type {
-        let entries = self.named_parts(value, depth, |part| match part {
-            ValuePart::Entry(name) => Some(name),
+        let entries = self.named_components(value, depth, |component| match component {
+            Component::Entry(name) => Some(name),
             _ => None,
         });
-        let other_keys = *self.type_of_part(value, ValuePart::Element, depth);
-        let other_values = *self.type_of_part(value, ValuePart::DictValue, depth);
+        let other_keys = *self.type_of_component(value, Component::Element, depth);
+        let other_values = *self.type_of_component(value, Component::DictValue, depth);
         Type::Dict { entries, others: Box::new((other_keys, other_values)) }
     }
 
@@ -198,8 +198,8 @@ impl Graph {
             return Type::Instance(class, fields);
         }
 
-        let attributes = self.named_parts(value, depth, |part| match part {
-            ValuePart::Attribute(name) if !name.starts_with("__") => Some(name),
+        let attributes = self.named_components(value, depth, |component| match component {
+            Component::Attribute(name) if !name.starts_with("__") => Some(name),
             _ => None,
         });
         // If the function reads only attributes such as `__name__`, the object is a class.
@@ -216,12 +216,12 @@ impl Graph {
 
     /// Returns the columns that the function accesses by name. If there are fewer than two, made-up columns are added.
     fn columns_of(&mut self, frame: ValueId) -> Vec<(String, ValueId)> {
-        let as_column = |(part, column): (&ValuePart, &ValueId)| match part {
-            ValuePart::Entry(name) if !name.is_empty() => Some((name.clone(), *column)),
-            ValuePart::Attribute(name) if is_column(name) => Some((name.clone(), *column)),
+        let as_column = |(component, column): (&Component, &ValueId)| match component {
+            Component::Entry(name) if !name.is_empty() => Some((name.clone(), *column)),
+            Component::Attribute(name) if is_column(name) => Some((name.clone(), *column)),
             _ => None,
         };
-        let mut columns: Vec<_> = self.facts(frame).parts.iter().filter_map(as_column).collect();
+        let mut columns: Vec<_> = self.facts(frame).components.iter().filter_map(as_column).collect();
         columns.retain(|(_, column)| !self.may_be(*column, ValueKind::Function));
         columns.extend(["a", "x1"].iter().skip(columns.len()).map(|name| (name.to_string(), self.new_value())));
 
@@ -239,39 +239,39 @@ impl Graph {
         self.type_of_kind(column, kind.unwrap_or(ValueKind::Int), depth)
     }
 
-    fn type_of_part(&mut self, value: ValueId, part: ValuePart, depth: usize) -> Box<Type> {
-        let part = self.part(value, part);
-        Box::new(self.type_of(part, depth + 1))
+    fn type_of_component(&mut self, value: ValueId, component: Component, depth: usize) -> Box<Type> {
+        let component = self.component(value, component);
+        Box::new(self.type_of(component, depth + 1))
     }
 
     /// Returns the name and the type of each part for which `name_of` gives a name.
-    fn named_parts(
+    fn named_components(
         &mut self,
         value: ValueId,
         depth: usize,
-        name_of: fn(&ValuePart) -> Option<&String>,
+        name_of: fn(&Component) -> Option<&String>,
     ) -> Vec<(String, Type)> {
-        let parts = self.facts(value).parts.iter();
-        let parts: Vec<(String, ValueId)> =
-            parts.filter_map(|(part, value)| Some((name_of(part)?.clone(), *value))).collect();
-        parts.into_iter().map(|(name, value)| (name, self.type_of(value, depth + 1))).collect()
+        let components = self.facts(value).components.iter();
+        let components: Vec<(String, ValueId)> =
+            components.filter_map(|(component, value)| Some((name_of(component)?.clone(), *value))).collect();
+        components.into_iter().map(|(name, value)| (name, self.type_of(value, depth + 1))).collect()
     }
 
     fn type_of_collection(&mut self, value: ValueId, kind: ValueKind, depth: usize) -> Type {
         let count = self.item_count(value);
-        let is_iterated = self.facts(value).parts.contains_key(&ValuePart::Element);
+        let is_iterated = self.facts(value).components.contains_key(&Component::Element);
         // A short sequence that is read only by constant indices is a record. Reading just `x[0]` does not show that,
         // because such a sequence usually has more items.
         if !is_iterated && (2..=MAX_RECORD_ITEMS).contains(&count) {
             return Type::Tuple(
-                (0..).take(count).map(|at| *self.type_of_part(value, ValuePart::Item(at), depth)).collect(),
+                (0..).take(count).map(|at| *self.type_of_component(value, Component::Item(at), depth)).collect(),
             );
         }
 
         // In any other collection, all elements have one type.
-        let common = self.part(value, ValuePart::Element);
+        let common = self.component(value, Component::Element);
         self.elements_of(value).into_iter().for_each(|element| self.unify(common, element));
-        let element = self.type_of_part(value, ValuePart::Element, depth);
+        let element = self.type_of_component(value, Component::Element, depth);
         match kind {
             ValueKind::Set => Type::Set(element),
             // A tuple holds one copy of the element type for each item, so deeply nested tuples must be short.
@@ -282,11 +282,17 @@ impl Graph {
 
     /// The length that a sequence needs for the constant indices in the function.
     fn item_count(&mut self, value: ValueId) -> usize {
-        let count = |part: &ValuePart| match part {
+        let count = |component: &Component| match component {
             // Both `x[2]` and `x[-3]` need three items.
-            ValuePart::Item(at) => usize::try_from(if *at < 0 { -at } else { at + 1 }).ok(),
+            Component::Item(at) => usize::try_from(if *at < 0 { -at } else { at + 1 }).ok(),
             _ => None,
         };
-        self.facts(value).parts.keys().filter_map(count).filter(|count| *count <= MAX_ITEMS).max().unwrap_or_default()
+        self.facts(value)
+            .components
+            .keys()
+            .filter_map(count)
+            .filter(|count| *count <= MAX_ITEMS)
+            .max()
+            .unwrap_or_default()
     }
 }

@@ -6,7 +6,7 @@
 
 use std::time::Instant;
 
-use markup::Parts;
+use markup::SplitAnswer;
 
 use super::{CallError, Client, Reply};
 use crate::settings::Api;
@@ -85,9 +85,9 @@ fn has_only_closing_tag(text: &str) -> bool {
         return false;
     }
 
-    // A closing tag inside a string literal in the answer's code does not mark the end of thoughts. `Parts` leaves such
+    // A closing tag inside a string literal in the answer's code does not mark the end of thoughts. `SplitAnswer` leaves such
     // a tag in the answer.
-    let answer = Parts::of(text).text;
+    let answer = SplitAnswer::of(text).text;
     !answer.contains(CLOSING_TAG)
 }
 
@@ -99,5 +99,5 @@ fn may_be_cut_thoughts(text: &str, finish_reason: &str) -> bool {
     }
 
     let is_answer = STARTS_OF_ANSWERS.iter().any(|start| text.starts_with(start));
-    !is_answer && !has_only_closing_tag(text) && Parts::of(text).thoughts.is_empty()
+    !is_answer && !has_only_closing_tag(text) && SplitAnswer::of(text).thoughts.is_empty()
 }

@@ -28,7 +28,7 @@ use crate::{
     http::Endpoint,
     protocol::Request,
     rate_limiter::Reservation,
-    servers::{ADJUST_INTERVAL, SharedServer, SlotClaim, SlotWaiters},
+    servers::{ADJUST_INTERVAL, SharedServer, SlotDemand, SlotWaiters},
 };
 
 /// Settings count as wrong once a working server has refused them this many times in a row.
@@ -47,7 +47,7 @@ pub(crate) struct PooledServer {
     pub endpoint: Endpoint,
     pub circuit: Arc<Circuit>,
     shared: Arc<SharedServer>,
-    claim: Arc<SlotClaim>,
+    demand: Arc<SlotDemand>,
     history: Mutex<RequestHistory>,
     /// After a request was too long, the client tries a very short one, the *canary*. The cell is empty until the
     /// canary has been tried. Then it holds `Some(error)` if the server refused the canary as too long too, and `None`
@@ -113,7 +113,7 @@ pub(crate) struct SlotLease<'a> {
 impl Drop for SlotLease<'_> {
     fn drop(&mut self) {
         self.server.circuit.with_breaker(Breaker::end_request);
-        self.server.shared.free_slot(&self.server.claim);
+        self.server.shared.free_slot(&self.server.demand);
     }
 }
 
@@ -132,7 +132,7 @@ impl PooledServer {
             endpoint,
             circuit,
             shared: Arc::clone(shared),
-            claim: shared.add_client(waiters),
+            demand: shared.add_client(waiters),
             history: Mutex::default(),
             canary_too_long: OnceCell::new(),
             last_nonsense: tokio::sync::Mutex::default(),
@@ -146,7 +146,7 @@ impl PooledServer {
         // A client that is set back sends only one request at a time.
         let awaits_trial = self.own_requests() > 0 && self.history.lock().setback.is_some();
         let may_send = self.takes_requests() && !awaits_trial;
-        self.claim.may_send.store(may_send, Ordering::SeqCst);
+        self.demand.may_send.store(may_send, Ordering::SeqCst);
 
         self.shared.with_slots(|slots| {
             if !may_send || !slots.has_free_slot() {
@@ -158,7 +158,7 @@ impl PooledServer {
 
     /// Takes a slot. Returns `None` if another request has taken the last one since [`Self::poll_load`].
     pub(super) fn try_lease(&self) -> Option<SlotLease<'_>> {
-        if !self.shared.take_slot(&self.claim) {
+        if !self.shared.take_slot(&self.demand) {
             return None;
         }
 
@@ -189,7 +189,7 @@ impl PooledServer {
 
     /// The number of slots that this client has on the server.
     pub fn own_requests(&self) -> usize {
-        self.claim.in_flight.load(Ordering::SeqCst)
+        self.demand.in_flight.load(Ordering::SeqCst)
     }
 }
 
@@ -218,7 +218,7 @@ impl PooledServer {
 
     fn end_setback(&self) {
         if self.history.lock().setback.take().is_some() {
-            self.claim.may_send.store(true, Ordering::SeqCst);
+            self.demand.may_send.store(true, Ordering::SeqCst);
         }
     }
 

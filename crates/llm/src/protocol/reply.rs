@@ -1,7 +1,7 @@
 //! A model's reply to one request. A *reply* contains one or more *answers*, which the API calls choices. *Thoughts*
 //! are the reasoning that a model writes before an answer. This module also works out how many tokens they took.
 
-use markup::{Parts, without_reasoning};
+use markup::{SplitAnswer, without_reasoning};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -134,7 +134,7 @@ impl Reply {
         // help.
         let shows_thinking = self.text.is_empty()
             || self.text.contains("think>")
-            || Parts::of(&self.text).is_unfinished
+            || SplitAnswer::of(&self.text).is_unfinished
             || self.reasoning_tokens > 0;
         shows_thinking && self.texts().all(|text| without_reasoning(text).trim().is_empty())
     }

@@ -9,7 +9,9 @@ use records::{Rejection, Sample, reason::Reason};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{parsing::parsed::short, reading::unique_ids::hash, settings::ItemRules, surroundings::secrets::MASK};
+use crate::{
+    parsing::parsed::short, reading::unique_ids::hash, settings::CollectorVersion, surroundings::secrets::MASK,
+};
 
 /// The hashes of a function that a run has worked on. The manifest of a shard stores them.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -26,22 +28,22 @@ pub struct KnownFunction {
 }
 
 impl KnownFunction {
-    /// The first version of the [`ItemRules`] that hashes functions as the constructors below do.
-    pub const RULES: u8 = ItemRules::V4 as u8;
+    /// The first version of the [`CollectorVersion`] that hashes functions as the constructors below do.
+    pub const RULES: u8 = CollectorVersion::V4 as u8;
 
     /// Returns the hashes of a sample's function.
     pub fn of_sample(Sample { id, code, traits, .. }: &Sample) -> anyhow::Result<Self> {
         let row = json!({ "id": id, "code": code, "original_code": traits.original_code, "family": traits.family });
-        Self::of_row(&row, ItemRules::default())
+        Self::of_row(&row, CollectorVersion::default())
     }
 
     /// Returns the hashes of a rejected function.
     pub fn of_rejection(rejection: &Rejection) -> anyhow::Result<Self> {
-        Self::of_row(&json!(rejection), ItemRules::default())
+        Self::of_row(&json!(rejection), CollectorVersion::default())
     }
 
     /// Hashes a row of samples or of rejections. The column `record` of a rejection must be an object, not its text.
-    pub(super) fn of_row(row: &Value, rules: ItemRules) -> anyhow::Result<Self> {
+    pub(super) fn of_row(row: &Value, rules: CollectorVersion) -> anyhow::Result<Self> {
         let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
         let CodeHashes { digests, keys } = CodeHashes::of_row(row, id, rules);
 
@@ -62,7 +64,7 @@ struct CodeHashes {
 }
 
 impl CodeHashes {
-    fn of_row(row: &Value, id: &str, rules: ItemRules) -> Self {
+    fn of_row(row: &Value, id: &str, rules: CollectorVersion) -> Self {
         let record = &row["record"];
 
         // A function of `--derive` is recognised by its family, which stands for the parent that it was derived from.
@@ -78,7 +80,7 @@ impl CodeHashes {
 
         let digests = if program.is_some() {
             digests_of_versions(&versions, rules)
-        } else if row["reason"] == "license" && rules > ItemRules::V2 {
+        } else if row["reason"] == "license" && rules > CollectorVersion::V2 {
             // No code has this digest, so the file is collected again. Its functions were never looked at, and its
             // licence may be clear by now.
             vec![hash(&record.to_string())]
@@ -100,9 +102,9 @@ fn program_of(row: &Value) -> Option<String> {
 }
 
 /// `versions` has the program of a row, and then its original if it was mended.
-fn digests_of_versions(versions: &[&str], rules: ItemRules) -> Vec<u64> {
+fn digests_of_versions(versions: &[&str], rules: CollectorVersion) -> Vec<u64> {
     // Up to 0.8.0, the original has no digest.
-    let versions = if rules > ItemRules::V3 { versions } else { &versions[..1] };
+    let versions = if rules > CollectorVersion::V3 { versions } else { &versions[..1] };
 
     let programs = versions.iter().filter_map(|version| program_digest(version));
     // As a parent of `--derive`, the function is recognised by its family.

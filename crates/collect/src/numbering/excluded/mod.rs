@@ -35,7 +35,7 @@ use self::{
     rejections::RejectionSet,
     table_hashes::TableHashes,
 };
-use crate::{CollectSettings, parsing::parsed::Candidate, reading::unique_ids::hash, settings::ItemRules};
+use crate::{CollectSettings, parsing::parsed::Candidate, reading::unique_ids::hash, settings::CollectorVersion};
 
 pub use self::{known::KnownFunction, table_hashes::KnownFunctions};
 
@@ -107,9 +107,9 @@ impl Excluded {
         Ok(())
     }
 
-    fn add_functions(&mut self, functions: Vec<KnownFunction>, rules: ItemRules) {
+    fn add_functions(&mut self, functions: Vec<KnownFunction>, rules: CollectorVersion) {
         // Runs up to 0.9.0 give a failed function no second chance.
-        let retries_failed = rules > ItemRules::V4;
+        let retries_failed = rules > CollectorVersion::V4;
 
         for KnownFunction { ids, digests, keys, has_failed } in functions {
             if has_failed && retries_failed {

@@ -16,7 +16,7 @@ use super::{
     known::{KnownFunction, code_of},
     rejections::rejection_key,
 };
-use crate::{reading::unique_ids::hash, settings::ItemRules};
+use crate::{reading::unique_ids::hash, settings::CollectorVersion};
 
 /// The second line of a shard's manifest.
 #[derive(Serialize, Deserialize)]
@@ -66,7 +66,7 @@ pub(super) struct TableHashes {
 }
 
 impl TableHashes {
-    pub fn read(table: &Path, rules: ItemRules) -> anyhow::Result<Self> {
+    pub fn read(table: &Path, rules: CollectorVersion) -> anyhow::Result<Self> {
         match Self::in_manifest(table, rules)? {
             Some(hashes) => Ok(hashes),
             None => Self::of_rows(table, rules).with_context(|| format!("reading {}", table.display())),
@@ -75,7 +75,7 @@ impl TableHashes {
 
     /// Reads the hashes from the manifest. Returns `None` if the manifest is missing or cannot be used instead of the
     /// table.
-    fn in_manifest(table: &Path, rules: ItemRules) -> anyhow::Result<Option<Self>> {
+    fn in_manifest(table: &Path, rules: CollectorVersion) -> anyhow::Result<Option<Self>> {
         // A run with older rules hashes functions in another way than manifests do.
         if (rules as u8) < KnownFunction::RULES {
             return Ok(None);
@@ -106,7 +106,7 @@ impl TableHashes {
         Ok(Some(Self { rows: items.len(), functions, rejections }))
     }
 
-    fn of_rows(table: &Path, rules: ItemRules) -> anyhow::Result<Self> {
+    fn of_rows(table: &Path, rules: CollectorVersion) -> anyhow::Result<Self> {
         let columns = ["id", "code", "original_code", "record", "family", "stage", "reason"];
         let mut hashes = Self::default();
 
@@ -121,13 +121,13 @@ impl TableHashes {
         Ok(hashes)
     }
 
-    fn add_row(&mut self, row: &Value, rules: ItemRules) -> anyhow::Result<()> {
+    fn add_row(&mut self, row: &Value, rules: CollectorVersion) -> anyhow::Result<()> {
         self.rows += 1;
 
         // A record with a lineage is a function that a model has derived, so the run has worked on it.
         let is_rejected_by_collector = row["stage"] == "collect" && row["record"].get("lineage").is_none();
         // Up to 0.8.0, every row counts as a known function.
-        if !is_rejected_by_collector || rules <= ItemRules::V3 {
+        if !is_rejected_by_collector || rules <= CollectorVersion::V3 {
             self.functions.push(KnownFunction::of_row(row, rules)?);
         } else if row["reason"] != "license" {
             // A rejection for the licence is not remembered, because the licence may be clear by now.

@@ -7,7 +7,7 @@
 use super::texts::recognise;
 use crate::origin::{
     comments::begins_definition,
-    names::{Claim, families_in},
+    names::{Declaration, families_in},
 };
 
 const SPDX_TAG: &str = "SPDX-License-Identifier:";
@@ -44,12 +44,12 @@ pub fn license_of(source: &str, inherited: Option<&str>) -> Option<String> {
     tags.dedup();
     match tags[..] {
         [] => {}
-        [tag] => return Claim::of_name(tag).exact().map(str::to_owned),
+        [tag] => return Declaration::of_name(tag).exact().map(str::to_owned),
         _ => return None,
     }
 
-    let Some(claim) = claim_in(&lines) else { return inherited.map(str::to_owned) };
-    inherited.filter(|license| claim.fits(license)).or(claim.exact()).map(str::to_owned)
+    let Some(declaration) = declaration_in(&lines) else { return inherited.map(str::to_owned) };
+    inherited.filter(|license| declaration.fits(license)).or(declaration.exact()).map(str::to_owned)
 }
 
 /// Returns the lines before the first function or class that are in a comment or a docstring, or that set
@@ -82,7 +82,7 @@ fn header_lines(source: &str) -> Vec<&str> {
 }
 
 /// Returns `None` if the lines say nothing about a licence.
-fn claim_in(lines: &[&str]) -> Option<Claim> {
+fn declaration_in(lines: &[&str]) -> Option<Declaration> {
     let text = lines.join(" ").to_ascii_lowercase();
     let terms_start =
         OPENINGS.iter().filter(|phrase| text.contains(**phrase)).filter_map(|phrase| text.find(phrase)).min();
@@ -90,22 +90,22 @@ fn claim_in(lines: &[&str]) -> Option<Claim> {
         return None;
     }
 
-    if let Some(claim) = terms_start.and_then(|start| claim_of_known_terms(&text, start)) {
-        return Some(claim);
+    if let Some(declaration) = terms_start.and_then(|start| declaration_of_known_terms(&text, start)) {
+        return Some(declaration);
     }
 
-    let prose_claim = claim_of_prose(&text);
+    let prose_declaration = declaration_of_prose(&text);
     if let Some(license) = lines.iter().find_map(|line| license_named_in(line)) {
-        return Some(if prose_claim.fits(&license) { Claim::Exact(license) } else { prose_claim });
+        return Some(if prose_declaration.fits(&license) { Declaration::Exact(license) } else { prose_declaration });
     }
 
     let points_to_file = lines.iter().any(|line| line.contains("LICENSE") || line.contains("COPYING"));
-    let has_terms_of_unknown_family = terms_start.is_some() && prose_claim == Claim::ANY && !points_to_file;
-    Some(if has_terms_of_unknown_family { Claim::Unclear } else { prose_claim })
+    let has_terms_of_unknown_family = terms_start.is_some() && prose_declaration == Declaration::ANY && !points_to_file;
+    Some(if has_terms_of_unknown_family { Declaration::Unclear } else { prose_declaration })
 }
 
 /// Returns `None` unless the terms that begin at `start` are those of a known licence.
-fn claim_of_known_terms(text: &str, start: usize) -> Option<Claim> {
+fn declaration_of_known_terms(text: &str, start: usize) -> Option<Declaration> {
     let (before, rest) = text.split_at(start);
 
     // A description of the code may follow the terms.
@@ -113,8 +113,8 @@ fn claim_of_known_terms(text: &str, start: usize) -> Option<Claim> {
     let (terms, after) = rest.split_at(end.unwrap_or(rest.len()));
 
     let id = recognise(terms)?;
-    let surroundings_agree = claim_of_prose(&format!("{before} {after}")).fits(id);
-    Some(if surroundings_agree { Claim::Exact(id.to_owned()) } else { Claim::Unclear })
+    let surroundings_agree = declaration_of_prose(&format!("{before} {after}")).fits(id);
+    Some(if surroundings_agree { Declaration::Exact(id.to_owned()) } else { Declaration::Unclear })
 }
 
 /// Reads a line such as `License: MIT`.
@@ -122,10 +122,10 @@ fn license_named_in(line: &str) -> Option<String> {
     let line = line.to_ascii_lowercase().replace("licence", "license");
     let (_, name) = NAME_PREFIXES.iter().find_map(|lead| line.split_once(lead))?;
 
-    Claim::of_name(name.trim_matches([' ', '.', '"', '\''])).exact().map(str::to_owned)
+    Declaration::of_name(name.trim_matches([' ', '.', '"', '\''])).exact().map(str::to_owned)
 }
 
-fn claim_of_prose(text: &str) -> Claim {
+fn declaration_of_prose(text: &str) -> Declaration {
     let named = families_in(text);
-    if named.is_restricted() { Claim::Unclear } else { Claim::Vague(named.families) }
+    if named.is_restricted() { Declaration::Unclear } else { Declaration::Vague(named.families) }
 }

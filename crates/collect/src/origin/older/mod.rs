@@ -6,15 +6,15 @@ mod texts;
 
 pub use self::header::license_of;
 use self::texts::recognise;
-use super::names::Claim;
+use super::names::Declaration;
 
 /// A text up to this length is read as the name of a licence.
 const MAX_NAME_BYTES: usize = 150;
 
 /// Judges the text of a licence file, or a field of metadata.
-pub(super) fn of_text(text: &str) -> Claim {
+pub(super) fn of_text(text: &str) -> Declaration {
     if text.len() <= MAX_NAME_BYTES {
-        return Claim::of_name(text);
+        return Declaration::of_name(text);
     }
-    recognise(text).map_or(Claim::Unclear, |id| Claim::Exact(id.to_owned()))
+    recognise(text).map_or(Declaration::Unclear, |id| Declaration::Exact(id.to_owned()))
 }

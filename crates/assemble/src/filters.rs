@@ -15,7 +15,7 @@ use super::{
     side_effects::side_effects,
 };
 
-pub(crate) struct RejectionRule {
+pub(crate) struct Filter {
     /// The reason of the rejection. It is also the rule's name in `--skip-filters`.
     pub reason: Reason,
     /// Returns the detail of the rejection if the rule applies.
@@ -35,24 +35,24 @@ impl FailedCheck {
 }
 
 /// The rules of the strict profile, without those that depend on what a prompt shows.
-const STRICT: [RejectionRule; 13] = [
-    RejectionRule { reason: Reason::NothingReturned, check: nothing_returned },
-    RejectionRule { reason: Reason::UndefinedName, check: undefined_name },
-    RejectionRule { reason: Reason::GlobalState, check: global_state },
-    RejectionRule { reason: Reason::Unstable, check: unstable },
-    RejectionRule { reason: Reason::HiddenFields, check: hidden_fields },
-    RejectionRule { reason: Reason::TooFewExamples, check: too_few_examples },
-    RejectionRule { reason: Reason::ConstantOutput, check: constant_output },
-    RejectionRule { reason: Reason::OnlyNone, check: only_none },
-    RejectionRule { reason: Reason::Identity, check: identity },
-    RejectionRule { reason: Reason::Trivial, check: trivial },
-    RejectionRule { reason: Reason::SideEffects, check: side_effects },
-    RejectionRule { reason: Reason::GuessedInputs, check: guessed_inputs },
-    RejectionRule { reason: Reason::Unmeasured, check: unmeasured },
+const STRICT: [Filter; 13] = [
+    Filter { reason: Reason::NothingReturned, check: nothing_returned },
+    Filter { reason: Reason::UndefinedName, check: undefined_name },
+    Filter { reason: Reason::GlobalState, check: global_state },
+    Filter { reason: Reason::Unstable, check: unstable },
+    Filter { reason: Reason::HiddenFields, check: hidden_fields },
+    Filter { reason: Reason::TooFewExamples, check: too_few_examples },
+    Filter { reason: Reason::ConstantOutput, check: constant_output },
+    Filter { reason: Reason::OnlyNone, check: only_none },
+    Filter { reason: Reason::Identity, check: identity },
+    Filter { reason: Reason::Trivial, check: trivial },
+    Filter { reason: Reason::SideEffects, check: side_effects },
+    Filter { reason: Reason::GuessedInputs, check: guessed_inputs },
+    Filter { reason: Reason::Unmeasured, check: unmeasured },
 ];
 
 /// The only rule of the published dataset.
-const REFERENCE: [RejectionRule; 1] = [RejectionRule { reason: Reason::NothingReturned, check: nothing_returned }];
+const REFERENCE: [Filter; 1] = [Filter { reason: Reason::NothingReturned, check: nothing_returned }];
 
 /// A call of a `trivial` function with up to this many steps leaves nothing to follow.
 const MAX_TRIVIAL_STEPS: u32 = 2;
@@ -67,7 +67,7 @@ pub(crate) fn applies_to_questions(reason: Reason, candidate: &SampleCandidate<'
     }
 }
 
-pub(crate) fn rules_of(profile: Profile) -> &'static [RejectionRule] {
+pub(crate) fn filters_of(profile: Profile) -> &'static [Filter] {
     match profile {
         Profile::Strict => &STRICT,
         Profile::Reference => &REFERENCE,

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use dataset::output::{
-    Format, Layout, PartWriter,
+    Format, Layout, ShardFileWriter,
     answers::{Demonstration, Preference, ScoredAnswer, Transcript},
     rows::Row,
 };
@@ -11,11 +11,11 @@ use evaluate::scoreboard::Scoreboard;
 use records::{Rejection, Sample};
 use serde::{Deserialize, Serialize};
 
-use crate::{counts::SolveCounts, input::Part, solver::Solved};
+use crate::{counts::SolveCounts, input::InputShard, solver::Solved};
 
 /// A line of `parts.jsonl`.
 #[derive(Default, Serialize, Deserialize)]
-pub struct FinishedPart {
+pub struct FinishedShard {
     #[serde(flatten)]
     pub counts: SolveCounts,
     /// Empty in lines of version 0.6.0 and earlier.
@@ -24,40 +24,42 @@ pub struct FinishedPart {
 }
 
 /// The open files of one part, and what has been written to them.
-pub struct PartFiles {
-    samples: PartWriter<Sample>,
-    rejections: PartWriter<Rejection>,
-    answers: PartWriter<ScoredAnswer>,
-    demonstrations: PartWriter<Demonstration>,
-    preferences: PartWriter<Preference>,
-    transcripts: PartWriter<Transcript>,
+pub struct ShardFiles {
+    samples: ShardFileWriter<Sample>,
+    rejections: ShardFileWriter<Rejection>,
+    answers: ShardFileWriter<ScoredAnswer>,
+    demonstrations: ShardFileWriter<Demonstration>,
+    preferences: ShardFileWriter<Preference>,
+    transcripts: ShardFileWriter<Transcript>,
     pub counts: SolveCounts,
     pub scoreboard: Scoreboard,
 }
 
 /// Opens the file of a part for one kind of row. If that kind has a folder for each split, the file has the part's
 /// number within its split. If it has only one folder, the file has the part's position among all parts.
-fn writer<R: Row>(folder: &Path, part: &Part, layout: Layout) -> std::io::Result<PartWriter<R>> {
+fn writer<R: Row>(folder: &Path, shard: &InputShard, layout: Layout) -> std::io::Result<ShardFileWriter<R>> {
     match R::FOLDERS {
-        [only] => PartWriter::new(&folder.join(only), part.position, layout),
-        splits => {
-            PartWriter::new(&folder.join(splits[usize::from(part.file.is_for_validation)]), part.file.number, layout)
-        }
+        [only] => ShardFileWriter::new(&folder.join(only), shard.position, layout),
+        splits => ShardFileWriter::new(
+            &folder.join(splits[usize::from(shard.file.is_for_validation)]),
+            shard.file.number,
+            layout,
+        ),
     }
 }
 
-impl PartFiles {
-    pub fn new(folder: &Path, layout: Layout, part: &Part) -> std::io::Result<Self> {
+impl ShardFiles {
+    pub fn new(folder: &Path, layout: Layout, shard: &InputShard) -> std::io::Result<Self> {
         // Only the samples have the layout that the user chose. All other rows are plain Parquet or JSON Lines.
         let plain = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl }.into();
 
         Ok(Self {
-            samples: writer(folder, part, layout)?,
-            rejections: writer(folder, part, plain)?,
-            answers: writer(folder, part, plain)?,
-            demonstrations: writer(folder, part, plain)?,
-            preferences: writer(folder, part, plain)?,
-            transcripts: writer(folder, part, plain)?,
+            samples: writer(folder, shard, layout)?,
+            rejections: writer(folder, shard, plain)?,
+            answers: writer(folder, shard, plain)?,
+            demonstrations: writer(folder, shard, plain)?,
+            preferences: writer(folder, shard, plain)?,
+            transcripts: writer(folder, shard, plain)?,
             counts: SolveCounts::default(),
             scoreboard: Scoreboard::default(),
         })
@@ -84,13 +86,13 @@ impl PartFiles {
         }
     }
 
-    pub fn finish(self) -> anyhow::Result<FinishedPart> {
+    pub fn finish(self) -> anyhow::Result<FinishedShard> {
         self.samples.finish()?;
         self.rejections.finish()?;
         self.answers.finish()?;
         self.demonstrations.finish()?;
         self.preferences.finish()?;
         self.transcripts.finish()?;
-        Ok(FinishedPart { counts: self.counts, scoreboard: self.scoreboard })
+        Ok(FinishedShard { counts: self.counts, scoreboard: self.scoreboard })
     }
 }
