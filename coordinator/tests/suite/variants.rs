@@ -154,7 +154,8 @@ fn vary_never_repeats_a_variant_and_needs_no_model() {
     assert_eq!(server.post("/task", r#"{"key": "b"}"#).1["rules"], 1);
 
     let easy = vary(&scene, "out --n 2 --rules 1 --distractors 1 --task induction,deduction,abduction", "easy");
-    assert_eq!(Vec::from_iter(easy.iter().map(|it| &it.task[..3])), ["ind", "ded", "abd"].repeat(2));
+    // `ship` returns some of its orders, so passing the result back would win an abduction.
+    assert_eq!(Vec::from_iter(easy.iter().map(|it| &it.task[..3])), ["ind", "ded"].repeat(2));
     assert_eq!(easy[0].prompt.lines().filter(|it| it.starts_with("- ") && !it.contains("Either")).count(), 2);
     let server = Server::start(&[]);
     assert!(easy.iter().all(|sample| server.verify(&json!(sample))["reward"] == 1.0));

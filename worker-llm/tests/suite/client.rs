@@ -376,7 +376,7 @@ async fn errors_at_the_start_name_the_setting_to_change() {
         ("<html>", &[], 3, "--llm-url"),
         ("404", &[], 2, "--model"),
         (TWO, &[], 2, "small, large"),
-        (ONE_MODEL, &["--prompt", "nope"], 2, "write-inputs, write-inputs-json, write-inputs-zero-shot"),
+        (ONE_MODEL, &["--prompt", "nope"], 2, "write-inputs, write-inputs-json, write-inputs-questions"),
     ];
     for (models, flags, code, words) in table {
         let url = if models.is_empty() { closed.to_owned() } else { serve(models, &[]).await.0 };
