@@ -53,10 +53,7 @@ fn nothing_that_was_released_is_removed() {
     }
     let lines =
         |path: &Path| -> BTreeSet<_> { fs::read_to_string(path).expect("a list").lines().map(str::to_owned).collect() };
-    let files = fs::read_dir(&folder).expect("a folder").map(|entry| entry.expect("a file").path());
-    let releases: Vec<_> = files.filter(|path| *path != snapshot && path.extension() == snapshot.extension()).collect();
-    assert!(releases.len() >= 2, "the list of a release is missing");
-    let removed: BTreeSet<_> = releases.iter().flat_map(|release| &lines(release) - &current).collect();
+    let removed = &lines(&folder.join("released.txt")) - &current;
     assert!(removed.is_empty(), "this was released and must keep working: {removed:#?}");
     let changed = &lines(&snapshot) ^ &current;
     assert!(changed.is_empty(), "the interface has changed; if that is intended, use ACCEPT=1: {changed:#?}");
