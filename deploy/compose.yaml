@@ -302,7 +302,9 @@ services:
       GF_NEWS_NEWS_FEED_ENABLED: "false"
     volumes:
       - grafana:/var/lib/grafana
-      - ./grafana/provisioning:/etc/grafana/provisioning:ro,z
+      # A mount of the whole folder would hide the image's `alerting` and `plugins`, and Grafana logs errors without them.
+      - ./grafana/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro,z
+      - ./grafana/provisioning/datasources:/etc/grafana/provisioning/datasources:ro,z
       - ./grafana/dashboards:/var/lib/grafana/dashboards:ro,z
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     networks: [edge, monitoring]

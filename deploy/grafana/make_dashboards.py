@@ -199,10 +199,13 @@ BROKER = [
     ("Publishes in flight", "short", "timeseries", "Above 0 with no confirms: the alert PublisherBlocked.",
      [(f"sum by (instance) (case2code_broker_publishes_in_flight{{{I}}})", "{{instance}}")]),
     ("Broker memory", "bytes", "timeseries", "At the limit it blocks publishers.",
-     [("rabbitmq_process_resident_memory_bytes", "used"), ("rabbitmq_resident_memory_limit_bytes", "limit")]),
+     [("rabbitmq_process_resident_memory_bytes", "{{instance}} used"),
+      ("rabbitmq_resident_memory_limit_bytes", "{{instance}} limit")]),
     ("Broker disk", "bytes", "timeseries", "At the limit it blocks publishers.",
-     [("rabbitmq_disk_space_available_bytes", "free"), ("rabbitmq_disk_space_available_limit_bytes", "limit")]),
-    ("Connections", "short", "timeseries", "If they keep growing, a process loses its connections.", [("rabbitmq_connections", "connections")]),
+     [("rabbitmq_disk_space_available_bytes", "{{instance}} free"),
+      ("rabbitmq_disk_space_available_limit_bytes", "{{instance}} limit")]),
+    ("Connections", "short", "timeseries", "If they keep growing, a process loses its connections.",
+     [("rabbitmq_connections", "{{instance}}")]),
 ]
 ITEMS_DONE, ITEMS = of_old_fleet("case2code_sink_outcomes_total"), items_of_old_fleet()
 ITEMS_A_SECOND = whole(f"deriv(case2code_sink_outcomes_total{{{RUN}}}[5m])")

@@ -74,6 +74,9 @@ OF_BROKER = {
     "detailed_queue_messages_ready queue=a.functions": 3,
     "detailed_queue_messages_unacked queue=a.functions": 2,
     "detailed_queue_consumers queue=a.functions": 4,
+}
+NODES = ("node-1", "node-2", "node-3")
+OF_EACH_NODE = {
     "process_resident_memory_bytes": 10,
     "resident_memory_limit_bytes": 20,
     "disk_space_available_bytes": 40,
@@ -92,6 +95,9 @@ class MadeUpFleet:
             self.add(f"case2code_{series} {standing}", 0, end, value)
         for series, value in OF_BROKER.items():
             self.add(f"rabbitmq_{series}", 0, end, value)
+        for node in NODES:
+            for series, value in OF_EACH_NODE.items():
+                self.add(f"rabbitmq_{series} instance={node}", 0, end, value)
 
     def add(self, series, since, until, value, factor=1, is_new=False):
         """Adds the scrapes from `since` to the first one after `until`. `value` may be a function of the time.

@@ -7,7 +7,7 @@ needs: prometheus and promtool
 import unittest
 
 from grafana import DEPLOY, PANELS, SCRAPE_S, Screen, expect
-from made_up_fleet import ORIGIN, MadeUpFleet
+from made_up_fleet import NODES, ORIGIN, MadeUpFleet
 
 DAY = 86_400
 # What the graphs of the run `a` show while it works. The area under these is that of one function, times their number.
@@ -66,9 +66,9 @@ LEVELS = {
     "Dead letters and retries": {"a.part-1-of-2.dead": 1},
     "Confirm, 99 %": {"inputs": 9.9},
     "Publishes in flight": {"worker": 2},
-    "Broker memory": {"used": 10, "limit": 20},
-    "Broker disk": {"free": 40, "limit": 30},
-    "Connections": {"connections": 6},
+    "Broker memory": {f"{node} used": 10 for node in NODES} | {f"{node} limit": 20 for node in NODES},
+    "Broker disk": {f"{node} free": 40 for node in NODES} | {f"{node} limit": 30 for node in NODES},
+    "Connections": dict.fromkeys(NODES, 6),
     "Mean reward, by level": {"level 1": 0.75},
     "Uses of tools for each answer": {"level 1: call result": 2},
     "Time to score an answer, 90 %": {"level 1": 9},
