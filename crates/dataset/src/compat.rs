@@ -1,4 +1,4 @@
-//! Reads what older releases have stored. The module [`upgrade`] rewrites their parts with the current columns.
+//! Reads what older releases have stored. The module [`upgrade`] rewrites their shard files with the current columns.
 
 pub(crate) mod upgrade;
 
@@ -10,8 +10,8 @@ use serde_json::Value;
 use crate::output::columns::SAMPLES;
 
 /// Older releases did not record the origins of examples. Upgraded JSON Lines have this text in place of null, because
-/// the library `datasets` takes the types from the first part. It would refuse the origins of later parts if the first
-/// part had only null.
+/// the library `datasets` takes the types from the first shard file. It would refuse the origins of later files if the
+/// first had only null.
 pub(crate) const UNKNOWN_ORIGIN: &str = "unknown";
 
 /// Replaces [`UNKNOWN_ORIGIN`] by null in the examples of a row, so that the row can be read as a sample.
@@ -50,8 +50,8 @@ pub(crate) fn ensure_rejected_samples_are_for_training(part: &Path, folder: &Pat
     Err(Failure::Usage(format!("{}: {problem}; {remedy}", part.display())))
 }
 
-/// Whether a run has counted its contaminated functions by benchmark. Runs that began under version 2 of the rules for
-/// items, or earlier, have a weaker check for contamination and no such counts.
+/// Whether a run has counted its contaminated functions by benchmark. Runs that began with `ITEM_RULES` at version 2 or
+/// earlier have a weaker check for contamination and no such counts.
 pub(crate) fn counts_by_benchmark(run: &Identity) -> bool {
     let rules_version = run.settings().get(ITEM_RULES).and_then(Value::as_u64);
     rules_version.is_some_and(|version| version > 2)

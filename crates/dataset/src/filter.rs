@@ -32,9 +32,8 @@ struct AssembledChunk {
     rejections: Vec<u8>,
 }
 
-/// Writes samples to `output` in the order of the input. A *rejection* is the record of a function that was left out.
-/// `rejected` receives both the new rejections and the rejections that were already in the input. `source` is the name
-/// of the input in messages.
+/// Writes samples to `output` in the order of the input. `rejected` receives both the new rejections and the rejections
+/// that were already in the input. `source` is the name of the input in messages.
 ///
 /// The result counts functions, not samples. If reading fails, everything written so far consists of complete lines.
 pub fn run_filter(

@@ -1,7 +1,7 @@
 //! Reads and writes the files of a dataset.
 //!
-//! A run divides its items into *shards* of consecutive items. Each shard has at most one file in each folder of the
-//! dataset. Such a file is called a *part*.
+//! Each shard of a run has at most one file in each folder of the dataset. Such a *shard file* has a name like
+//! `part-00000`.
 //!
 //! - [`filter`]: assembles JSON Lines, as the command `case2code assemble`
 //! - [`input`]: reads the samples of any dataset, and chooses rows by a condition

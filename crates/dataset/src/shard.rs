@@ -1,8 +1,7 @@
-//! Makes samples from all outcomes of a shard and writes the shard's files. An *outcome* is what has become of an item: an
-//! executed function, or a rejection. Only a few outcomes are in memory at a time, so a shard may be larger than the memory.
+//! Makes samples from all outcomes of a shard and writes the shard's files. Only a few outcomes are in memory at a
+//! time, so a shard may be larger than the memory.
 //!
-//! A *shard* is a batch of items whose results are written together. An *item* is a function or a rejection that comes
-//! from the *collector*, the stage that finds functions in the input. Each outcome goes through three steps:
+//! Each outcome goes through three steps:
 //!
 //! 1. `assembly` makes its samples, on several threads.
 //! 2. The caller's [`Screen`] sees it, and may reject it after all.

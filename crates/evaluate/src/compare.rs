@@ -1,7 +1,6 @@
 //! Compares two evaluations of the same tasks, answer by answer.
 //!
-//! A *completion* is one answer of a model. A *verdict* says whether an answer is right, and an evaluation may have
-//! several kinds of verdict. The *conditions* of an evaluation are the settings that its verdicts depend on.
+//! An evaluation may have several kinds of verdict. Its conditions are the settings that its verdicts depend on.
 
 use std::{collections::BTreeMap, fmt, path::Path};
 

@@ -1,5 +1,5 @@
-//! Compares an answer with the true function: on a task's examples, and on *fresh calls*, which are new inputs with the
-//! function's results. Reviews, `solve` and episodes all use this comparison.
+//! Compares an answer with the true function: on a task's examples, and on fresh calls. Reviews, `solve` and episodes
+//! all use this comparison.
 //!
 //! The answer runs in processes of its own, and never sees what the function returns.
 

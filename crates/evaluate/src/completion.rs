@@ -1,5 +1,4 @@
-//! Reads a model's answers, and extracts the programs from them. An *item* is one task of a test set, and a
-//! *completion* is one answer to an item.
+//! Reads a model's answers, and extracts the programs from them.
 
 use std::{collections::HashMap, path::Path};
 

@@ -1,7 +1,4 @@
 //! Evaluates all answers to a test set and writes the results.
-//!
-//! An *item* is one task of the test set, and a *completion* is one answer to an item. A *verdict* says whether an
-//! answer is right. The *identity* of an evaluation is everything that its verdicts depend on.
 
 use std::{
     borrow::Cow,

@@ -1,4 +1,4 @@
-//! Reads and saves the *identities* in an evaluation's folder: the settings that its answers and its verdicts depend on.
+//! Reads and saves the identities of the answers and of the verdicts in an evaluation's folder.
 //!
 //! Each file carries the version of its format. The module `compat` converts older formats.
 

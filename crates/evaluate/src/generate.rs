@@ -1,4 +1,4 @@
-//! Asks a model for answers to a test set. An *item* is one task of the test set.
+//! Asks a model for answers to a test set.
 
 use std::{cell::RefCell, collections::BTreeSet, path::Path};
 

@@ -1,8 +1,4 @@
-//! Decides whether answers to a sample are right: by the sample's tests, and optionally by *fresh calls*, which are new
-//! inputs with the results of the true function.
-//!
-//! A *finding* is the result of judging one answer. An example is *shown* if it is in the prompt, and *held out*
-//! otherwise.
+//! Decides whether answers to a sample are right: by the sample's tests, and optionally by fresh calls.
 
 use dataset::output::answers::AnswerQuality;
 use futures_util::future::try_join_all;

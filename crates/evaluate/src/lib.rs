@@ -1,6 +1,10 @@
 //! Scores a model's answers to test sets, samples and episodes.
 //!
-//! Every attempt ends in an [`outcome`]. The [`scoreboard`] adds these up, and [`statistics`] gives all intervals.
+//! The *true function* is the one from which a sample was made. A *fresh call* is a fresh input with the result of that
+//! function.
+//!
+//! An attempt is one try of a model at a task. Every attempt ends in an [`outcome`]. The [`scoreboard`] adds these up,
+//! and [`statistics`] gives all intervals.
 //!
 //! For samples and episodes, a [`source`] gives each [`attempt`]: [`judge`] scores the answer to a prompt, and [`play`]
 //! plays an episode. The [`scorecard`] does so for fixed tasks, and the crate `solve` for tasks that it improves.
@@ -12,7 +16,7 @@
 //!    [`model`] for them.
 //! 2. [`runner`] runs programs, either in sandboxes of this process or on the workers of a fleet.
 //! 3. [`reference`](mod@reference) runs an item's reference solution to find out which inputs can be scored. Then
-//!    [`verdict`] judges the answers to the item: raw by the [`published`] rule, and clean by value.
+//!    [`verdict`] judges the answers to the item: raw by the [`published`] comparison, and clean by value.
 //! 4. [`evaluation`] does this for every item and writes the results, among them a [`verdict_file`].
 //! 5. [`score`] computes pass@k, and [`summary`] the totals. `html_report` shows them.
 //!

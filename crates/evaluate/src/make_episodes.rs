@@ -1,6 +1,5 @@
-//! Converts the samples of a dataset to rows from which episodes can begin. In an *episode*, a model tries to work out
-//! a hidden function. The model can call the function, and can ask for *checks* of a draft answer. The *budget* is the
-//! number of calls and checks that are allowed.
+//! Converts the samples of a dataset to rows from which episodes can begin. The budget of an episode is the number of
+//! calls and checks that are allowed.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -24,8 +23,7 @@ use crate::{
 
 const TOOLS: &str = include_str!("../../../prompts/episode-tools.json");
 
-/// A *variant* is a function with some of its optional rules switched on. Nobody would think of trying those rules, so
-/// its episode has more examples and more checks.
+/// Nobody would think of trying the rules of a variant, so its episode has more examples and more checks.
 const EXAMPLES_OF_VARIANT: usize = 8;
 const CHECKS_OF_VARIANT: u32 = 3;
 const DEFAULT_EXAMPLES: usize = 2;

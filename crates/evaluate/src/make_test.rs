@@ -1,5 +1,5 @@
 //! Builds a test set from samples that do not resemble any other sample. The chosen samples are spread evenly over the
-//! lengths of their code. An *item* is one task of the test set, and a *candidate* is a sample that may become an item.
+//! lengths of their code. A candidate is a sample that may become an item.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -33,8 +33,8 @@ pub struct TestSet {
 
 /// Chooses up to `items` samples from a dataset. Each has at least `held_out` distinct inputs that its prompt does not show.
 ///
-/// If the dataset has a validation split, the samples come from there, and none has a *twin* in the training split: a
-/// function with the same behaviour. With a `runner`, only samples that reproduce their outputs are chosen.
+/// If the dataset has a validation split, the samples come from there, and none has a twin (a behavioural duplicate) in
+/// the training split. With a `runner`, only samples that reproduce their outputs are chosen.
 ///
 /// The dataset is read several times, because it may not fit into memory.
 pub async fn make_test(
@@ -222,7 +222,7 @@ async fn drop_unstable(
     }
 }
 
-/// Returns the id of the function if the sample is a *variant*: that function with some of its rules switched on.
+/// Returns the id of the function if the sample is one of its variants.
 fn switched_function(sample: &Sample) -> Option<&str> {
     sample.traits.switches.as_ref().map(|_| sample.function_id())
 }

@@ -1,5 +1,5 @@
-//! Sends questions to a model. A question is a task of a test set, a sample of a dataset, or a turn of an *episode*,
-//! which is a conversation with tools. The model's *thoughts* are its reasoning before an answer.
+//! Sends questions to a model. Here, a question is a task of a test set, a sample of a dataset, or a turn of an
+//! episode.
 
 use std::cell::Cell;
 

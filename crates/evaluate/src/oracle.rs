@@ -1,7 +1,7 @@
-//! Makes *fresh calls*: inputs that are not among a sample's examples, with the results of its true function.
+//! Makes fresh calls.
 //!
-//! The inputs come from the sample's *generator*, which is code that draws random inputs. If there is no generator, or
-//! if it gives too few inputs, the inputs are changed copies of the examples.
+//! The inputs come from the sample's generator. If there is no generator, or if it gives too few inputs, the inputs are
+//! changed copies of the examples.
 
 use std::collections::HashSet;
 

@@ -1,7 +1,4 @@
 //! Lets a model play an episode through an API with tools.
-//!
-//! In an *episode*, the model tries to work out a hidden function by using tools, and then gives an answer. A *row*
-//! holds that function and its tests. The *budget* is the number of tool calls that are allowed.
 
 use std::sync::Arc;
 

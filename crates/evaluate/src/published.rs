@@ -1,5 +1,5 @@
-//! The published rule for raw verdicts. It compares the text that the published script prints.
-//! That script is `case2code_runner/evaluation.py`.
+//! The published comparison for raw verdicts. It compares the text that the published script prints. That script is
+//! `case2code_runner/evaluation.py`.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,6 @@
 //! Runs the reference solution of an item to find its *scoreable* inputs: the inputs on which the solution gives the
-//! expected output every time. An *item* is one task of a test set. The *published script* is the evaluation script of
-//! the original Case2Code release.
+//! expected output every time. The other inputs are excluded. The published script is the evaluation script of the
+//! original Case2Code release.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,4 @@
 //! Runs the programs of an evaluation, either in sandboxes of this process or on the workers of a fleet.
-//!
-//! A *fleet* is a group of worker processes that receive requests through a message broker. An *item* is a row of a
-//! test set: a prompt, a reference solution and examples. A *generator* is Python code that draws random inputs.
 
 use std::{
     fmt,

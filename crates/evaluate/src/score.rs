@@ -1,6 +1,4 @@
 //! Computes pass@k: the share of items that are solved by at least one of k answers.
-//!
-//! An *item* is one task of a test set.
 
 use std::fmt;
 

@@ -1,7 +1,6 @@
 //! Turns the outcomes of attempts into the field `result`, which `eval`, `benchmark` and `solve` all write.
 //!
-//! An *attempt* is one try of a model at a task. Several tasks can come from the same function. A *split* is a named
-//! part of the dataset, such as the test set.
+//! Several tasks can come from the same function.
 
 use std::{collections::BTreeMap, fmt};
 

@@ -10,8 +10,8 @@ const SHINGLE_TOKENS: usize = 8;
 /// A shingle that occurs in more functions than this is boilerplate and is ignored.
 const MAX_FUNCTIONS_PER_SHINGLE: usize = 200;
 
-/// Compares a few *candidate* functions with all others by their *shingles*, which are all runs of a few consecutive tokens.
-/// It holds only the shingles of the candidates, so the other functions can be read one at a time.
+/// Compares a few candidate functions with all others by their *shingles*, which are all runs of a few consecutive
+/// tokens. It holds only the shingles of the candidates, so the other functions can be read one at a time.
 pub(super) struct SimilarityIndex {
     /// The shingles of the candidates, by their hash.
     shingles: HashMap<u64, ShingleUse>,

@@ -1,9 +1,6 @@
 //! The summary of an evaluation, `summary.json`. The same evaluation always gives the same file.
 //!
-//! An *item* is one task of the test set, and a *completion* is one answer to an item. The *raw* verdict on an answer
-//! compares printed text. The *clean* verdict compares values, and only on the *scoreable* inputs, on which the
-//! reference solution reliably gives the expected output. The other inputs are *excluded*, which the field names call
-//! "set aside".
+//! The field names call the excluded inputs "set aside".
 
 use std::{collections::BTreeMap, fmt};
 
@@ -142,7 +139,7 @@ impl Scores {
     /// Computes pass@k by each kind of verdict. Items on which a verdict cannot be given are left out of its score.
     fn of(items: &[&JudgedItem], k: usize) -> Self {
         let score = |is_correct: fn(&Verdict) -> Option<bool>| {
-            // An item is *void* if the sandboxes failed on one of its programs.
+            // An item is void if the sandboxes failed on one of its programs.
             let judged = items.iter().filter(|item| !item.is_void).filter_map(|item| {
                 let correct: Option<Vec<bool>> = item.verdicts.iter().map(is_correct).collect();
                 Some((item.excluded.id.as_str(), correct?))

@@ -1,9 +1,5 @@
-//! Runs the answers to an item and gives each two verdicts. The *raw* verdict compares printed text, as the published
-//! evaluation does. The *clean* verdict compares values, and only on the *scoreable* inputs: those on which the reference
-//! solution reliably gives the output of the test set.
-//!
-//! An *item* is a row of the test set: a prompt, a reference solution and examples. An input that is not scoreable is
-//! called *excluded*.
+//! Runs the answers to an item and gives each a raw and a clean verdict. The clean verdict uses only the scoreable
+//! inputs.
 
 use std::collections::{BTreeSet, HashMap};
 

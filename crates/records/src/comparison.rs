@@ -1,6 +1,6 @@
 //! The result of comparing a model's answer with the function of a sample.
 //!
-//! Both run on the sample's examples, and on *fresh* inputs, which no prompt shows.
+//! Both run on the sample's examples, and on fresh inputs.
 
 use crate::{Call, Example};
 

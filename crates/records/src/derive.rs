@@ -1,4 +1,4 @@
-//! The messages of `--derive`, with which a model writes a new function from existing code, its *seed*.
+//! The messages of `--derive`, with which a model writes a new function from a seed.
 
 use serde::{Deserialize, Serialize};
 

@@ -30,8 +30,8 @@ pub enum Work {
     Once(Calls),
     /// Calls the function twice on all examples, the second time under different conditions.
     Twice { examples: String, style: CallStyle },
-    /// Executes the function as the pipeline does. This measures line coverage and runs the *mutants*, which are copies
-    /// of the program with one small change. It does not search for further inputs.
+    /// Executes the function as the pipeline does. This measures line coverage and runs the mutants. It does not search
+    /// for further inputs.
     Measure { examples: String },
     /// Runs the program as a script. No function is called.
     Script { stdin: String, options: ScriptOptions },

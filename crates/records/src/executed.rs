@@ -1,7 +1,7 @@
 //! The record of a function that has run.
 //!
-//! A *reviewer* is a model that judges the function and its calls. The reviewer may *drop* calls, so that no sample
-//! uses them. It may *mend* the function, which means to fix a bug, or *rewrite* it without changing its results.
+//! The reviewer may drop calls, so that no sample uses them. It may mend the function, or rewrite it without changing
+//! its results.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -43,8 +43,7 @@ pub struct ExecutedFunction {
     /// Set if the finished sample's own answer fails the sample's examples. The text says where.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mismatch: Option<String>,
-    /// With `--variants`, a function has *switches*, which are options that change its behaviour. Each variant is the
-    /// function with one setting of the switches. Each variant has its own calls, so `executions` is empty then.
+    /// The variants that `--variants` makes of the function. Each has its own calls, so `executions` is empty then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Box<crate::variants::Variants>>,
     /// If a reviewer has mended a bug in a collected function, this is the record of the function with the bug.

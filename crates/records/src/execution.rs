@@ -60,9 +60,6 @@ impl Execution {
 }
 
 /// What a review has decided about a call.
-///
-/// The *blind reader* is a model that sees only the prompt. Its answer is the *blind attempt*. A *test* is a call that
-/// the prompt does not show, and on which answers are scored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mark {

@@ -1,9 +1,7 @@
 //! What coordinators and standing workers tell each other.
 //!
-//! A *standing* worker keeps running and serves any run. The coordinator of a run repeats an [`Announcement`] with the
-//! run's [`Plan`], and each worker answers with a [`Report`]. One worker's work on one announcement is an *assignment*.
-//!
-//! A *coordinator* is the process that drives a run. A *role* is a use of a model: writer, reviewer or reader.
+//! The coordinator of a run repeats an [`Announcement`] with the run's [`Plan`], and each worker answers with a
+//! [`Report`]. One worker's work on one announcement is an *assignment*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +17,7 @@ use crate::{
 /// address, because each worker brings its own.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan<Writing = Value, Execution = Value> {
-    /// The version of the program, which stands for its built-in templates and rules.
+    /// The version of the program, which stands for its built-in templates and logic.
     pub version: String,
     /// The part for worker-llm.
     pub writing: Writing,
@@ -114,7 +112,7 @@ pub enum WorkerState {
     /// The worker does not know yet.
     #[default]
     Starting,
-    /// The worker can follow the plan. The value is the worker's *offer* for the settings that the plan may have left
+    /// The worker can follow the plan. The value is the worker's offer for the settings that the plan may have left
     /// open, such as the model's name.
     Offers(Value),
     /// The worker cannot follow the plan, for this reason.

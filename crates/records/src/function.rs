@@ -69,8 +69,8 @@ pub struct Function {
     /// How the function differs from its file. This is set only if it was a method, or has lost annotations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extraction: Option<Box<Extraction>>,
-    /// Whether the reviewing model may *mend* this collected function, which means to fix a bug in it. The flag is set
-    /// only while the function travels between the workers. Stored outcomes never have it.
+    /// Whether the reviewer may mend this collected function. The flag is set only while the function travels between
+    /// the workers. Stored outcomes never have it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_mendable: bool,
     /// Whether the function needs too much other code for an induction. Only a run with other tasks collects it.
@@ -130,7 +130,7 @@ pub enum Origin {
     Model,
     /// The blind reader, a model that sees only the prompt, has asked for its result.
     Question,
-    /// The function's *generator*, a small program that returns random inputs, has made it.
+    /// The function's generator has made it.
     Generator,
     /// The builtin writer, which infers inputs from the code without a model, wrote it.
     Rules,

@@ -1,7 +1,4 @@
 //! The example inputs of a function, and how they were written.
-//!
-//! The *writer* is what writes the inputs: usually a model, or else the *builtin writer*, which infers inputs from the
-//! function's code.
 
 use std::fmt;
 

@@ -5,15 +5,6 @@
 //! (`tests/records/` checks them). Unknown fields are ignored on input. Apart from the name of the
 //! sandbox and its Python version, nothing in the records of the pipeline depends on time, machine, number of attempts
 //! or load.
-//!
-//! Terms that the records use:
-//!
-//! - An *item* is one numbered unit of a run: a function, or a row or file that has none.
-//! - A *mutant* is a copy of a program with one small change. An input *kills* it if the results differ.
-//! - The *reviewer* is a model that judges a function and its calls. To *mend* a function is to fix its bug.
-//! - The *blind reader* is a model that sees only a finished prompt. Its answer is the *blind attempt*.
-//! - A *generator* is Python code that makes random inputs for a function.
-//! - A *fresh* input is in no sample, and only serves to compare an answer with the function.
 
 pub mod answering_models;
 mod benchmarks;

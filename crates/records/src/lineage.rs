@@ -1,4 +1,4 @@
-//! Where a derived function comes from. With `--derive`, a model writes a new function from existing code, its *seed*.
+//! Where a derived function comes from. With `--derive`, a model writes a new function from a seed.
 
 use serde::{Deserialize, Serialize};
 

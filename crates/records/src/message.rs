@@ -1,7 +1,6 @@
 //! Messages between stages. A [`Message`] contains a record and everything about its delivery.
 //!
-//! An *item* is one function, or one rejected row, of a run. The *collector* is the first stage, which finds and
-//! numbers the items. The *sink* receives the finished items and writes the output.
+//! The collector numbers the items, and the sink receives them when they are finished.
 
 use std::{collections::BTreeSet, fmt};
 

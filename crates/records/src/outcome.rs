@@ -2,7 +2,7 @@
 
 use crate::{ExecutedFunction, Rejection};
 
-/// The outcome of an item: the record with which it reaches the sink, the part of the coordinator that stores results.
+/// The outcome of an item: the record with which it reaches the sink.
 /// The outcome of a single call is an [`Outcome`](crate::Outcome).
 #[derive(Clone, Debug, PartialEq)]
 pub enum ItemOutcome {

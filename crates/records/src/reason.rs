@@ -226,7 +226,8 @@ reasons! {
 }
 
 impl Reason {
-    /// Whether the reason says nothing about the function. Such a function has *failed*, and a later run may try it again.
+    /// Whether the reason says nothing about the function. Such a function has failed, and a later run may try it
+    /// again.
     pub fn is_failure(self) -> bool {
         matches!(self, Self::RequestRefused | Self::RequestFailed | Self::Poison | Self::Unreviewed)
     }

@@ -1,7 +1,4 @@
 //! The traits that records share, and the names of record types in messages.
-//!
-//! A *record* is the data about one function that passes from stage to stage. The *sink* writes the output. A
-//! *coordinator* is the process that drives a run, and a *standing* worker serves every run on its broker.
 
 use std::fmt;
 

@@ -90,9 +90,8 @@ impl Rejection {
         self.detail.rsplit_once(Self::FLAG_HINT).map(|(_, flag)| flag)
     }
 
-    /// Whether this rejection was made by the *collector*, the stage that finds functions in the input, so that
-    /// collecting again would repeat it at no cost. A derived function may fail the same checks, but does not count,
-    /// because a model was paid to write it.
+    /// Whether this rejection was made by the collector, so that collecting again would repeat it at no cost. A derived
+    /// function may fail the same checks, but does not count, because a model was paid to write it.
     pub fn is_of_collector(&self) -> bool {
         self.stage == StageName::Collect && self.record.get("lineage").is_none()
     }

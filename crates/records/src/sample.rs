@@ -1,8 +1,7 @@
 //! The last record of the pipeline: a row of the dataset.
 //!
-//! A *collected* function comes from a source file, and a *derived* one was written by a model. A derived function
-//! may have *switches*, which are options that turn its *rules*, or parts of its behaviour, on and off. Each
-//! *setting* of the switches gives one *variant* of the function.
+//! A collected function comes from a source file, and a derived one was written by a model. A derived function may have
+//! switches.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};

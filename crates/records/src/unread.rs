@@ -1,5 +1,4 @@
-//! Keeps track of the input files that could not be read in full, so that the report at the end of a run can list
-//! them. A *rejection* is the record of an item that the run has left out, with the reason.
+//! Keeps track of the input files that could not be read in full, so that the report at the end of a run can list them.
 
 use std::collections::BTreeMap;
 

@@ -1,9 +1,6 @@
 //! The records of `--variants`.
 //!
-//! A model derives a function with *switches* from existing code, its *seed*. Each switch turns a part of the function
-//! on or off, and has a sentence that describes it. Each setting of the switches gives one *variant* of the function.
-//!
-//! A part that a switch turns on is called a *rule*. The *blind reader* is a model that sees only a variant's prompt.
+//! A model derives a function with switches from a seed. Each switch has a sentence that describes it.
 
 use serde::{Deserialize, Serialize};
 

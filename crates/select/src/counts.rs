@@ -36,8 +36,7 @@ pub struct SelectionCounts {
     /// Samples that `--max-per-repository` could not limit.
     #[serde(skip)]
     pub without_repository: u64,
-    /// Kept samples that are *variants*. A function with *switches* has options that turn parts of it on or off, and
-    /// each combination of them is one variant.
+    /// Kept samples that are variants.
     pub variants: u64,
     /// The number of functions with switches that the variants belong to.
     pub functions_with_switches: u64,

@@ -56,7 +56,8 @@ impl TakenIds {
     }
 }
 
-/// Returns the claims of the function and of the sample. They have the same id if the function has only this sample.
+/// Returns the ids that the function and the sample would take. The two are the same if the function has only this
+/// sample.
 fn claims(id: &str, sample: &Sample) -> [TakenId; 2] {
     let content = hash(&[&sample.code, sample.prompt.trim_end(), sample.completion.trim_end()]);
     [

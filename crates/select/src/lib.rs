@@ -1,6 +1,6 @@
 //! Makes a dataset from others, without a model: `case2code select`.
 //!
-//! The samples pass through one at a time. Memory holds only hashes.
+//! An input is a dataset to select from. The samples pass through one at a time. Memory holds only hashes.
 //!
 //! 1. `screens` says whether a sample meets the conditions. `twins` recognises the samples of other datasets.
 //! 2. `ids` removes repeated samples, and renames those whose id is taken.

@@ -1,6 +1,4 @@
-//! Writes the samples that are kept, and the rows that belong to them in the tables of `solve`, the command that lets
-//! a model answer samples. An *input* is a dataset to select from. An *episode* is a task in which a model chooses
-//! its own calls.
+//! Writes the samples that are kept, and the rows that belong to them in the tables of `solve`.
 
 use std::{
     collections::HashMap,

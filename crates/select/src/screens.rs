@@ -1,8 +1,7 @@
-//! The *screens*: conditions that look at one sample alone, so that all cores can check them.
+//! The conditions that look at one sample alone, so that all cores can check them.
 //!
-//! Each screen has one or more *steps*, each of which is one line with a count of removed samples in the report that
-//! `select` prints. An *input* is one of the datasets that samples are selected from. *Twins* are functions that have
-//! the same results.
+//! Each condition has one or more steps. A step is one line with a count of removed samples in the report that `select`
+//! prints.
 
 use std::cell::LazyCell;
 

@@ -1,8 +1,7 @@
 //! Passes the samples of all inputs through the conditions and limits, and writes those that are kept.
 //!
-//! An *input* is a dataset to select from. The *screens* are the conditions that look at one sample alone, and they
-//! run on all cores. The *limits*, such as `--max-per-function`, depend on the samples that were kept before, so they
-//! see the samples in order.
+//! The conditions in `screens` run on all cores. The limits, such as `--max-per-function`, depend on the samples that
+//! were kept before, so they see the samples in order.
 
 use std::{collections::HashMap, path::Path};
 

@@ -91,8 +91,7 @@ impl SelectSettings {
         })
     }
 
-    /// Returns the *identity* of the selection: all inputs and settings that affect the output. A folder can only be
-    /// continued with the same identity.
+    /// Returns the identity of the selection.
     pub(crate) fn identity(&self, inputs: &[Dataset], layout: Layout) -> Result<Identity, Failure> {
         if let Some(path) = self.exclude.iter().find(|path| !path.exists()) {
             return Err(Failure::Unavailable(format!("--exclude {}: no such file or folder", path.display())));

@@ -1,6 +1,5 @@
-//! Says how the inputs of a selection were made. A *selection* is the output of `select`. It may be published, so it
-//! must not contain local paths. A *source* is the models and settings of one command that led to an input. An
-//! *identity* is the stored input and settings of a command.
+//! Says how the inputs of a selection were made. A selection may be published, so it must not contain local paths. A
+//! source is the models and settings of one command that led to an input.
 
 use std::{
     fmt::Write as _,

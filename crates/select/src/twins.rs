@@ -1,8 +1,6 @@
 //! Recognises the same function, and its twins, in another dataset. Ids are no help, because two runs may share them.
 //!
-//! *Twins* are functions with the same `behaviour`, which is a hash of their results. A *family* is a *collected*
-//! function, which comes from a source file, together with all functions that a model has *derived* from it. A
-//! *mended* function is one in which a model has fixed a bug.
+//! *Twins* are behavioural duplicates: functions with the same `behaviour`, which is a hash of their results.
 
 use std::{
     collections::{HashMap, HashSet},

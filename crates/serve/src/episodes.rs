@@ -1,9 +1,7 @@
 //! The paths of an episode. A client either gets a cookie, as in the protocol of NeMo Gym, or carries the whole episode in each
 //! request. Then any server can answer, and a request can be repeated.
 //!
-//! In an *episode*, a model may call a hidden function and check drafts before it gives its final answer. The *row* is
-//! the dataset row that defines the task. A *session* is an episode that this server stores under a cookie. NeMo Gym is
-//! a training framework whose agent forwards the model's tool calls as HTTP requests.
+//! NeMo Gym is a training framework whose agent forwards the model's tool calls as HTTP requests.
 
 use std::{sync::Arc, time::Instant};
 

@@ -1,8 +1,7 @@
 //! The HTTP server of `case2code serve`. It runs scripts, scores answers, holds episodes and gives tasks.
 //!
-//! In an *episode*, a model may call a hidden function and check drafts before it answers. The only state in memory is
-//! the episodes of clients that use cookies. Requests wait for their turn. A client must retry only if the server is
-//! full (see `--queue`), and no answer ever gets the reward 0 because of that.
+//! The only state in memory is the episodes of clients that use cookies. Requests wait for their turn. A client must
+//! retry only if the server is full (see `--queue`), and no answer ever gets the reward 0 because of that.
 //!
 //! This file has the routes, and the steps that all requests share. The handlers are in `answers`, `episodes`,
 //! `scripts`, `slime` and `tasks`.

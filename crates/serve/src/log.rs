@@ -1,7 +1,6 @@
 //! Logs rewards: each episode goes to the episode log, and a summary goes to the server's log once a minute.
 //!
-//! An *episode* is one attempt of a model at a task: its tool calls and its final answer. The *summary* counts the
-//! answers that won (reward 1), lost, or could not be scored.
+//! The summary counts the answers that won (reward 1), lost, or could not be scored.
 
 use std::{
     collections::{HashSet, VecDeque},

@@ -1,7 +1,4 @@
 //! The Prometheus metrics of the HTTP server.
-//!
-//! The *level* of a function is its step on a scale of difficulty. A *group* is the
-//! rewards of all answers to one task. An *episode* is an attempt in which the model may use tools before it answers.
 
 use std::time::Duration;
 

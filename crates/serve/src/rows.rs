@@ -1,5 +1,5 @@
-//! Keeps the dataset rows of the latest episodes. So each row is checked only once, and its episodes share its *fresh
-//! calls*, which are newly drawn from its generator.
+//! Keeps the dataset rows of the latest episodes. So each row is checked only once, and its episodes share the fresh
+//! calls that are drawn from its generator.
 
 use std::{
     collections::{HashMap, VecDeque},

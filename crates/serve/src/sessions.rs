@@ -1,7 +1,6 @@
 //! The episodes that a server keeps, and the cookie that names one of them.
 //!
-//! An *episode* is one attempt at a task, in which a model may use tools before it answers. A *session* is a stored
-//! episode together with its owner and age. NeMo Gym is a training framework that is a client of this server.
+//! A *session* is an episode that the server stores under a cookie, together with its owner and age.
 
 use std::{
     collections::HashMap,

@@ -1,8 +1,7 @@
 //! The paths that give tasks. `/sequence` gives them by their indices. With a curriculum, `/task` gives a new one, and
 //! `/task_rewards` takes its rewards.
 //!
-//! A *curriculum* keeps a level of difficulty for each function, and adjusts the levels from the rewards that a trainer
-//! reports. A task is identified by a *key* that the client chooses. `training` is the name of a training run.
+//! A task is identified by a key that the client chooses. `training` is the name of a training run.
 
 use std::{collections::BTreeMap, sync::Arc, time::Instant};
 

@@ -1,8 +1,4 @@
 //! Counts what `solve` has done, for the field `counts` of `run.json` and for the summary that is printed.
-//!
-//! `solve` lets a model answer *samples* (tasks with a prompt and tests). The *true function* is the one that produced
-//! a sample's examples. A *round* is all attempts at one version of a prompt. The *pass rate* is the share of a
-//! sample's answers that pass. In an *episode*, the model may use tools before it answers.
 
 use std::{collections::BTreeMap, fmt};
 

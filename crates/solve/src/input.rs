@@ -12,7 +12,7 @@ use serde::Deserialize;
 /// A file of samples.
 #[derive(Clone, Debug)]
 pub struct InputShard {
-    /// The position of the part among all parts of both splits.
+    /// The position of the shard among all shards of both splits.
     pub position: u64,
     /// The file.
     pub file: SampleFile,
@@ -27,7 +27,7 @@ impl InputShard {
     }
 }
 
-/// The parts of a dataset, and the number of its samples.
+/// The shards of a dataset, and the number of its samples.
 ///
 /// # Errors
 /// [`Failure::Usage`] if it has no samples with tests, or two with the same id.

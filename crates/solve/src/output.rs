@@ -1,8 +1,5 @@
-//! Solves all samples and writes the results, one part of the input after another. A stopped process goes on with the
-//! first part that is not written, and finds the answers to it in `.state/`.
-//!
-//! A *sample* is one task, and to *solve* it is to get and score answers to it. A *part* is one file of input samples.
-//! The *pass rate* is the share of a sample's answers that pass its tests.
+//! Solves all samples and writes the results, one shard of the input after another. A stopped process goes on with the
+//! first shard that is not written, and finds the answers to it in `.state/`.
 
 use std::{cell::Cell, fs, ops::RangeInclusive, path::PathBuf, rc::Rc};
 
@@ -42,11 +39,11 @@ pub struct Output<'a> {
 /// A piece of work, in the order of the input. `T` is a sample before or after it is solved.
 enum PartEvent<'a, T> {
     Sample(&'a InputShard, T),
-    /// All samples of the part have come.
+    /// All samples of the shard have come.
     End(&'a InputShard),
 }
 
-/// A sample, and the stored answers of its part.
+/// A sample, and the stored answers of its shard.
 struct UnsolvedSample {
     sample: Sample,
     store: Rc<AnswerStore>,
@@ -56,15 +53,15 @@ type UnsolvedEvents<'a> = Box<dyn Iterator<Item = anyhow::Result<PartEvent<'a, U
 
 /// What has been written so far.
 struct WrittenShards {
-    /// Has a line for each finished part.
+    /// Has a line for each finished shard.
     journal: Journal,
-    /// The number of parts that an earlier process has finished.
+    /// The number of shards that an earlier process has finished.
     finished_before: usize,
-    /// The counts of all finished parts.
+    /// The counts of all finished shards.
     counts: SolveCounts,
-    /// The outcomes of all finished parts.
+    /// The outcomes of all finished shards.
     scoreboard: Scoreboard,
-    /// The files of the part that is being written. They are opened for its first sample.
+    /// The files of the shard that is being written. They are opened for its first sample.
     open_part: Option<ShardFiles>,
 }
 
@@ -81,7 +78,7 @@ impl Output<'_> {
         concurrency: usize,
     ) -> Result<SolveCounts, Failure> {
         let mut written = self.resume(shards)?;
-        // The number of model answers in the parts that were finished before this process started.
+        // The number of model answers in the shards that were finished before this process started.
         let old_answers = match solver.source {
             AnswerSource::Model(_) => written.counts.answers + written.counts.revisions,
             AnswerSource::File(_) => 0,
@@ -115,13 +112,13 @@ impl Output<'_> {
         }
 
         let totals = written.scoreboard.totals(old_answers + solver.source.old_answers());
-        // The parts that an older version has finished have no scoreboard, so the totals may be incomplete.
+        // The shards that an older version has finished have no scoreboard, so the totals may be incomplete.
         let is_complete = totals.tasks == written.counts.items;
         written.counts.result = is_complete.then_some(totals);
         failure.map_or(Ok(written.counts), Err)
     }
 
-    /// Reads which parts an earlier process has finished, and checks that their files are there.
+    /// Reads which shards an earlier process has finished, and checks that their files are there.
     fn resume(&self, shards: &[InputShard]) -> Result<WrittenShards, Failure> {
         let (journal, finished) = Journal::open_records::<FinishedShard>(&self.folder.state_file("parts.jsonl"))?;
         let mut written = WrittenShards {
@@ -167,7 +164,7 @@ impl Output<'_> {
         Ok((written.counts.items + files.counts.items, written.counts.answers + files.counts.answers))
     }
 
-    /// Closes the files of a part, records it in the journal, and then deletes its stored answers.
+    /// Closes the files of a shard, records it in the journal, and then deletes its stored answers.
     fn finish_shard(&self, written: &mut WrittenShards, shard: &InputShard) -> Result<(), Failure> {
         let finished = match written.open_part.take() {
             Some(files) => files.finish()?,
@@ -182,12 +179,12 @@ impl Output<'_> {
         Ok(())
     }
 
-    /// Returns the path of the file in which the answers to a part are stored until it is finished.
+    /// Returns the path of the file in which the answers to a shard are stored until it is finished.
     fn answer_store_path(&self, shard: &InputShard) -> PathBuf {
         self.folder.state_file(&format!("answers-{:05}.jsonl", shard.position))
     }
 
-    /// Lists the samples of a part, followed by its end.
+    /// Lists the samples of a shard, followed by its end.
     fn events_of<'a>(&self, shard: &'a InputShard) -> UnsolvedEvents<'a> {
         let store = match AnswerStore::open(&self.answer_store_path(shard)) {
             Ok(store) => Rc::new(store),
@@ -226,7 +223,7 @@ impl Output<'_> {
     }
 }
 
-/// Solves the sample of an event. The end of a part passes through.
+/// Solves the sample of an event. The end of a shard passes through.
 async fn solve_event<'a>(
     solver: &Solver<'_>,
     event: anyhow::Result<PartEvent<'a, UnsolvedSample>>,

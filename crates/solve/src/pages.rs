@@ -1,8 +1,7 @@
 //! Writes `report.html` and the dataset card of a solved dataset.
 //!
-//! The *dataset card* is the page that describes a dataset to its users. A *sample* is one task. Each answer to it has
-//! a *verdict*, such as right or wrong. `Exposed` means that the answer passes the tests but differs from the true
-//! function. `Ambiguous` means that it fits the shown examples but fails a few tests.
+//! The verdict `Exposed` means that the answer passes the tests but differs from the true function. `Ambiguous` means
+//! that it fits the shown examples but fails a few tests.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Writes the files that belong to one part of the input: its samples, rejections, answers and rows for training.
+//! Writes the files that belong to one shard of the input: its samples, rejections, answers and rows for training.
 
 use std::path::Path;
 
@@ -23,7 +23,7 @@ pub struct FinishedShard {
     pub scoreboard: Scoreboard,
 }
 
-/// The open files of one part, and what has been written to them.
+/// The open files of one shard, and what has been written to them.
 pub struct ShardFiles {
     samples: ShardFileWriter<Sample>,
     rejections: ShardFileWriter<Rejection>,
@@ -35,8 +35,8 @@ pub struct ShardFiles {
     pub scoreboard: Scoreboard,
 }
 
-/// Opens the file of a part for one kind of row. If that kind has a folder for each split, the file has the part's
-/// number within its split. If it has only one folder, the file has the part's position among all parts.
+/// Opens the file of a shard for one kind of row. If that kind has a folder for each split, the file has the shard's
+/// number within its split. If it has only one folder, the file has the shard's position among all shards.
 fn writer<R: Row>(folder: &Path, shard: &InputShard, layout: Layout) -> std::io::Result<ShardFileWriter<R>> {
     match R::FOLDERS {
         [only] => ShardFileWriter::new(&folder.join(only), shard.position, layout),

@@ -2,9 +2,6 @@
 //!
 //! The attempts at one version of the prompt are a *round*. A sample is improved if an answer fits its prompt but differs
 //! from the true function: the prompt then gains an example that contradicts this answer.
-//!
-//! A *sample* is a task with a prompt and tests. The *true function* is the one that produced its examples. A *finding*
-//! is the result of judging one answer. It includes the *verdict*, such as right or wrong.
 
 use assemble::{Assembler, with_counterexample};
 use dataset::output::answers::{AnswerQuality, Demonstration, Message, Preference, ScoredAnswer, Transcript};
@@ -181,8 +178,8 @@ impl Solver<'_> {
         attempts: &[RoundAnswer],
         mut room: usize,
     ) -> Result<Option<Sample>, Failure> {
-        // A sample with `switches` is a variant: a function with one of several settings. It is not improved, because
-        // its examples rule out all other settings already, and its prompt has a form of its own.
+        // A sample with `switches` is a variant. It is not improved, because its examples rule out all other settings
+        // already, and its prompt has a form of its own.
         let improvable = judge.original.filter(|original| original.traits.switches.is_none());
         let Some(function) = improvable.and_then(function_of) else { return Ok(None) };
 

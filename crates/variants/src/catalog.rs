@@ -1,9 +1,4 @@
 //! Gives a server's clients the tasks of any sequence.
-//!
-//! A *sequence* is a reproducible, numbered list of tasks, each made from a variant of a function. A *switch* is a
-//! global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the function with one
-//! setting applied. A *rule* is a switch that adds a behaviour when it is on. A *survey* records which settings give
-//! the same results on a set of calls.
 
 use std::{
     collections::{HashMap, VecDeque},

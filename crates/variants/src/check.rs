@@ -1,10 +1,7 @@
 //! Draws the calls of a function with switches, and finds its faults.
 //!
-//! A *generator* is Python code that draws calls. Its `generate` gives *ordinary* calls, and its `generate_wide` gives
-//! *wide* calls, whose values vary more. Without `generate_wide`, wide calls are *stretched* from ordinary ones.
-//!
-//! A *switch* is a global flag in the function, and a *setting* gives each switch a value. To *draw* is to generate at
-//! random. The *lab* is the Python package that runs the function in a sandbox.
+//! A generator's `generate` gives ordinary calls, and its `generate_wide` gives wide calls. Without `generate_wide`,
+//! wide calls are stretched from ordinary ones.
 
 use std::{collections::BTreeSet, fmt, ops::Range};
 

@@ -1,8 +1,6 @@
-//! Runs the Python package `variants_lab` on one function, inside a sandbox.
+//! Runs the Python package `variants_lab`, the *lab*, on one function, inside a sandbox.
 //!
-//! That package is the *lab*. It works on a function with *switches* (global flags), and makes *variants*: copies of
-//! the function with each switch set on or off. A *job* is one program sent to a sandbox. It consists of *steps*, each
-//! of which calls a lab function once.
+//! Here, a job is one program sent to a sandbox. It consists of steps, each of which calls a lab function once.
 
 use std::collections::BTreeMap;
 

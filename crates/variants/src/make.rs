@@ -1,9 +1,6 @@
 //! Makes the variants of some settings, in two jobs: one writes their code, and one runs it with its mutants.
 //!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. A *mutant* is a copy of
-//! a variant with one small change, used to measure how much the calls detect. The *lab* is the Python package that
-//! does both jobs in a sandbox.
+//! The lab does both jobs in a sandbox. The mutants measure how much the calls detect.
 
 use std::collections::BTreeSet;
 
@@ -140,7 +137,7 @@ impl Maker<'_> {
     }
 }
 
-/// Shuffles the settings, and orders them in *turns*. A turn has one setting with no rule on, one with one rule on, and
+/// Shuffles the settings, and orders them in turns. A turn has one setting with no rule on, one with one rule on, and
 /// so on, as far as such settings are left. So the first settings of the result already cover all numbers of rules.
 pub fn in_turns(mut settings: Vec<Setting>, switched: &Switched, random: &mut Random) -> Vec<Setting> {
     random.shuffle(&mut settings);

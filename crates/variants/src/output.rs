@@ -1,8 +1,6 @@
-//! Writes a range of tasks to an output folder, in numbered parts. A restart skips the parts that are finished.
+//! Writes a range of tasks to an output folder, in numbered shards. A restart skips the shards that are finished.
 //!
-//! A *task* is one *variant*: a function with each of its switches (global flags) set on or off. It yields one or more
-//! *samples*, the rows of the dataset. A *rule* is a switch that adds a behaviour. A *part*, also called a shard, holds
-//! the samples of a fixed range of tasks.
+//! A task is one variant, and yields one or more samples. A shard holds the samples of a fixed range of tasks.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::sequence::{Sequence, Task};
 
-/// Part N begins with the task at the index `N * PART_TASKS`, whichever range a command asks for.
+/// Shard N begins with the task at the index `N * PART_TASKS`, whichever range a command asks for.
 const PART_TASKS: u64 = 1_000;
 
 /// The field `counts` of `run.json`.
@@ -122,7 +120,7 @@ pub async fn write(
         counts.merge(part_counts);
     }
 
-    // On a fresh start, the first task is made ahead of its part, so that `on_first` need not wait for the whole part.
+    // On a fresh start, the first task is made ahead of its shard, so that `on_first` need not wait for all of it.
     if finished_parts.is_empty() {
         let first_task = sequence.tasks(&[indices.start], |_| ()).await?;
         if let Some(sample) = first_task.iter().flat_map(|task| task.samples.iter().flatten()).next() {
@@ -149,7 +147,7 @@ pub async fn write(
     Ok(counts)
 }
 
-/// Writes the samples of one part, each to the folder of its split, and counts them.
+/// Writes the samples of one shard, each to the folder of its split, and counts them.
 fn write_part(
     tasks: Vec<Task<'_>>,
     part: u64,

@@ -1,11 +1,7 @@
 //! Chooses the calls that the prompt of a variant shows, and those that test an answer. It runs no code.
 //!
-//! A switch *acts* on a call if flipping that switch changes the result. A *rival* is any other setting of the switches.
-//! A shown call *rules out* a rival if the rival gives another result on it.
-//!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. The *surveyed* calls
-//! are those whose results were recorded for all settings. *Wide* calls have more varied values than *ordinary* ones.
+//! A *rival* is any other setting of the switches. A shown call rules out a rival if the rival gives another result on
+//! it.
 
 use std::{cmp::Reverse, ops::Range};
 

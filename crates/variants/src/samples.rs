@@ -1,9 +1,6 @@
 //! Turns variants into samples, and writes their prompts. [`crate::switches`] explains rules and choices.
 //!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *sample* is a row of the dataset. A *distractor* is a rule that the prompt
-//! lists although it is off. A *mutant* is a slightly changed copy of a variant, and a call *kills* it if their results
-//! differ.
+//! A *distractor* is a rule that the prompt lists although it is off.
 
 use assemble::{
     Assembler,

@@ -3,9 +3,7 @@
 //! The functions take turns, in an order that the seed decides. In each round, a function gives the next of its variants,
 //! until it has no more. So no variant comes twice.
 //!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. Each task is one
-//! variant. To *survey* a function is to run all its settings, which shows how many distinct variants it has.
+//! Each task is one variant. The survey of a function shows how many distinct variants it has.
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 

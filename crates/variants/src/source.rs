@@ -1,8 +1,4 @@
 //! A function with switches, from which variants are made.
-//!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. A *survey* records
-//! which settings give the same results on a set of calls. The *generator* is Python code that produces those calls.
 
 use std::{collections::HashSet, ops::RangeInclusive, sync::LazyLock};
 

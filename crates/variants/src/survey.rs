@@ -1,11 +1,9 @@
-//! Records which settings of a function have the same result on each of some calls, the *surveyed calls*.
+//! Records which settings of a function have the same result on each of some calls, the surveyed calls.
 //!
 //! A result is stored as one byte, its *class*. With the classes, the examples that rule out all other settings can be
 //! chosen without running any code again.
 //!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *rule* is a switch that adds a behaviour when it is on. A switch *acts* on a
-//! call if flipping it changes the result. *Wide* calls have more varied values than *ordinary* ones.
+//! A switch *acts* on a call if flipping it changes the result.
 
 use std::{
     borrow::Cow,

@@ -1,9 +1,7 @@
 //! Reads and writes a function with switches: names in capitals that are `True` or `False`, each with a sentence.
 //!
-//! A switch is a *rule* if it adds a behaviour when it is on. It is a *choice* if it picks one of two behaviours.
-//! In the Python source, the dicts `RULES` and `CHOICES` hold the sentences, and `SUMMARY` says what all variants do.
-//!
-//! A *setting* gives each switch a value, one bit for each. A *variant* is the function with one setting applied.
+//! A switch either turns a rule on, or is a *choice*, which picks one of two behaviours. In the Python source, the
+//! dicts `RULES` and `CHOICES` hold the sentences, and `SUMMARY` says what all variants do.
 
 use python::{
     literals::{Literal, strings::quote},

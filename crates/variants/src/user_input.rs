@@ -1,8 +1,6 @@
 //! Reads functions with switches from Python files and from datasets.
 //!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *source* is such a function, together with its id and the settings that are
-//! already used.
+//! Each becomes a source: the function with its id and the settings that are already used.
 
 use std::{
     collections::{HashMap, HashSet},

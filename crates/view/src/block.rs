@@ -1,7 +1,6 @@
 //! Divides the file of a table into *blocks*: a few thousand rows that can be read without the others.
 //!
-//! A *sample* is a row of the dataset, and a *rejection* says why an item gave no sample. A row is *stored* in one form
-//! in the file, and is converted to the form that is *shown* on a page.
+//! A row is stored in one form in the file, and is converted to the form that is shown on a page.
 
 use std::{
     fs::File,

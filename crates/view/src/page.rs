@@ -1,7 +1,7 @@
 //! Renders the rows that a query finds.
 //!
-//! A *variant* is a function whose optional behaviours are set on or off. Its prompt lists *rules*, each of which might
-//! apply, and *choices* between two behaviours. The page highlights the sentences that are true of the variant.
+//! The prompt of a variant lists rules, each of which might apply, and choices between two behaviours. The page
+//! highlights the sentences that are true of the variant.
 
 use dataset::{
     input::{Columns, Condition},

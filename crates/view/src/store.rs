@@ -1,6 +1,4 @@
 //! Finds the rows of a table. Our own files are read where they are. Other rows are first copied to a temporary file.
-//!
-//! A *block* is a run of a few thousand rows that can be read on its own.
 
 use std::{
     collections::BTreeSet,

@@ -1,7 +1,6 @@
 //! Finds the tables that the viewer shows.
 //!
-//! *Samples* are the rows of a dataset, and *rejections* say why items gave no sample. An *evaluation* has a verdict
-//! for each answer of a model. An *episode log* records attempts in which a model could use tools.
+//! These are the samples and rejections of a dataset, the verdicts of an evaluation, or an episode log.
 
 use std::{
     collections::HashMap,

@@ -1,5 +1,5 @@
-//! Rewrites the parts that an older release has written, so that they have the current columns. A *part* is one file of
-//! a dataset's table. The library `datasets` loads a folder only if all its parts have the same columns.
+//! Rewrites the shard files that an older release has written, so that they have the current columns. The library
+//! `datasets` loads a folder only if all its shard files have the same columns.
 
 use std::{
     fs::File,
@@ -22,13 +22,13 @@ use crate::output::parts::ShardFileWriter;
 use crate::output::read;
 use crate::output::rows::Row;
 
-/// Rewrites the parts in `out` that have other columns than `layout`. The rows stay the same. Measurements that
+/// Rewrites the shard files in `out` that have other columns than `layout`. The rows stay the same. Measurements that
 /// the older release did not make are 0. The caller must hold the lock of the folder.
 ///
-/// Each part is replaced atomically, so the call can be repeated after a crash.
+/// Each file is replaced atomically, so the call can be repeated after a crash.
 ///
 /// # Errors
-/// A part cannot be read or written, or has an unknown column. That part stays as it is.
+/// A file cannot be read or written, or has an unknown column. That file stays as it is.
 pub fn upgrade_parts(out: &Path, layout: Layout) -> anyhow::Result<()> {
     match layout.format {
         Format::Parquet => upgrade::<Sample>(out, layout)?,
@@ -58,7 +58,7 @@ impl Row for UpgradedLine {
     }
 }
 
-/// Upgrades all parts that have rows of the type `R`.
+/// Upgrades all shard files that have rows of the type `R`.
 fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
     for folder in R::FOLDERS.iter().map(|folder| out.join(folder)) {
         for (shard, part) in numbered_files(&folder, &[layout.extension()])? {
@@ -76,7 +76,7 @@ fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whether a part has other columns than `layout`. Fails if it has a column that this release does not know.
+/// Whether a shard file has other columns than `layout`. Fails if it has a column that this release does not know.
 fn needs_upgrade<R: Row>(part: &Path, layout: Layout) -> anyhow::Result<bool> {
     let names_in = |layout| R::columns(layout).iter().map(|column| column.name).collect::<Vec<_>>();
     let found_names = column_names(part, layout.format).with_context(|| format!("reading {}", part.display()))?;
@@ -90,7 +90,7 @@ fn needs_upgrade<R: Row>(part: &Path, layout: Layout) -> anyhow::Result<bool> {
     Ok(found_names != names_in(layout))
 }
 
-/// Returns the columns of a part in their order. For JSON Lines, these are the fields of the first line.
+/// Returns the columns of a shard file in their order. For JSON Lines, these are the fields of the first line.
 fn column_names(part: &Path, format: Format) -> anyhow::Result<Vec<String>> {
     let file = File::open(part)?;
     if format == Format::Parquet {

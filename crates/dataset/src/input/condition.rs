@@ -54,7 +54,7 @@ pub enum ConditionResult {
     Unknown,
 }
 
-/// A condition on the columns of a row. Here, a *name* is a column or a field in one, such as `meta.stars`.
+/// A condition on the columns of a row. Here, a name is a column or a field in one, such as `meta.stars`.
 pub struct Condition {
     /// The condition as the user wrote it.
     pub text: String,

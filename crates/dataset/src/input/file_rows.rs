@@ -147,7 +147,8 @@ fn open_table(file: &Path, only: Option<&[&str]>) -> io::Result<Table> {
     let options = tables::Options::new(only.unwrap_or(&["id", "prompt", "completion", SPLIT]));
 
     // Other programs may store a column in the name of a folder, such as `split=test/`. We never do, so such names are
-    // ignored above our own parts. Those lie two levels below their output folder, as in `OUT/data/part-00000.parquet`.
+    // ignored above our own shard files. Those lie two levels below their output folder, as in
+    // `OUT/data/part-00000.parquet`.
     let is_our_part = file.ancestors().nth(2).is_some_and(is_written_by_us);
     let constants = if is_our_part { Columns::new() } else { tables::partitions(file) };
 

@@ -43,7 +43,7 @@ pub struct Dataset {
     pub path: PathBuf,
     /// The output folder that is the dataset, or contains it. `None` for the tables of another program.
     pub folder: Option<PathBuf>,
-    /// Whether the dataset is all of `folder`, and not just one of its splits or parts.
+    /// Whether the dataset is all of `folder`, and not just one of its splits or shard files.
     pub is_whole_folder: bool,
     /// The tables of the dataset.
     pub files: Vec<SampleFile>,
@@ -92,8 +92,7 @@ impl Dataset {
         Ok(dataset)
     }
 
-    /// Whether each row of the dataset is the start of an *episode*: a conversation in which the model may use tools.
-    /// See [`episodes`].
+    /// Whether each row of the dataset is the start of an episode. See [`episodes`].
     pub fn has_episodes(&self) -> bool {
         self.has_column(episodes::REQUEST_COLUMN)
     }
@@ -125,8 +124,8 @@ impl Dataset {
     }
 }
 
-/// The folder `rejected/` of `solve` holds samples too, and has the parts of both splits. A *part* is one file of a
-/// table. This function gives those parts numbers from 0, and finds the split of each part.
+/// The folder `rejected/` of `solve` holds samples too, and has the shard files of both splits. This function gives
+/// those files numbers from 0, and finds the split of each.
 fn assign_splits_to_rejected_parts(files: &mut [SampleFile], folder: &Path) -> Result<(), Failure> {
     let is_in_rejected = |file: &SampleFile| file.path.parent().is_some_and(|parent| parent.ends_with(REJECTED));
 
@@ -137,7 +136,7 @@ fn assign_splits_to_rejected_parts(files: &mut [SampleFile], folder: &Path) -> R
     Ok(())
 }
 
-/// All rows of a part come from one split, so the first row decides.
+/// All rows of a shard file come from one split, so the first row decides.
 fn is_rejected_from_validation(part: &Path, folder: &Path) -> Result<bool, Failure> {
     let first_row = rows(part, None).next().transpose()?;
     let Some(sample) = first_row.and_then(|(_number, row)| file_rows::rejected_sample(&row)) else {

@@ -1,7 +1,6 @@
 //! The rows of the tables that `solve` writes besides the samples.
 //!
-//! The command `solve` asks a model to answer each sample. The *true function* is the function from which the sample
-//! was made. The *shown examples* are the inputs and outputs that the model sees in the prompt.
+//! The command `solve` asks a model to answer each sample.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,6 @@
-//! Writes `README.md` of an output folder, the *dataset card*.
+//! Writes `README.md` of an output folder, the dataset card.
 //!
-//! The YAML header of a card lists *configurations*, such as `samples` and `rejected`. Each tells the library `datasets`
+//! The YAML header of a card lists configurations, such as `samples` and `rejected`. Each tells the library `datasets`
 //! which files to load. The text below the header describes the dataset for people.
 //!
 //! [`render`] makes the card of a run, and [`of_tables`] that of the commands that derive a dataset from another one. This

@@ -1,8 +1,5 @@
 //! The columns of samples and rejections. The Parquet schema and the dataset card are made from the lists in this
 //! file.
-//!
-//! A *sample* is a row of the dataset. A *rejection* is a row that says why a function was left out. The *dataset card*
-//! is the README of the output folder.
 
 use std::sync::Arc;
 

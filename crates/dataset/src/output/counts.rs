@@ -70,7 +70,7 @@ pub struct RunCounts {
 }
 
 impl RunCounts {
-    /// Adds the counts of another part of the run, apart from `skipped_rows`.
+    /// Adds other counts of the same run, apart from `skipped_rows`.
     pub fn add(&mut self, other: &Self) {
         self.items += other.items;
         self.review += other.review;

@@ -1,5 +1,5 @@
 //! Builds histograms of the samples of a dataset: the length of their prompts, the number of examples that a prompt
-//! shows, and so on. The *origin* of an example says how its input was made.
+//! shows, and so on.
 
 use std::{
     cmp::Reverse,
@@ -162,8 +162,8 @@ impl Distributions {
         self.origins.iter().map(|(origin, count)| Bin { label: origin_name(*origin), count: *count }).collect()
     }
 
-    /// Describes the *twins*, which are functions with the same behaviour: how many functions have a twin, how many
-    /// behaviours they share, and which groups are the largest.
+    /// Describes the twins (behavioural duplicates): how many functions have a twin, how many behaviours they share,
+    /// and which groups are the largest.
     pub fn twins(&self) -> Value {
         let mut groups: Vec<_> = self.behaviours.iter().filter(|(_, ids)| ids.len() > 1).collect();
         groups.sort_by_key(|(_, ids)| Reverse(ids.len()));

@@ -1,5 +1,4 @@
-//! The rows that begin episodes. In an *episode*, a model may use tools, such as calling the hidden function, before it
-//! answers. These rows are samples with another prompt, and with a few more columns.
+//! The rows that begin episodes. These rows are samples with another prompt, and with a few more columns.
 
 use records::Sample;
 use serde_json::{Value, json};

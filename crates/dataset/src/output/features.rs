@@ -1,7 +1,7 @@
-//! Declares the types of columns in the form of the library `datasets`, which calls them *features*.
+//! Declares the types of columns in the form of the library `datasets`, which calls them features.
 //!
-//! JSON Lines need this declaration. Without it, `datasets` guesses the types from the first part, and fails if a later
-//! part has other fields, or a value where the first had only null.
+//! JSON Lines need this declaration. Without it, `datasets` guesses the types from the first shard file, and fails if a
+//! later one has other fields, or a value where the first had only null.
 
 use arrow_schema::DataType;
 use serde_json::{Value, json};

@@ -14,8 +14,8 @@ pub struct Layout {
     pub legacy_columns: bool,
     /// Whether samples also have the columns of `solve`.
     pub has_difficulty: bool,
-    /// The format version in which the run began. A run keeps the columns of that version, because its first parts may
-    /// have been uploaded already.
+    /// The format version in which the run began. A run keeps the columns of that version, because its first shard
+    /// files may have been uploaded already.
     pub first_format: u64,
 }
 

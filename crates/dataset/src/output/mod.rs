@@ -3,10 +3,10 @@
 //! - [`columns`]: the columns of samples and rejections
 //! - [`rows`]: converts records to rows of these columns, and back
 //! - [`answers`]: the rows of the tables that `solve` adds
-//! - [`parts`]: writes the files of a shard, which are called parts
+//! - [`parts`]: writes the files of a shard
 //! - `atomic_file`: lets a file appear only when it is complete
-//! - [`read`]: reads parts
-//! - [`upgrade_parts`]: gives the parts of an older release the current columns
+//! - [`read`]: reads shard files
+//! - [`upgrade_parts`]: gives the shard files of an older release the current columns
 //! - [`counts`]: the counts in `run.json`, with the [`funnel`] of the steps at which items were rejected
 //! - [`warnings`]: what the summary and the report of a run warn of
 //! - [`card`]: the dataset card, `README.md`, with its [`credits`], [`benchmarks`], [`features`] and [`recipes`]

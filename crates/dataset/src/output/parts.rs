@@ -1,5 +1,4 @@
-//! Writes the files of a shard. A *shard* is a batch of functions whose results are written together, and its files are
-//! called *parts*. A part appears under its name only when it is complete.
+//! Writes the files of a shard. A file appears under its name only when it is complete.
 
 use std::{
     fs::File,
@@ -44,7 +43,7 @@ pub struct ShardFileWriter<R> {
     batch: Vec<R>,
 }
 
-/// The open file of a part.
+/// An open shard file.
 enum RowWriter {
     Lines(BufWriter<File>),
     Parquet(Box<ArrowWriter<BufWriter<File>>>),
@@ -68,7 +67,8 @@ impl RowWriter {
 }
 
 impl<R: Row> ShardFileWriter<R> {
-    /// Prepares the part of a shard in `folder`, which is one of [`Row::FOLDERS`]. The file is created with the first rows.
+    /// Prepares the file of a shard in `folder`, which is one of [`Row::FOLDERS`]. The file is created with the first
+    /// rows.
     pub fn new(folder: &Path, shard: u64, layout: Layout) -> io::Result<Self> {
         let file = AtomicFile::new(folder, &format!("part-{shard:05}.{}", layout.extension()))?;
         Ok(Self { file, layout, writer: None, batch: Vec::new() })
@@ -80,13 +80,13 @@ impl<R: Row> ShardFileWriter<R> {
         if self.batch.len() == BATCH_ROWS { self.write_batch() } else { Ok(()) }
     }
 
-    /// Gives the part its final name, replacing any older part of that name. If there are no rows, there will be no
-    /// part, and an older one is deleted.
+    /// Gives the file its final name, replacing any older file of that name. If there are no rows, there will be no
+    /// file, and an older one is deleted.
     pub fn finish(self) -> anyhow::Result<()> {
         self.close()?.commit()
     }
 
-    /// The first half of [`Self::finish`]: the part is on disk, but still has its temporary name.
+    /// The first half of [`Self::finish`]: the file is on disk, but still has its temporary name.
     pub fn close(mut self) -> anyhow::Result<ClosedFile> {
         if !self.batch.is_empty() {
             self.write_batch()?;
@@ -111,7 +111,7 @@ impl<R: Row> ShardFileWriter<R> {
     }
 }
 
-/// Returns the number of bytes that these rows take in a part. Nothing is written to disk.
+/// Returns the number of bytes that these rows take in a shard file. Nothing is written to disk.
 pub fn size_of<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<usize> {
     if layout.format != Format::Parquet {
         return Ok(json_lines(rows, layout)?.len());

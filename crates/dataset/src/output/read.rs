@@ -1,4 +1,4 @@
-//! Reads the parts in an output folder, in any format.
+//! Reads the shard files in an output folder, in any format.
 
 use std::{
     fs::File,
@@ -28,13 +28,13 @@ pub fn read_rejections(out: &Path) -> anyhow::Result<Vec<Rejection>> {
     all(out)?.collect()
 }
 
-/// Iterates over all rows of one type in an output folder, in order. If a part cannot be read, the iterator returns an
-/// error for it and continues with the next part.
+/// Iterates over all rows of one type in an output folder, in order. If a shard file cannot be read, the iterator
+/// returns an error for it and continues with the next shard file.
 pub fn all<R: Row + 'static>(out: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<R>>> {
     Ok(parts::<R>(out)?.into_iter().flat_map(|part| rows(&part)))
 }
 
-/// The parts that contain rows of one type, in the order of their shards. Those of the validation split come last.
+/// The files that contain rows of one type, in the order of their shards. Those of the validation split come last.
 pub fn parts<R: Row>(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut parts = Vec::new();
     for folder in R::FOLDERS {
@@ -43,7 +43,8 @@ pub fn parts<R: Row>(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(parts.into_iter().map(|(_, path)| path).collect())
 }
 
-/// Iterates over the rows of one part, in order. If the part cannot be opened, the iterator returns a single error.
+/// Iterates over the rows of one shard file, in order. If the shard file cannot be opened, the iterator returns a
+/// single error.
 pub fn rows<R: Row + 'static>(part: &Path) -> impl Iterator<Item = anyhow::Result<R>> + use<R> {
     let reading = format!("reading {}", part.display());
     let rows = open(part).unwrap_or_else(|error| Box::new(std::iter::once(Err(error))));

@@ -1,8 +1,7 @@
 //! Writes `report.html`, a page that explains what happened in a run. It contains everything it needs, so it can be
 //! opened without a network.
 //!
-//! An *item* is a piece of input that ends either as samples or as a *rejection*, which records why it was left out.
-//! The *funnel* is the part of the page that shows at which step the items were rejected, and what they have cost.
+//! Its funnel shows at which step the items were rejected, and what they have cost.
 
 use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
@@ -38,7 +37,7 @@ pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
     Ok(numbers)
 }
 
-/// Returns the page. `run` is the content of `run.json`. The same run and parts always give the same page.
+/// Returns the page. `run` is the content of `run.json`. The same run and shard files always give the same page.
 pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> {
     let mut rejection_stats = RejectionStats::default();
     let rejections = random_rows(&tables.rejections, |rejection: &Rejection| rejection_stats.add(rejection))?;

@@ -1,8 +1,4 @@
 //! Counts what the reviews of a run have done.
-//!
-//! In a review, a model judges a function and its calls. The model may also *mend* the function (fix a bug in it),
-//! rewrite the function, and write a generator of further calls. Finally, a *blind reader* (the model without the
-//! function's code) tries to solve the prompt. That is the *blind attempt*.
 
 use std::{fmt, ops::AddAssign};
 

@@ -1,7 +1,5 @@
 //! Converts records to rows with typed columns, and back. Both directions go through JSON, so when a record gets
 //! another field, nothing but the list of columns needs to change.
-//!
-//! A *record* is a Rust value such as a sample or a rejection. A *part* is one file of a table.
 
 use std::sync::Arc;
 
@@ -35,12 +33,12 @@ pub(super) enum JsonStorage {
     AsValue,
 }
 
-/// A type of record that parts contain, such as a sample or a rejection.
+/// A type of record that shard files contain, such as a sample or a rejection.
 pub trait Row: Serialize + DeserializeOwned {
-    /// The folders that contain the parts.
+    /// The folders that contain the shard files.
     const FOLDERS: &'static [&'static str];
 
-    /// The columns of the parts.
+    /// The columns of the shard files.
     fn columns(layout: Layout) -> Vec<Column>;
 
     /// The record in [`Format::Reference`].
@@ -166,8 +164,8 @@ pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
         return Ok(row);
     }
 
-    // The line may be from an upgraded part, which has the origin "unknown" in place of null. Replacing that takes a
-    // detour through a `Value`, which is slower.
+    // The line may be from an upgraded shard file, which has the origin "unknown" in place of null. Replacing that
+    // takes a detour through a `Value`, which is slower.
     serde_json::from_value(compat::with_null_origins(serde_json::from_str(line)?))
 }
 

@@ -1,5 +1,5 @@
 //! The tables of an output, in a folder or in an object store. They are read to make the HTML report and the dataset
-//! card (the README). Each table is one file, which is also called a *part*.
+//! card. Each table is one shard file.
 
 use std::{
     io,
@@ -78,12 +78,12 @@ pub(super) fn in_folder<R: Row>(out: &Path) -> anyhow::Result<Vec<TableFile>> {
     Ok(read::parts::<R>(out)?.into_iter().map(table).collect())
 }
 
-/// Chooses the parts that a report reads. If there are too many, the chosen ones are spread evenly over all.
+/// Chooses the shard files that a report reads. If there are too many, the chosen ones are spread evenly over all.
 pub fn parts_to_read<T>(parts: Vec<T>) -> Vec<T> {
     let count = parts.len();
 
-    // `index * MAX_TABLES` passes a multiple of `count` exactly `MAX_TABLES` times, at even distances. A part is chosen
-    // whenever that happens.
+    // `index * MAX_TABLES` passes a multiple of `count` exactly `MAX_TABLES` times, at even distances. A shard file is
+    // chosen whenever that happens.
     let is_chosen = |index: usize| (index * MAX_TABLES) % count < MAX_TABLES;
     parts.into_iter().enumerate().filter(|(index, _)| is_chosen(*index)).map(|(_, part)| part).collect()
 }

@@ -1,5 +1,4 @@
-//! Measures how alike the *derived* functions of a dataset are, which a model has written. A model tends to write the same
-//! few kinds of function.
+//! Measures how alike the derived functions of a dataset are. A model tends to write the same few kinds of function.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -11,8 +10,7 @@ const MAX_COMPARED: usize = 1_000;
 /// Two functions are alike if their [`ComparedFunction::similarity`] is at least this.
 const MIN_SIMILARITY_OF_ALIKE: f64 = 0.6;
 
-/// Counts the samples of derived functions. A *variant* is a sample of a function that has switches, with some of the
-/// function's rules switched on.
+/// Counts the samples of derived functions, including variants.
 #[derive(Clone, Debug, Default)]
 pub struct Variety {
     samples_by_level: BTreeMap<u32, u64>,

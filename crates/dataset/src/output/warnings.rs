@@ -77,8 +77,7 @@ pub fn unchecked_abductions(count: u64) -> Option<String> {
 
 /// Returns a line for each kind of worker that took part with more than one set of settings.
 fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
-    // Workers are of one kind if they have the same program and the same role. A *role* is a use of a model: writer,
-    // reviewer or reader.
+    // Workers are of one kind if they have the same program and the same role.
     let mut counts_by_kind: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for WorkerCount { worker, functions } in workers {
         let program = worker.get("program").and_then(Value::as_str).unwrap_or_default();

@@ -1,7 +1,6 @@
 //! Makes the samples of one item, and applies the objection of a [`Screen`] to it.
 //!
-//! An *item* is one function or rejection of a run, and its *outcome* is what has become of it. A *screen* is a last
-//! check of each executed function. Its *objection* is a reason to reject the function after all.
+//! An objection is a reason to reject an executed function after all.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -127,8 +126,8 @@ pub(crate) fn assemble_or_reject(
     })
 }
 
-/// Returns the new record of a function to which a screen objects. A *mended* function, in which a model has fixed a
-/// bug, is replaced by its original. Any other function is rejected.
+/// Returns the new record of a function to which the `Screen` objects. A mended function is replaced by its original.
+/// Any other function is rejected.
 fn record_after_objection(executed: ExecutedFunction, reason: Reason, detail: String) -> serde_json::Result<String> {
     if executed.original.is_some() {
         return serde_json::to_string(&executed.unmended(format!("{reason}: {detail}")));

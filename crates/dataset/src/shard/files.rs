@@ -1,8 +1,4 @@
 //! Writes the rows of a shard to their files, and counts them.
-//!
-//! A *shard* is a batch of items whose results are written together. An *item* is a function or a rejection that comes
-//! from the *collector*, the stage that finds functions in the input. The *screen* is the caller's last check of each
-//! executed function.
 
 use anyhow::Context;
 use records::{RawRejection, Rejection, Sample};
@@ -102,7 +98,7 @@ impl ShardFiles {
     }
 }
 
-/// Adds the samples of one function to the part in `folder`.
+/// Adds the samples of one function to the shard file in `folder`.
 fn add_samples(
     part: &mut ShardFileWriter<Sample>,
     folder: &'static str,

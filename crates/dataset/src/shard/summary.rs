@@ -1,7 +1,4 @@
 //! Counts what has become of the items of a shard.
-//!
-//! A *shard* is a batch of items whose results are written together. An *item* ends either as samples or as a
-//! rejection. A function is *contaminated* if it occurs in a benchmark.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,5 @@
 //! Reads a model's answers from one cell of a table. The cell may hold texts, chat messages, or an API's choices or
-//! whole responses. A *part* is one piece of the content of a message, and *thoughts* are the model's reasoning before
-//! its answer.
+//! whole responses. The content of a message may be a list of pieces, which the APIs call content parts.
 
 use llm::Answer;
 use markup::BETWEEN_TURNS;

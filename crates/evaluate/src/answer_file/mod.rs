@@ -1,7 +1,7 @@
 //! Reads `--completions` for `solve` and `eval`: a table of answers, in any of the forms that the common tools write.
 //!
-//! A *batch* is a file of requests for a provider's batch API, or the output for such a file. An *attempt* is one of
-//! several answers to the same sample. The *dataset's own answer* is the correct answer that is stored with a sample.
+//! A batch is a file of requests for a provider's batch API, or the output for such a file. The dataset's own answer is
+//! the correct answer that is stored with a sample.
 
 mod cell;
 

@@ -1,7 +1,4 @@
 //! What a model may pass to the hidden function, and what it may read of the result.
-//!
-//! In an *episode*, a model tries to work out a function whose code is hidden from it, by calling the function through
-//! a tool.
 
 use python::{dict_of, examples_code, literals::Literal};
 use records::{Call, Outcome, RaisedError, SingleRun};

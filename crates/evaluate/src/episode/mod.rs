@@ -1,5 +1,5 @@
-//! In an *episode*, a model tries to work out a hidden function. The model can call the function, and can submit a
-//! *draft* of its answer for a *check*, which looks for a counterexample. Its final answer gets a reward.
+//! Runs an episode. The model can call the hidden function, and can submit a draft of its answer for a *check*, which
+//! looks for a counterexample. Its final answer gets a reward.
 //!
 //! The function runs only on values, and never in a process with code of the model. An episode is a [`Row`] and a small
 //! [`EpisodeState`], so a client can carry it from one server to the next.
@@ -44,7 +44,7 @@ pub struct EpisodeState {
     /// Distinguishes the episode from all others. It is 0 if an older server has begun the episode.
     #[serde(default)]
     pub id: u64,
-    /// Chooses the *fresh calls*: the new inputs on which drafts and the answer are compared with the function.
+    /// Chooses the fresh calls on which drafts and the answer are compared with the function.
     seed: u32,
     calls_left: u32,
     checks_left: u32,

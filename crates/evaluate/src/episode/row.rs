@@ -1,8 +1,7 @@
-//! The row from which episodes begin: a hidden function and its tests. In an *episode*, a model tries to work out that
-//! function by calling it. The *seed* of an episode is the number that selects its fresh calls.
+//! The row from which episodes begin: a hidden function and its tests.
 //!
-//! All episodes of a row share its *fresh calls*, which are new inputs with the function's results. These are made in
-//! *pools*, and each episode draws its own calls from a pool.
+//! All episodes of a row share its fresh calls. These are made in pools, and the seed of each episode selects its own
+//! calls from a pool.
 
 use std::{
     collections::VecDeque,

@@ -1,8 +1,4 @@
 //! Checks that the tests of a task are valid, and runs its answer on them.
-//!
-//! There are three kinds of task. An *induction* asks for the function, a *deduction* for the result of a call, and an
-//! *abduction* for arguments that give a certain result. An example is *shown* if it is in the prompt, and *held out*
-//! otherwise.
 
 use std::collections::HashSet;
 

@@ -1,8 +1,4 @@
 //! An answer together with its tests, as a client sends it or as it is made from a sample.
-//!
-//! A *sample* is a row of the dataset. It asks one of three kinds of question: an *induction* asks for a function that
-//! fits the examples, a *deduction* for the result of a call, and an *abduction* for arguments that give a certain
-//! result.
 
 use python::with_module;
 use records::{Example, Sample, Traits};
@@ -43,8 +39,7 @@ pub struct Task {
     /// The code that the prompt gives. It runs before the answer, and inputs can use it.
     #[serde(default, deserialize_with = "null_as_default")]
     pub given: String,
-    /// Python code that draws new inputs. It is used only in an *episode*, in which the model may call the hidden
-    /// function before it answers.
+    /// Python code that draws new inputs. It is used only in an episode.
     #[serde(default)]
     pub generator: Option<String>,
     /// The kind of question: `induction`, which is the default, `deduction` or `abduction`.

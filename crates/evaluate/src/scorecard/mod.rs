@@ -1,10 +1,6 @@
 //! Scores a model on fixed tasks, which are prompts or episodes. `benchmark` and `eval` use it.
 //!
-//! A *player* is the model or a *baseline*, which gives a fixed answer to compare the model with.
-//!
-//! In an *episode*, the model may call the hidden function before it answers. A *variant* is a function in which some
-//! optional behaviours, its *rules*, are switched on. The *identity* of an evaluation consists of the settings that the
-//! model's answers depend on.
+//! A *player* is the model or a baseline, which gives a fixed answer to compare the model with.
 
 mod summary;
 

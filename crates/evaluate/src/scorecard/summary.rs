@@ -1,7 +1,4 @@
 //! Sums up a scorecard: the score of each player, overall and by the number of rules that a variant has switched on.
-//!
-//! A *player* is the model or a *baseline*, which gives a fixed answer to compare the model with. A *variant* is a
-//! function in which some optional behaviours, its *rules*, are switched on.
 
 use std::{collections::BTreeMap, fmt};
 

@@ -1,5 +1,4 @@
-//! What two models have found: the *reviewer*, which sees the function, and the *blind reader*, which sees only the
-//! prompt.
+//! What the reviewer and the blind reader have found.
 
 use serde::{Deserialize, Serialize};
 

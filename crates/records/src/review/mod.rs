@@ -1,8 +1,8 @@
 //! The review of an executed function: what goes to the model, what comes back, and what the record keeps of it.
 //!
-//! Two models take part. The *reviewer* judges the function and its calls, and writes a *generator* of random inputs.
-//! The *blind reader* sees only the prompt, tries to write the function, and asks for the results of calls that it
-//! cannot infer from the prompt. The function that it writes is the *blind attempt*.
+//! The reviewer judges the function and its calls, and writes a generator. The blind reader tries to write the
+//! function, and asks for the results of calls that it cannot infer from the prompt. The function that it writes is the
+//! *blind attempt*.
 
 pub(crate) mod judgement;
 pub(crate) mod record;

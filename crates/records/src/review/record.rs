@@ -1,7 +1,4 @@
 //! What a record keeps of its review.
-//!
-//! The *reviewer* is a model that judges the function, and may *rewrite* it more cleanly or *mend* its bug. The *blind
-//! reader* is a model that sees only the prompt. Its answer is the *blind attempt*.
 
 use serde::{Deserialize, Serialize};
 

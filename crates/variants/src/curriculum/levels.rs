@@ -1,11 +1,8 @@
 //! Chooses tasks that a trainee solves about half of the time, by the rewards that come back.
 //!
-//! The trainee's skill is a position in `LEVELS`, and decides the size of a task. The level of a function is that skill
-//! plus an offset for the function. A group of rewards moves both. So a function that has not come up yet begins near
-//! the right level.
-//!
-//! The *trainee* is the model in training. A *level* is a step of difficulty, and the *size* of a task is small or
-//! normal. A *group* is the rewards of all answers to one task.
+//! The trainee's skill is a position in `LEVELS`, and decides the size of a task, which is small or normal. The level
+//! of a function is that skill plus an offset for the function. A group of rewards moves both. So a function that has
+//! not come up yet begins near the right level.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,9 +1,8 @@
 //! Serves tasks whose difficulty adapts to the *trainee*, the model in training. The module `levels` chooses each task,
 //! and this module saves the state in a file.
 //!
-//! An *assignment* is the function, the level of difficulty and the seed chosen for a task. A *group* is the rewards of
-//! all answers to one task. A *round* collects the groups that the processes of a training run report together. A
-//! *variant* is a function with its optional behaviours turned on or off.
+//! A *group* is the rewards of all answers to one task. An assignment is the function, the level and the seed chosen
+//! for a task.
 
 mod compat;
 mod ladder;

@@ -1,12 +1,10 @@
 //! Decides the steps of the review of a function with switches. It runs nothing itself.
 //!
-//! Each method is one step, and the methods stand in the order of the steps. A *draft* is a function that has passed its
-//! checks. The *blind reader* is a model that tries to solve a variant from its prompt alone.
+//! Each method is one step, and the methods stand in the order of the steps. A draft is a function that has passed its
+//! checks.
 //!
-//! A *switch* is a global flag in a Python function, a *setting* gives each switch a value, and a *variant* is the
-//! function with one setting applied. A *generator* is Python code that produces calls. It is *narrow* if its values
-//! vary too little, and its *wide* calls are those meant to vary most. To *repair* is to fix a function that failed its
-//! checks; to *mend* is to fix a bug that the reviewing model found.
+//! A generator is narrow if its values vary too little. To repair is to fix a function that failed its checks; to mend
+//! is to fix a bug that the reviewer found.
 
 use assemble::{Assembler, Task};
 use inputs::wide;

@@ -1,5 +1,4 @@
-//! Scans the text of a `--where` condition to find out how each name is used. A *name* is a column, or a field in a
-//! column, such as `meta.stars`.
+//! Scans the text of a `--where` condition to find out how each name of a column or field is used.
 //!
 //! A parameter called `code` is a condition that has passed [`mask_strings`], so nothing between quotes is taken for a name
 //! or an operator.

@@ -1,5 +1,5 @@
-//! Makes the dataset card for the commands `select`, `solve` and `vary`. The *card* is the README of a dataset. Each
-//! command supplies its own text, and the card lists the tables that the command has written.
+//! Makes the dataset card for the commands `select`, `solve` and `vary`. Each command supplies its own text, and the
+//! card lists the tables that the command has written.
 
 use std::{fmt::Write, path::Path};
 
@@ -75,7 +75,7 @@ impl CardConfiguration {
         Self { name, folders: R::FOLDERS, columns: R::columns(layout) }
     }
 
-    /// Returns the entries of `data_files` for the splits that have parts in `out`.
+    /// Returns the entries of `data_files` for the splits that have shard files in `out`.
     fn data_files(&self, out: &Path) -> anyhow::Result<String> {
         let mut entries = String::new();
         for (folder, split) in self.folders.iter().zip(["train", "validation"]) {

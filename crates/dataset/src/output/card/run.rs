@@ -67,7 +67,7 @@ licence or as part of a benchmark. To publish only the samples, copy them with `
 }
 
 /// Returns the entries of `configs` in the header. Their patterns also work during a run, because they do not match the
-/// names of unfinished parts, which start with a dot.
+/// names of unfinished shard files, which start with a dot.
 fn configurations(run: Option<&RunManifest>, folders: &[&str]) -> String {
     let samples = samples_configuration(run, folders);
     let rejected = rejected_configuration(run);
