@@ -3,8 +3,8 @@
 //! In the code, a switch is a global name that is `True` or `False`. A *setting* gives each switch a value, one bit for
 //! each. The code of a variant has one setting applied and its dead code removed.
 //!
-//! - A [`source`] is a function with switches. [`user_input`] reads them from files and datasets, and [`starter`] has the
-//!   built-in ones.
+//! - A [`source`] is a function with switches. [`user_input`] reads them from files and datasets, and [`starter`] has
+//!   the built-in ones.
 //! - `check` draws the calls of a function, and finds its faults.
 //! - `survey` records which settings have the same result on each of some calls. That is done once for each function.
 //! - `plan` uses the survey to choose the examples and the tests of a variant.
