@@ -1,6 +1,4 @@
-//! Checks the functions that a model has derived or mended, in the same way as collected functions. A *derived*
-//! function is a new one that a model has written with `--derive`. A *mended* function is one in which a model has
-//! fixed a bug.
+//! Checks the functions that a model has derived or mended, in the same way as collected functions.
 //!
 //! worker-exec passes [`function_in`] to the crate `review` as a value, so that `review` does not depend on this crate.
 

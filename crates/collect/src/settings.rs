@@ -1,7 +1,4 @@
 //! The command-line flags for collecting functions, and the settings that are derived from the flags.
-//!
-//! An *item* is a function or a rejection that a run processes. The *identity* of a run is the settings that it saves,
-//! so that it can be resumed. The *Hub* is the Hugging Face Hub.
 
 use std::path::PathBuf;
 
@@ -41,8 +38,7 @@ pub enum Files {
     Legacy,
 }
 
-/// The values of `--without-screens`. A *screen* is a check that can be switched off. It is named by the reason that it
-/// gives for a rejection.
+/// The values of `--without-screens`. A screen is named by the reason that it gives for a rejection.
 const SCREENS: [&str; 13] = [
     "all",
     "generator",
@@ -154,7 +150,7 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub has_older_listing: bool,
-    /// The rules with which the run began.
+    /// The version of the collector with which the run began.
     #[arg(skip)]
     #[serde(skip)]
     pub item_rules: CollectorVersion,
@@ -164,8 +160,8 @@ pub struct CollectSettings {
     pub snapshots: std::collections::BTreeMap<PathBuf, PathBuf>,
 }
 
-/// The versions of the rules that decide which items an input gives. A run keeps the version with which it began, so that
-/// the numbers of its items stay the same. Its identity stores that version under [`ITEM_RULES`].
+/// The versions of the collector, which decide which items an input gives. A run keeps the version with which it began,
+/// so that the numbers of its items stay the same. Its identity stores that version under [`ITEM_RULES`].
 ///
 /// Each variant says how it differs from the later ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -184,13 +180,13 @@ pub enum CollectorVersion {
     /// 0.10.0: a value is copied unless a top-level statement changes it directly. A standard module or a builtin is
     /// taken even if the project has its own of that name.
     V5,
-    /// The current rules.
+    /// The current version.
     #[default]
     V6,
 }
 
 impl CollectorVersion {
-    /// Returns the rules with which a run began. The identity of a run of 0.6.0 or older does not name any.
+    /// Returns the version with which a run began. The identity of a run of 0.6.0 or older does not name any.
     pub fn of_run(identity: &Identity) -> Self {
         match identity.settings().get(ITEM_RULES) {
             None => Self::V1,

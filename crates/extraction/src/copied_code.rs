@@ -1,5 +1,5 @@
 //! Joins statements that were copied from several files of a repository into one program, which is put in front of a
-//! function as its *context*.
+//! function as its context.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

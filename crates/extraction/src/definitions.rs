@@ -1,5 +1,4 @@
-//! Lists the top-level functions of a module, and checks the basic requirements for *collecting* them, that is, for
-//! accepting them as input of the pipeline.
+//! Lists the top-level functions of a module, and checks the basic requirements for collecting them.
 
 use std::collections::BTreeSet;
 
@@ -34,8 +33,8 @@ pub fn definitions(module: &Module) -> Vec<Definition> {
     (0..module.statements.len()).filter_map(|index| definition(module, index)).collect()
 }
 
-/// Like [`definitions`], but positional-only and keyword-only parameters count as arguments too. The rules of
-/// the Case2Code paper, which [`definitions`] follows, count only ordinary parameters.
+/// Like [`definitions`], but positional-only and keyword-only parameters count as arguments too. The Case2Code paper,
+/// which [`definitions`] follows, counts only ordinary parameters.
 pub fn definitions_with_all_parameters(module: &Module) -> Vec<Definition> {
     let mut definitions = definitions(module);
     for Definition { reasons, index, .. } in &mut definitions {
@@ -122,9 +121,9 @@ fn has_rejected_nested_function(module: &Module, node: &Stmt, def: &StmtFunction
     !has_broad_rules(module) || contains_statement(node, &returns_nested)
 }
 
-/// Whether the rules of `--collect broad` apply.
+/// Whether the run has `--collect broad`.
 fn has_broad_rules(module: &Module) -> bool {
-    // Only these rules allow any imports inside a function.
+    // Only `--collect broad` allows any imports inside a function.
     module.inner_imports.is_some()
 }
 

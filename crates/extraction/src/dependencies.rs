@@ -1,5 +1,4 @@
-//! Finds the statements of a module that one of its functions needs. They are the *context* of the function: with them
-//! in front, the function runs on its own.
+//! Finds the context of a function in its module. With these statements in front, the function runs on its own.
 
 use std::collections::BTreeSet;
 

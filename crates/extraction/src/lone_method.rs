@@ -1,5 +1,5 @@
 //! Turns a method that was cut out of its class into a function. The rows of the dataset CodeSearchNet contain such
-//! methods. The *object* of a method is its `self` or `cls` parameter.
+//! methods. The object of a method is its `self` or `cls` parameter.
 
 use markup::normalize;
 use python::{AllowedImports, Module, with_module_for};

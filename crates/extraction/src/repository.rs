@@ -1,5 +1,5 @@
 //! Follows imports between the files of a repository. A function that calls a helper from another file can then carry
-//! the helper along in its *context*, which is the code that is copied in front of the function.
+//! the helper along in its context.
 
 use std::{
     collections::{BTreeSet, VecDeque},

@@ -1,5 +1,5 @@
-//! Finds functions that would run but give no useful samples, such as generators. These checks look only at the source,
-//! and are called *screens*.
+//! Finds functions that would run but give no useful samples, such as generators. These screens look only at the
+//! source.
 
 use python::{Module, scope::defined_names, statement::is_import, stdlib, syntax::Nodes, with_module};
 use records::reason::Reason;

@@ -1,5 +1,4 @@
-//! Finds *seeds*: functions and methods from which a model can derive new functions. A seed does not have to be
-//! runnable on its own.
+//! Finds the functions and methods that can be seeds. A seed does not have to be runnable on its own.
 
 use presentation::without_loose_texts;
 use python::{Module, Removals, with_module};
@@ -50,8 +49,8 @@ pub fn seeds(module: &Module) -> Vec<SeedSource> {
 }
 
 /// Returns a hash that is equal for functions whose bodies differ only in comments, docstrings and layout. Such
-/// functions form a *family*. A function that is collected for execution thus has the same hash as the seed made from
-/// the same definition.
+/// functions form a family. A function that is collected for execution thus has the same hash as the seed made from the
+/// same definition.
 ///
 /// The hash is that of the last function called `name`, or of the last function of the program if none has this name.
 pub fn family_of(program: &str, name: &str) -> Option<String> {

@@ -53,7 +53,7 @@ impl UnnamedCode {
     }
 }
 
-/// Returns the offsets at which the code names a *field* of one of these variables, such as the `price` in `row.price`,
+/// Returns the offsets at which the code names a field of one of these variables, such as the `price` in `row.price`,
 /// `row['price']` and `row.get('price')`.
 pub(super) fn fields_in(nodes: &Nodes, variables: &HashSet<&str>) -> HashSet<TextSize> {
     let mut fields = HashSet::default();

@@ -1,6 +1,5 @@
-//! Splits an answer into *blocks* at code fences, tags and marks, and separates the model's *thoughts*, which are its
-//! reasoning, from the rest of its answer. A *mark* is a special token or phrase of a chat template. A fence, tag or
-//! mark means nothing inside a string or a comment.
+//! Splits an answer into blocks at code fences, tags and marks, and separates the model's thoughts from the rest of its
+//! answer. A fence, tag or mark means nothing inside a string or a comment.
 
 use super::{
     lexing::{comment_length, inline_code_length, starts_with_any, string_length},
@@ -43,7 +42,7 @@ pub struct Block {
     pub turn: usize,
 }
 
-/// An answer without control tokens, in two parts.
+/// An answer without control tokens, split into the model's thoughts and what it says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SplitAnswer {
     /// What the model has thought, without the marks around it.

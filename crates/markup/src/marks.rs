@@ -1,5 +1,4 @@
-//! Recognises *marks*: the special tokens and phrases that chat templates use to delimit the turns of a conversation
-//! and the model's *thoughts*, which are its reasoning before the answer.
+//! Recognises the marks with which chat templates delimit the turns of a conversation and the model's thoughts.
 
 use super::lexing::starts_with_any;
 use Mark::{Close, Control, Open};

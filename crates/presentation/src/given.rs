@@ -1,7 +1,6 @@
-//! Finds the *given* code of a program: the code that its prompt must show, because nobody can infer it from examples.
+//! Finds the given code of a program, which its prompt must show.
 //!
-//! The *prompt* asks a model to write one function of the program from *examples*, which are calls with their results.
-//! That function is called "the function" here, and the other top-level functions are its *helpers*.
+//! The program's other top-level functions, besides the function that the prompt asks for, are its helpers.
 
 use std::{collections::BTreeSet, ops::Range};
 

@@ -40,7 +40,7 @@ struct GivenTable {
 }
 
 impl GivenTable {
-    /// Whether the table itself cannot be changed. Its *rows*, the collections inside it, may still be mutable.
+    /// Whether the table itself cannot be changed. Its rows, the collections inside it, may still be mutable.
     fn is_immutable(&self) -> bool {
         matches!(self.value, Literal::Str(_) | Literal::Bytes(_) | Literal::Tuple(_))
     }
@@ -74,7 +74,7 @@ fn tables_in(given: &str) -> Vec<GivenTable> {
     tables.unwrap_or_default()
 }
 
-/// Replaces each literal that equals the table (a *copy*) with the table's name, and defines the table before the first
+/// Replaces each literal that equals the table (a copy) with the table's name, and defines the table before the first
 /// function that has such a copy.
 fn with_table(module: &Module, table: &GivenTable) -> String {
     if module.binds(&table.name) {

@@ -16,7 +16,7 @@ pub(super) const MAX_PATTERN_CHARS: usize = 25;
 pub(super) const MAX_INNER_PATTERN_CHARS: usize = 35;
 /// A collection with this many entries is a table. So is a string with this many characters that is directly indexed.
 const MIN_TABLE_ENTRIES: usize = 5;
-/// Fewer entries suffice for *weights*, which are numbers that the function pairs or multiplies with other values.
+/// Fewer entries suffice for weights, which are numbers that the function pairs or multiplies with other values.
 const MIN_WEIGHTS: usize = 3;
 /// A string that is searched, but not directly indexed, needs this many characters to count as an alphabet.
 const MIN_ALPHABET_CHARS: usize = 12;

@@ -1,5 +1,5 @@
-//! Chooses the imports for the calls of a function. A model writes the *inputs*, which are the arguments of the calls
-//! and may need imports. The printed results, such as `np.array([1])`, may need imports too.
+//! Chooses the imports for the calls of a function. The inputs that a model writes may need imports. The printed
+//! results, such as `np.array([1])`, may need imports too.
 //!
 //! In a training sample, the program and its inputs share one namespace. So no import of the inputs may rebind a name
 //! of the program.

@@ -1,4 +1,4 @@
-//! Separates the *records* from the code that builds a program's inputs. A record is a named tuple, an enum, or a class
+//! Separates the records from the code that builds a program's inputs. A record is a named tuple, an enum, or a class
 //! that has only fields. The caller moves them into the program, so that its inputs can use them and its prompt gives
 //! them.
 

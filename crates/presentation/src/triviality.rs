@@ -1,7 +1,7 @@
 //! Recognises functions, parameters and arguments that teach nothing.
 //!
-//! A model is trained to infer a function from example calls, and a trivial function leaves nothing to infer. A
-//! *pattern* is a regular expression. A pattern is *given* if it is too long to infer, so that the prompt shows it.
+//! A model is trained to infer a function from example calls, and a trivial function leaves nothing to infer. A pattern
+//! is a regular expression. If it is too long to infer, the prompt gives it.
 
 use python::{
     Module,
@@ -165,7 +165,7 @@ fn is_plain_call(call: &ExprCall) -> bool {
     is_plain(&call.func) && call.arguments.args.iter().chain(keyword_values).all(is_plain)
 }
 
-/// Whether a single call has a rule that a reader can work out from examples, such as a short pattern or a format.
+/// Whether a single call has logic that a reader can work out from examples, such as a short pattern or a format.
 fn call_teaches_rule(call: &Expr, has_short_pattern: bool) -> bool {
     match last_name(call) {
         "sub" | "subn" | "findall" | "split" => has_short_pattern,
@@ -191,8 +191,7 @@ fn unwrapped(expression: &Expr) -> &Expr {
     }
 }
 
-/// Whether the expression is *plain*: a variable, a literal, a lookup of an attribute or item, or a collection of
-/// these.
+/// Whether the expression is plain: a variable, a literal, a lookup of an attribute or item, or a collection of these.
 fn is_plain(expression: &Expr) -> bool {
     match expression {
         Expr::Attribute(attribute) => is_plain(&attribute.value),

@@ -1,4 +1,4 @@
-//! Decides which imports are allowed in the *context* of a function, which is the code that is copied in front of it.
+//! Decides which imports are allowed in the context of a function.
 
 use std::{collections::BTreeSet, sync::LazyLock};
 
@@ -73,11 +73,11 @@ pub fn standard_packages() -> &'static BTreeSet<&'static str> {
 pub struct AllowedImports {
     /// The modules that are allowed besides the default ones, or names inside modules such as `os.path.join`.
     names: Vec<String>,
-    /// Whether the rules of `--collect broad` apply, which allow the harmless names of further standard modules.
+    /// Whether the run has `--collect broad`, which allows the harmless names of further standard modules.
     pub is_broad: bool,
     /// Whether every module is allowed.
     pub allows_all: bool,
-    /// Whether the collector has the rules of releases after 0.10.0. They resolve all names as Python does, and leave
+    /// Whether the collector is that of a release after 0.10.0. It resolves all names as Python does, and leaves
     /// changed values to `extraction::ImportedFiles`.
     pub is_exact: bool,
     /// The standard modules that a module of the project hides. Their names mean that module.
@@ -95,8 +95,8 @@ impl AllowedImports {
         Self { allows_all: true, ..Self::default() }
     }
 
-    /// Returns the rules for one file. `is_own_module` says whether the file would find a module of its project under
-    /// a name.
+    /// Returns the allowed imports of one file. `is_own_module` says whether the file would find a module of its
+    /// project under a name.
     pub fn beside_modules(&self, is_own_module: impl Fn(&str) -> bool) -> Self {
         let is_hidden = |name: &&str| !UNHIDEABLE_MODULES.contains(name) && is_own_module(name);
         Self { hidden_modules: standard_packages().iter().copied().filter(is_hidden).collect(), ..self.clone() }

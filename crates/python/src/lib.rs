@@ -1,7 +1,7 @@
 //! Python's syntax and values.
 //!
 //! It uses Astral's `ruff_python_parser`. The parser's API is unstable, so the only other crates that see its syntax
-//! trees are `extraction`, `presentation`, `replies`, `mutants` and `inputs`.
+//! trees are `extraction`, `presentation`, `replies`, `mutants`, `variants` and `inputs`.
 //!
 //! - [`decode`] turns the bytes of a file into text.
 //! - [`with_module`] parses a text into a [`Module`]. [`syntax`] searches its tree, [`scope`] says which names

@@ -63,7 +63,7 @@ pub struct Module<'a> {
     /// The tokens of the text, with comments.
     pub tokens: &'a Tokens,
     lines: OnceCell<LineIndex>,
-    /// The imports that may stand inside a function. This is `None` unless the rules of `--collect broad` apply.
+    /// The imports that may stand inside a function. This is `None` unless the run has `--collect broad`.
     pub inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
     pub statements: Vec<Statement<'a>>,

@@ -7,7 +7,7 @@ use markup::{
 
 use crate::{SyntaxError, with_module};
 
-/// A cell that starts with one of these IPython commands (*cell magics*), such as `%%time`, still contains Python.
+/// A cell that starts with one of these IPython commands (cell magics), such as `%%time`, still contains Python.
 const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];
 
 /// Returns the source of a cell with `pass` in place of IPython's commands. The result is empty if the cell is in

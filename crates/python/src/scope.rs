@@ -15,7 +15,7 @@ use ruff_text_size::{Ranged, TextRange};
 
 use super::stdlib;
 
-/// The name of a variable. Inside a class, Python *mangles* private names: `__x` becomes `_Class__x`.
+/// The name of a variable. Inside a class, Python mangles private names: `__x` becomes `_Class__x`.
 pub type Name<'a> = Cow<'a, str>;
 
 /// The index of the module's scope in [`ScopeVisitor::scopes`].
@@ -28,8 +28,8 @@ const SCOPE_CAPACITY: usize = 14;
 #[derive(Debug, Default)]
 pub struct StatementFacts<'a> {
     /// The global names that the statement reads, except builtins and the names that the statement defines itself. The
-    /// value is true if the read is
-    /// *eager*: it happens when the statement runs, and not only when a function is called later.
+    /// value is true if the read is eager: it happens when the statement runs, and not only when a function is called
+    /// later.
     pub free_names: BTreeMap<Name<'a>, bool>,
     /// The builtins that the statement reads.
     pub builtins: BTreeSet<Name<'a>>,

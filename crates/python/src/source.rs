@@ -1,4 +1,4 @@
-//! Decodes source files as CPython does. A *coding line* is a comment such as `# coding: latin-1` that declares the
+//! Decodes source files as CPython does. A coding line is a comment such as `# coding: latin-1` that declares the
 //! encoding of its file.
 
 use std::borrow::Cow;
@@ -20,8 +20,7 @@ pub enum DecodeError {
     InvalidBytes(String),
 }
 
-/// Decodes the bytes of a source file, and applies [`normalize`]. A *coding line* such as `# coding: latin-1` can name
-/// the encoding (PEP 263).
+/// Decodes the bytes of a source file, and applies [`normalize`]. A coding line can name the encoding (PEP 263).
 ///
 /// # Errors
 /// The bytes are not valid in the declared encoding, or in UTF-8 if none is declared.

@@ -1,4 +1,4 @@
-//! Answers small questions about syntax trees. Most modules of this crate use it, and so does the crate `mutants`.
+//! Answers small questions about syntax trees. This crate uses it, and so do the others that read Python code.
 
 use std::{collections::BTreeSet, ops::Range};
 

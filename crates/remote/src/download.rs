@@ -6,8 +6,7 @@
 //! - `files/HASH`: a hard link to each downloaded file, through which the copies share their files.
 //! - `last-HASH`: a symbolic link to the last copy of a URL.
 //!
-//! *The Hub* is the Hugging Face Hub. A run *in parts* is shared by several processes, each of which keeps its status
-//! and a backup of its state in `parts/`. A *shard* is a numbered group of finished results.
+//! Each part of a run keeps its status and a backup of its state in `parts/`.
 
 use std::{
     fs, io,

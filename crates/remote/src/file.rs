@@ -1,8 +1,8 @@
 //! Reads a remote object like a file.
 //!
-//! The object is fetched in *blocks*. Each block is fetched completely, so that a slow reader keeps no connection
-//! open. A block that begins where a cached block ends is twice as large as that block, up to a limit. So a reader
-//! that stops early has fetched little, and a reader that goes on needs few requests.
+//! The object is fetched in blocks. Each block is fetched completely, so that a slow reader keeps no connection open. A
+//! block that begins where a cached block ends is twice as large as that block, up to a limit. So a reader that stops
+//! early has fetched little, and a reader that goes on needs few requests.
 
 use std::{
     collections::VecDeque,

@@ -1,5 +1,4 @@
-//! Finds the *objects*, or remote files, that a URL refers to. The *key* of an object is its path in its bucket or
-//! repository.
+//! Finds the objects that a URL refers to. The key of an object is its path in its bucket or repository.
 
 use std::{collections::BTreeMap, sync::Arc};
 

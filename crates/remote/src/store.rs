@@ -27,7 +27,7 @@ const LOCAL_BASE: &str = "file:///";
 pub struct ObjectUrl {
     /// The store that has the object.
     pub store: Arc<dyn ObjectStore>,
-    /// The same store, if it takes large files in parts.
+    /// The same store, if it takes large files in pieces.
     pub multipart: Option<Arc<dyn MultipartStore>>,
     /// The URL up to the key.
     pub base: String,

@@ -1,7 +1,7 @@
-//! Finds *equations*: what an answer says about calls of a function, as in `f(2) == 4` and `4 == f(2)`.
+//! Finds equations: what an answer says about calls of a function, as in `f(2) == 4` and `4 == f(2)`.
 //!
-//! The *asked call* is the call whose result the model was asked to predict, in a task that is called a *deduction*. A
-//! *side* is a text before or after an equals sign: `f(2) = 1 + 3 = 4` has two sides after the call.
+//! The *asked call* is the call whose result a deduction asks for. A side is a text before or after an equals sign:
+//! `f(2) = 1 + 3 = 4` has two sides after the call.
 
 use std::ops::Range;
 

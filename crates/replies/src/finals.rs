@@ -1,7 +1,6 @@
 //! Finds the block that has a model's final answer, and reads the answer to a deduction: the result of the asked call.
 //!
-//! A *block* is the text between two code fences or tags. A *turn* is a part of the answer that ends when a tool is
-//! used. A *box* is LaTeX's `\boxed{...}`. A *claim* is an equation that gives a value for the asked call.
+//! A box is LaTeX's `\boxed{...}`. An *assertion* is an equation that gives a value for the asked call.
 
 use markup::{
     blocks::{Block, BlockKind, blocks},
@@ -88,12 +87,12 @@ fn start_of_announcement(prose: &str) -> Option<usize> {
     start_of_last(&RESULT_LEADS).filter(|start| *start > first_correction)
 }
 
-/// Whether the equation is a *claim*: it gives a value for the asked call.
+/// Whether the equation is an assertion.
 fn is_assertion(equation: &Equation, asked: &AskedCall) -> bool {
     equation.is_asked && !values_of(equation, asked.names).is_empty()
 }
 
-/// Reads the result of the asked call from the last JSON object or claim of `text`, or else from its last value.
+/// Reads the result of the asked call from the last JSON object or assertion of `text`, or else from its last value.
 fn value_in_text(asked: &AskedCall, text: &str, answer_has_assertion: bool) -> Option<Arguments> {
     let equations = equations(asked, text);
     let last_assertion = equations.iter().rfind(|equation| is_assertion(equation, asked));
@@ -107,7 +106,7 @@ fn value_in_text(asked: &AskedCall, text: &str, answer_has_assertion: bool) -> O
         return later_summary(asked, &text[assertion.line.end..]).or_else(|| only_value_of(assertion, asked));
     }
 
-    // If the answer has a claim elsewhere, a comparison in this text does not replace it.
+    // If the answer has an assertion elsewhere, a comparison in this text does not replace it.
     let rest = without_other_calls(asked, text, &equations);
     if answer_has_assertion && code_offsets(&rest).any(|offset| rest[offset..].starts_with("==")) {
         return None;
@@ -150,7 +149,8 @@ pub(super) fn as_keyword_arguments(object: &Literal) -> Option<String> {
     Some(arguments.join(", "))
 }
 
-/// Reads the last line after a claim that sums up or corrects the claim. Lines that only explain it are left out.
+/// Reads the last line after an assertion that sums up or corrects the assertion. Lines that only explain it are left
+/// out.
 fn later_summary(asked: &AskedCall, after_assertion: &str) -> Option<Arguments> {
     let call_opening = format!("{}(", asked.name);
     for line in after_assertion.lines().rev().take(MAX_TRIES) {
@@ -171,7 +171,7 @@ fn later_summary(asked: &AskedCall, after_assertion: &str) -> Option<Arguments> 
     None
 }
 
-/// Returns the value of a claim, or `None` if it gives different values, as `f(2) == 5 == 4` does.
+/// Returns the value of an assertion, or `None` if it gives different values, as `f(2) == 5 == 4` does.
 fn only_value_of(assertion: &Equation, asked: &AskedCall) -> Option<Arguments> {
     let mut values = values_of(assertion, asked.names);
     values.dedup_by_key(|value| value.entry().replace([' ', '\n'], ""));

@@ -1,8 +1,7 @@
 //! Reads the functions that a model writes during a run. Each comes with what it needs from any block of the answer,
 //! and without tests and examples of use.
 //!
-//! A *piece* is one top-level statement of the answer. A *generator* is a function that makes random arguments for
-//! another function, not a Python generator.
+//! A generator here makes random arguments for another function. It is not a Python generator.
 
 use presentation::{tidy, without_statements_of};
 use python::{

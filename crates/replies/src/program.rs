@@ -1,8 +1,5 @@
 //! Turns an answer into a program that can run. It consists of the final definition of the function, and what that
 //! needs.
-//!
-//! A *block* is the text between two code fences or tags of the answer. A *piece* is one top-level statement in a
-//! block.
 
 use markup::{
     blocks::{Block, BlockKind, blocks},

@@ -1,9 +1,8 @@
 //! Chooses the statements of an answer that run: the final definition of the function, and what that needs. Drafts,
 //! tests and examples of use are left out.
 //!
-//! Each statement is a [`Piece`], and is identified by its index among all pieces of the answer. A *block* is the text
-//! between two code fences or tags, and the *final block* is the one with the final definition. A *binder* of a name is
-//! a piece that defines, assigns or imports that name.
+//! Each statement is a [`Piece`], and is identified by its index among all pieces of the answer. The final block is the
+//! one with the final definition. A *binder* of a name is a piece that defines, assigns or imports that name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -365,8 +364,8 @@ impl<'a> PieceSelector<'a> {
         self.binders.get(name).filter(runs_along).collect()
     }
 
-    /// Returns the *setup*: the pieces whose side effects the function may depend on, although it reads none of the
-    /// names that they bind. Examples are `fill_table()`, `sys.setrecursionlimit(…)` and `f = cache(f)`.
+    /// Returns the setup: the pieces whose side effects the function may depend on, although it reads none of the names
+    /// that they bind. Examples are `fill_table()`, `sys.setrecursionlimit(…)` and `f = cache(f)`.
     fn setup(&self, required: &BTreeSet<usize>) -> Vec<usize> {
         let required_pieces = || required.iter().map(|index| &self.pieces[*index]);
         let without_imports = || required_pieces().filter(|piece| piece.kind != StatementKind::Import);

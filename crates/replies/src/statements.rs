@@ -1,6 +1,5 @@
-//! Finds the top-level Python statements in a *block*: the part of a model's answer between two code fences or tags. A
-//! block may also hold prose and program output. Each becomes a [`Piece`], which knows what kind of statement it is and
-//! which names it uses.
+//! Finds the top-level Python statements in a block, which may also hold prose and program output. Each becomes a
+//! [`Piece`], which knows what kind of statement it is and which names it uses.
 
 use std::collections::BTreeSet;
 

@@ -35,8 +35,7 @@ pub(super) const CONTINUATIONS: [&str; 6] = ["or ", "times ", "plus ", "minus ",
 /// At most this many lines or calls of a block are tried, from its end.
 pub(super) const MAX_TRIES: usize = 16;
 
-/// Reads a text that is exactly one value. The value must be *data*, that is, written out like `[1, 2]`. A calculation
-/// such as `1 + 2` is rejected.
+/// Reads a text that is exactly one value. The value must be data, so a calculation such as `1 + 2` is rejected.
 pub fn value(text: &str, names: &ProgramNames) -> Option<Arguments> {
     // Python prints an enum's member and a `defaultdict` in forms that are no code.
     let is_printed_form = text.contains("defaultdict(") || (text.contains('<') && !is_expression(text.trim()));

@@ -1,7 +1,6 @@
-//! Reads the rows of Parquet and Arrow. Their libraries decode a *batch* of rows at a time.
+//! Reads the rows of Parquet and Arrow. Their libraries decode a batch of rows at a time.
 //!
-//! A row may contain a list of objects, such as the files of a repository. Each such object, an *item*, can become a
-//! row of its own.
+//! Each item in a row's list of objects can become a row of its own.
 
 use std::{
     fmt::Display,

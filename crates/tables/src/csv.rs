@@ -1,6 +1,6 @@
 //! Reads CSV, with any of the usual separators.
 //!
-//! A *wanted* column is one that the caller has asked for by name. Such names help to find the header row.
+//! The names of the wanted columns help to find the header row.
 
 use std::{
     cmp::Reverse,

@@ -1,10 +1,8 @@
 //! Chooses which columns and row groups of a Parquet or Arrow file to decode.
 //!
-//! Parquet stores each field of a nested column on its own, as a *leaf*. The leaves of all columns are numbered in
-//! order.
+//! Parquet stores each field of a nested column on its own, as a leaf. The leaves of all columns are numbered in order.
 //!
-//! An *item* is an object in a list column that becomes a row of its own. A column is *wanted* if the caller has asked
-//! for it by name, and *needed* if it has to be decoded for any reason.
+//! A column is wanted if the caller has asked for it by name, and needed if it has to be decoded for any reason.
 
 use std::{collections::BTreeMap, iter, ops::Range};
 

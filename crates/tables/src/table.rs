@@ -22,8 +22,8 @@ pub struct Options {
     pub columns: Vec<String>,
     /// Whether the other columns are read too.
     pub reads_all: bool,
-    /// A row may have none of these columns itself, but a list of objects that have one. Each of those objects, an
-    /// *item*, then becomes a row. It also gets the other columns of the original row.
+    /// A row may have none of these columns itself, but a list of objects that have one. Each of those objects then
+    /// becomes a row. It also gets the other columns of the original row.
     pub item_columns: Vec<String>,
     /// Groups of columns that mean the same. If an item has a column of a group, it gets none of that group from its
     /// row.

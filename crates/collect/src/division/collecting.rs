@@ -1,8 +1,4 @@
 //! The first step of the division: a part collects its files, stores the items in its spool, and sends their keys.
-//!
-//! The *division* spreads the collecting over the *parts* of a run, each of which is a process. An *item* is an
-//! accepted function or a rejection. The *spool* stores a part's items on disk, in files called *segments*. A *key* is
-//! a hash by which parts compare their items. Keys are sent as files in a shared folder, the *mail*.
 
 use std::{fs, ops::Range};
 

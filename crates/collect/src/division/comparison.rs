@@ -1,9 +1,5 @@
 //! The second step of the division: sorts the keys that a part owns, and finds the items that conflict with an item of
 //! an earlier part.
-//!
-//! The *division* spreads the collecting over the *parts* of a run. A *key* is a hash of an item, and that hash decides
-//! which part *owns* the key. A *letter* is a file of keys that one part sends to another. A *sketch* is a short form
-//! of a function's MinHash signature, and a *band* is a hash of a piece of that signature.
 
 use std::{
     fs,

@@ -1,11 +1,7 @@
 //! The keys by which the items of different parts are compared, and their form in a letter.
 //!
-//! In a letter, some kinds of keys are followed by a *value*. Its first byte says whether the function is in the
-//! validation split. The rest is the function's *sketch*, a short form of its MinHash signature.
-//!
-//! A *part* is one of the processes among which a run is divided. A *letter* is a file that one part writes for
-//! another. The *owner* of a key is the part that compares all keys with that hash. A *verdict* is the owner's report
-//! that an item conflicts with an item of an earlier part.
+//! In a letter, some kinds of keys are followed by a value. Its first byte says whether the function is in the
+//! validation split. The rest is the function's sketch.
 
 use records::{Function, reason::Reason};
 
@@ -31,7 +27,7 @@ pub const ITEM_BYTES: usize = 5;
 /// gets no verdict.
 pub const FIRST_FINISHED: u64 = 1 << (8 * ITEM_BYTES - 1);
 
-/// A *key*: one hash of an item, with the kind of that hash and the numbers of the part and the item.
+/// One hash of an item, with the kind of that hash and the numbers of the part and the item.
 #[derive(Clone, Copy)]
 pub struct ItemHashKey {
     pub kind: Kind,

@@ -1,11 +1,9 @@
 //! The files that parts write for each other. A *letter* is one such file, with keys or verdicts for one part.
 //!
-//! `ROUND/to-J/from-K-N` is the N-th letter from part K to part J. After its last letter, part K writes the *summary*
+//! `ROUND/to-J/from-K-N` is the N-th letter from part K to part J. After its last letter, part K writes the summary
 //! `ROUND/from-K.json`, which tells the other parts that it has finished the round.
 //!
-//! A *part* is one of the processes among which a run is divided. A *key* is a hash by which items are compared, and a
-//! *verdict* says that an item conflicts with an item of an earlier part. One *round* sends the keys, and a second one
-//! the verdicts.
+//! One round sends the keys, and a second one the verdicts.
 
 use std::fmt::Display;
 

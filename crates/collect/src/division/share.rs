@@ -1,8 +1,4 @@
 //! The third step of the division: a part reads its items from the spool, and applies the verdicts of the comparison.
-//!
-//! The *division* spreads the collecting over the *parts* of a run. The *spool* stores a part's items on disk, in files
-//! called *segments*. A *verdict* says that an item conflicts with an item of an earlier part. Verdicts arrive in
-//! *letters*, which are files that parts write for each other.
 
 use std::{iter, path::PathBuf, sync::Arc};
 

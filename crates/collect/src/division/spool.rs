@@ -1,8 +1,6 @@
-//! The *spool* keeps the items of a part on disk, so that the part reads and parses its files only once.
+//! The spool keeps the items of a part on disk, so that the part reads and parses its files only once.
 //!
 //! It consists of numbered *segments*. Each is a file of compressed JSON Lines, with one line for each item.
-//!
-//! A *part* is one of the processes among which a run is divided. An *item* is an accepted function or a rejection.
 
 use std::{
     fs::File,

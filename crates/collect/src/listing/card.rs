@@ -1,6 +1,6 @@
 //! Reads which tables the card of a dataset names.
 //!
-//! The *card* is the `README.md` of a dataset on the Hugging Face Hub. Its YAML header lists *configurations*, and each
+//! The *card* is the `README.md` of a dataset on the Hugging Face Hub. Its YAML header lists configurations, and each
 //! of them has patterns for its tables.
 
 use std::io::Read as _;

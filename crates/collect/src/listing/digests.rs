@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Input, Inputs};
 
-/// If all input files together have at most this size, each is hashed whole. Otherwise the large files are *sampled*:
+/// If all input files together have at most this size, each is hashed whole. Otherwise the large files are sampled:
 /// only some blocks of them are read. The limit is needed because every process of a run with `--parts` hashes the
 /// input when it starts.
 const MAX_WHOLE_INPUT_BYTES: u64 = 4 << 30;
@@ -95,8 +95,8 @@ fn hash_of(input: &Input, all_inputs: &Inputs) -> Result<ShortHash, Failure> {
         return Err(input.unavailable(&error));
     }
 
-    // The *origin* of a file is its repository and its licence. Only the licence is hashed. The commit is left out,
-    // because the file may be unchanged in a later commit.
+    // Of a file's origin, only the licence is hashed. The commit is left out, because the file may be unchanged in a
+    // later commit.
     let license = input.origin.as_ref().and_then(|origin| origin.license.as_deref());
     hasher.update(license.unwrap_or_default().as_bytes());
 

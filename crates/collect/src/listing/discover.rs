@@ -25,7 +25,7 @@ use crate::{
     settings::CollectorVersion,
 };
 
-/// The origins of this many files are found together. The *origin* of a file is its repository and its licence.
+/// The origins of this many files are found together.
 const FILES_AT_ONCE: usize = 20_000;
 
 /// The files that were found for the arguments of a command.
@@ -248,7 +248,7 @@ fn add_origins(
     settings: &CollectSettings,
 ) -> Result<(), Failure> {
     let sources: Vec<&mut Input> = inputs.iter_mut().filter(|input| input.kind.is_source()).collect();
-    // Runs up to 0.6.0, which have the rules `V1`, do not search for origins.
+    // Runs up to 0.6.0, which have the collector `V1`, do not search for origins.
     if sources.is_empty() || settings.item_rules == CollectorVersion::V1 {
         return Ok(());
     }

@@ -1,7 +1,6 @@
-//! Estimates the number of items in a corpus, without reading all of it. An *item* is an accepted function or a
-//! rejection.
+//! Estimates the number of items in a corpus, without reading all of it.
 //!
-//! The estimate measures the *density*, the number of items per byte, at the start of the largest table and in some
+//! The estimate measures the density, the number of items per byte, at the start of the largest table and in some
 //! Python files. It multiplies each density by the size of all such inputs.
 
 use std::{

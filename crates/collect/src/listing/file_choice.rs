@@ -1,4 +1,4 @@
-//! Decides which files of a folder are read. The same rules hold for local folders and for those in an object store,
+//! Decides which files of a folder are read. The choice is the same for local folders and for those in an object store,
 //! such as S3 or the Hugging Face Hub.
 
 use std::{collections::HashMap, path::PathBuf};
@@ -134,7 +134,7 @@ fn has_allowed_name(input: &Input, settings: &CollectSettings) -> bool {
     settings.files != Files::Legacy || is_legacy_name(&input.name)
 }
 
-/// Recognises the *stale* shards of a dataset: those that an earlier `save_to_disk` of the library `datasets` has left
+/// Recognises the stale shards of a dataset: those that an earlier `save_to_disk` of the library `datasets` has left
 /// beside the shards of the last one.
 pub(crate) struct StaleShards {
     /// For each folder with a state file, the shards that this file lists.

@@ -26,7 +26,7 @@ const ENVIRONMENT_MARKS: [&str; 2] = ["pyvenv.cfg", "conda-meta"];
 /// Nobody expects these to be read, so they are not reported as skipped.
 const UNMENTIONED: [&str; 4] = [".git", ".gitattributes", ".gitignore", "__pycache__"];
 
-/// Whether a walk follows the rules in `.gitignore` and `.ignore`.
+/// Whether a walk follows the patterns in `.gitignore` and `.ignore`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IgnoreFiles {
     Obeyed,
@@ -134,7 +134,7 @@ fn read_tree(top: &Path, files: Files, ignore_files: IgnoreFiles) -> Result<Fold
     let obeys_ignore_files = ignore_files == IgnoreFiles::Obeyed;
     let is_in_git = fs::canonicalize(top).is_ok_and(|top| top.ancestors().any(|folder| folder.join(".git").exists()));
 
-    // The user's global rules stay off, so that every machine reads the same files.
+    // The user's global patterns stay off, so that every machine reads the same files.
     let mut walk = WalkBuilder::new(top);
     walk.standard_filters(false);
     walk.ignore(obeys_ignore_files).git_ignore(obeys_ignore_files).git_exclude(obeys_ignore_files);
@@ -159,7 +159,7 @@ fn is_folder(entry: &DirEntry) -> bool {
     entry.file_type().is_some_and(|file_type| file_type.is_dir())
 }
 
-/// Says why a file or folder is skipped, apart from the rules in ignore files.
+/// Says why a file or folder is skipped, apart from the patterns in ignore files.
 fn skip_of(path: &Path, is_folder: bool, files: Files) -> Option<SkipReason> {
     if is_folder && is_written_by_us(path) {
         Some(SkipReason::Output)

@@ -1,4 +1,4 @@
-//! Computes what collecting adds to the *identity* of a run: the settings and the files on which its output depends.
+//! Computes what collecting adds to the identity of a run.
 //!
 //! A run can only be resumed with the same identity.
 
@@ -18,8 +18,8 @@ use crate::{
     settings::CollectorVersion,
 };
 
-/// What an identity hashes of one file. The *label* is its name, with further texts that must not change, such as an
-/// ETag or a hash of its bytes.
+/// What an identity hashes of one file. The label is its name, with further texts that must not change, such as an ETag
+/// or a hash of its bytes.
 type LabelAndVersion = (String, FileVersion);
 
 /// Identifies the input files of a run, which can only resume with the same ones.
@@ -126,8 +126,8 @@ impl CollectSettings {
     /// [`Failure::Unavailable`] if such a file cannot be read.
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
-        // `item_rules` is the version of the rules by which items are collected. The identity of a run begun by 0.6.0
-        // or older has no such field, and must stay as it is.
+        // `item_rules` is the version of the collector. The identity of a run begun by 0.6.0 or older has no such
+        // field, and must stay as it is.
         if self.item_rules > CollectorVersion::V1 {
             identity[ITEM_RULES] = json!(self.item_rules as u8);
         }

@@ -1,5 +1,4 @@
-//! Describes and opens one input file: a local file, an object in a *store* (such as S3 or the Hugging Face Hub), or
-//! stdin.
+//! Describes and opens one input file: a local file, an object in a store, or stdin.
 
 use std::{
     fmt::Display,
@@ -95,7 +94,7 @@ impl InputKind {
         }
     }
 
-    /// Whether this is a *source file*: a Python file or a notebook, which is read as one module.
+    /// Whether this is a source file: a Python file or a notebook, which is read as one module.
     pub fn is_source(self) -> bool {
         matches!(self, Self::Python | Self::Notebook)
     }

@@ -3,7 +3,7 @@
 //! A corpus may have ten million files. So their paths, names and versions are compressed in blocks, and a file takes
 //! about 20 bytes.
 //!
-//! The *version* of a file is its size and its modification time. Its *origin* is its repository and its licence.
+//! The version of a file is its size and its modification time.
 
 use std::{collections::HashMap, ffi::OsStr, os::unix::ffi::OsStrExt as _, path::PathBuf, sync::Arc};
 

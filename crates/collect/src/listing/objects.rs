@@ -1,6 +1,4 @@
-//! Lists the inputs at a URL. An *object* is a file in a store such as S3, or on the Hugging Face Hub.
-//!
-//! An *input* is a file from which the run reads code. The *card* of a dataset on the Hub is its README.
+//! Lists the inputs at a URL.
 
 use std::{collections::BTreeSet, path::PathBuf};
 

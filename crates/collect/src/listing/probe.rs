@@ -1,7 +1,6 @@
 //! Looks into the input files, so that a wrong column or an unreadable input is reported before the run starts.
 //!
-//! To *probe* a table is to read its header or its first rows and look for source code. The *Hub* is the Hugging Face
-//! Hub.
+//! To probe a table is to read its header or its first rows and look for source code.
 
 use std::{
     io::{self, ErrorKind},

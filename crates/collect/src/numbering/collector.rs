@@ -1,11 +1,8 @@
-//! Turns the parser's candidates into *items*: accepted functions and rejections, numbered in the order of the input.
+//! Turns the parser's candidates into items, numbered in the order of the input.
 //!
 //! The checks that depend on earlier functions happen here, on one thread. So the number of threads that parse changes
-//! nothing. A run can be divided into *parts*, which choose their items by number. The numbers must therefore not
-//! change, so a run keeps using the collecting rules of the version that began it (`item_rules` in its saved settings).
-//!
-//! A *candidate* is a parsed function or a rejection, before these checks. The *index* remembers the hashes of earlier
-//! functions. A *split* is the training set or the validation set.
+//! nothing. The parts of a run choose their items by number. The numbers must therefore not change, so a run keeps
+//! using the collector of the version that began it (`item_rules` in its saved settings).
 
 use std::{ops::Range, path::PathBuf, sync::Arc};
 

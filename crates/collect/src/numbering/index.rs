@@ -1,8 +1,8 @@
 //! What the collector remembers of earlier rows and functions.
 //!
-//! The index has two maps. For each hash, it has a *list* of the numbers of the rows or items with that hash. For the
-//! number of an item, it can have a *record*, which is bytes of the caller's choice. New entries stay in memory until
-//! the next checkpoint moves them to `disk`.
+//! The index has two maps. For each hash, it has a list of the numbers of the rows or items with that hash. For the
+//! number of an item, it can have a record, which is bytes of the caller's choice. New entries stay in memory until the
+//! next checkpoint moves them to `disk`.
 //!
 //! Each entry has the number of the row or item that made it, and only later rows and items see it. So it does no harm
 //! if the index already has entries beyond a collector's position, and the collector finds the same items from
@@ -50,7 +50,7 @@ pub(crate) enum Kind {
     Fingerprint,
     /// A function without its names, numbers and texts. Equal shapes belong in the same split of `--validation`.
     Shape,
-    /// A part of a function's MinHash signature. Near-duplicates are likely to have a band in common.
+    /// A band of a function's MinHash signature.
     Band,
 }
 

@@ -1,11 +1,11 @@
 //! Finds functions that are nearly equal, with MinHash and locality-sensitive hashing.
 //!
-//! The *similarity* of two functions is the Jaccard similarity of their 5-grams of words. The *signature* of a function
+//! The similarity of two functions is the Jaccard similarity of their 5-grams of words. The *signature* of a function
 //! has, for each of many hash functions, the smallest hash of its 5-grams. The share of equal hashes in two signatures
 //! estimates the similarity.
 //!
-//! A signature is cut into *bands* of a few hashes. A function is compared only with its *neighbours*: the earlier
-//! functions with which it shares a whole band.
+//! A signature is cut into *bands* of a few hashes. Near-duplicates are likely to share a band. So a function is
+//! compared only with its neighbours: the earlier functions with which it shares a whole band.
 
 use super::{
     index::{Index, Kind, List},
@@ -61,8 +61,8 @@ pub(crate) fn band_hashes(signature: &Signature) -> impl Iterator<Item = u64> {
     numbered_bands.map(|(band, number)| band.iter().fold(mixed(number), |key, hash| mixed(key ^ u64::from(*hash))))
 }
 
-/// Returns a short form of a signature, which the parts of a run send to each other. It keeps the lowest four bits of
-/// each hash, so each byte stands for two hashes.
+/// Returns a *sketch*: a short form of a signature, which the parts of a run send to each other. It keeps the lowest
+/// four bits of each hash, so each byte stands for two hashes.
 pub(crate) fn sketch(signature: &Signature) -> [u8; SKETCH_BYTES] {
     std::array::from_fn(|byte| {
         let upper_half = (signature[2 * byte] & 0xf) << 4;

@@ -8,7 +8,7 @@ use extraction::Fingerprint;
 /// Functions with at least this similarity are in the same split.
 pub(crate) const MIN_SIMILARITY: f64 = 0.7;
 
-/// The part of a dataset to which a function belongs.
+/// The training set or the validation set of a dataset.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DatasetSplit {
     Training,

@@ -1,7 +1,6 @@
 //! Reads what the licence files and the package metadata of one folder say.
 //!
-//! A *claim* is what one text says about the licence: an exact SPDX expression, something vague such as "BSD", or
-//! unclear terms. In this file, `is_older` says that the run has the rules of release 0.7.0.
+//! In this file, `is_older` says that the run reads licences as release 0.7.0 did.
 
 use std::{fs, path::Path};
 
@@ -27,7 +26,7 @@ const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_
 /// Each file in a folder with this name is a licence file.
 const LICENSES_FOLDER: &str = "LICENSES";
 
-/// Returns the claims of the licence files and metadata files among `names`, which are entries of `folder`.
+/// Returns the declarations of the licence files and metadata files among `names`, which are entries of `folder`.
 pub(super) fn declarations_in(folder: &Path, names: &[String], is_older: bool) -> Vec<Declaration> {
     let mut declarations: Vec<Declaration> =
         names.iter().filter_map(|name| of_license_file(folder, name, is_older)).collect();

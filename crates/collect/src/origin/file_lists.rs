@@ -3,9 +3,6 @@
 //! - `REUSE.toml` gives a licence to the files that match a pattern. See <https://reuse.software>.
 //! - `.reuse/dep5` does the same in another format.
 //! - The metadata of an installed package lists the files of that package.
-//!
-//! A *claim* is what a text says about a licence. A *rule* is one pattern of a list with its claim. A claim is
-//! *binding* if it applies even to a file that states its own licence.
 
 use std::{
     collections::HashMap,
@@ -31,14 +28,14 @@ pub(super) struct ListedLicense<'l> {
     pub declaration: &'l Declaration,
     /// The pattern that names the file. It is empty for a file of an installed package.
     pub pattern: &'l str,
-    /// Whether the claim also holds for a file that names its own licence.
+    /// Whether the declaration is *binding*: it also holds for a file that states its own licence.
     pub is_binding: bool,
 }
 
 /// All lists of one folder.
 #[derive(Default)]
 pub(super) struct FileLists {
-    /// If several rules match a file, the last of them applies.
+    /// If several patterns match a file, the last of them applies.
     rules: Vec<LicensedPattern>,
     packages: Vec<InstalledPackage>,
     /// For each installed file or top-level module, without its extension, the position of its package in `packages`.
@@ -72,7 +69,7 @@ impl FileLists {
         lists
     }
 
-    /// Parses the list in `file` and adds its rules. A list that cannot be read makes the licences of all files
+    /// Parses the list in `file` and adds its patterns. A list that cannot be read makes the licences of all files
     /// unclear.
     fn add_rules(&mut self, file: &Path, parse: fn(&str) -> Option<Vec<LicensedPattern>>) {
         match read(file).and_then(|text| parse(&text)) {
@@ -139,7 +136,7 @@ enum Star {
 }
 
 impl LicensedPattern {
-    /// Creates a rule that is not binding. Returns `None` if the pattern is not valid.
+    /// Creates a pattern whose declaration is not binding. Returns `None` if the pattern is not valid.
     fn new(pattern: &str, license: &str, mut star: Star) -> Option<Self> {
         // In these lists, `[` is an ordinary character.
         let escaped = pattern.trim_start_matches("./").replace('[', "[[]");
@@ -242,7 +239,7 @@ fn declaration_of_package(metadata_folder: &Path) -> Declaration {
         let folders =
             [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
         for folder in folders {
-            // Runs with the rules of 0.7.0 read no lists of files, so they never get here.
+            // Runs that 0.7.0 began read no lists of files, so they never get here.
             let is_older = false;
             declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), is_older));
         }

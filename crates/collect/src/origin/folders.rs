@@ -1,8 +1,7 @@
-//! Finds the *origin* of each file, which is its repository and its licence, by walking up through its parent folders.
+//! Finds the origin of each file by walking up through its parent folders.
 //!
-//! A *claim* is what a text says about a licence. A *list* is a file such as `REUSE.toml` that assigns licences to
-//! other files. A claim is *binding* if it applies even to a file that states its own licence. An *argument* is a path
-//! that was given on the command line.
+//! A list is a file such as `REUSE.toml` that assigns licences to other files. An argument is a path that was given on
+//! the command line.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -38,7 +37,7 @@ struct FolderFacts {
     lists: FileLists,
     /// `None` unless the folder is the top of a clone.
     work_tree: Option<WorkTree>,
-    /// Whether it may have *sidecars*: files such as `fees.py.license`, which give the licence of one other file.
+    /// Whether it may have sidecars: files such as `fees.py.license`, which give the licence of one other file.
     has_sidecars: bool,
 }
 
@@ -81,7 +80,7 @@ struct ParentFolder<'a> {
 pub(crate) struct Origins {
     folders: HashMap<PathBuf, FolderFacts>,
     threads: usize,
-    /// Whether the run has the rules of 0.7.0.
+    /// Whether the run reads licences as 0.7.0 did.
     is_older: bool,
 }
 
@@ -236,9 +235,10 @@ fn declaration_of_sidecar(file: &Path, parents: &[ParentFolder]) -> Option<Inher
 
 /// Walks up through the `parents` of a file, which begin with the nearest.
 ///
-/// The *border* is the first folder that has a licence of its own, or other people's code. Its claim holds for the
-/// file, unless a list of files names the file. A list in a folder above the border applies in only two cases: the
-/// matching pattern begins with the path of the border, or the list's claim is binding and the border has a claim too.
+/// The *border* is the first folder that has a licence of its own, or other people's code. Its declaration holds for
+/// the file, unless a list of files names the file. A list in a folder above the border applies in only two cases: the
+/// matching pattern begins with the path of the border, or the list's declaration is binding and the border has a
+/// declaration too.
 fn nearest_declaration(file: &Path, parents: &[ParentFolder]) -> InheritedDeclaration {
     let mut border: Option<&Path> = None;
     let mut border_declaration: Option<&Declaration> = None;
@@ -265,8 +265,8 @@ fn nearest_declaration(file: &Path, parents: &[ParentFolder]) -> InheritedDeclar
     InheritedDeclaration { declaration: border_declaration.cloned(), is_binding: false }
 }
 
-/// Combines what a list in `folder` says about a file with the claim of the border. Returns `None` if the list names no
-/// licence, and there is no other claim.
+/// Combines what a list in `folder` says about a file with the declaration of the border. Returns `None` if the list
+/// names no licence, and there is no other declaration.
 fn declaration_with_list(
     listed: &ListedLicense,
     folder: &ParentFolder,

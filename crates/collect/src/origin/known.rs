@@ -19,7 +19,7 @@ pub(crate) struct Origin {
     /// Whether `license` also holds for a file that names a licence of its own. If the two differ, the licence is
     /// unknown.
     pub(super) is_binding: bool,
-    /// Whether the run has the rules of 0.7.0.
+    /// Whether the run reads licences as 0.7.0 did.
     pub(super) is_older: bool,
 }
 

@@ -1,5 +1,5 @@
-//! Reads and compares the names of licences. A *family* is a licence without its version or variant, such as GPL or
-//! BSD.
+//! Reads and compares the names of licences. A *licence family* is a licence without its version or variant, such as
+//! GPL or BSD.
 
 use std::collections::BTreeSet;
 
@@ -55,7 +55,7 @@ pub(crate) enum Declaration {
 }
 
 impl Declaration {
-    /// The claim that is compatible with every licence. The text "see LICENSE" makes this claim.
+    /// The declaration that is compatible with every licence. The text "see LICENSE" makes this declaration.
     pub const ANY: Self = Self::Vague(BTreeSet::new());
 
     /// Reads an SPDX expression, or a name as people write it.
@@ -81,14 +81,14 @@ impl Declaration {
         }
     }
 
-    /// Returns what all these claims agree on, or `None` if the list is empty.
+    /// Returns what all these declarations agree on, or `None` if the list is empty.
     pub fn agreed(declarations: &[Self]) -> Option<Self> {
         if declarations.is_empty() {
             return None;
         }
 
-        // Among the expressions that fit all claims, choose the longest, because it is the most specific. For example,
-        // `GPL-3.0-or-later` is preferred to `GPL-3.0`.
+        // Among the expressions that fit all declarations, choose the longest, because it is the most specific. For
+        // example, `GPL-3.0-or-later` is preferred to `GPL-3.0`.
         let fits_all = |license: &&str| declarations.iter().all(|declaration| declaration.fits(license));
         let longest = declarations.iter().filter_map(Self::exact).filter(fits_all).max_by_key(|license| license.len());
         if let Some(license) = longest {
@@ -107,7 +107,8 @@ impl Declaration {
         if let Self::Exact(expression) = self { Some(expression) } else { None }
     }
 
-    /// Whether this claim can be true of code that has the licence `expression`. So `MIT` fits `MIT OR Apache-2.0`.
+    /// Whether this declaration can be true of code that has the licence `expression`. So `MIT` fits
+    /// `MIT OR Apache-2.0`.
     pub fn fits(&self, expression: &str) -> bool {
         match self {
             Self::Exact(claimed) => licenses_in(claimed).is_subset(&licenses_in(expression)),
@@ -116,7 +117,7 @@ impl Declaration {
         }
     }
 
-    /// Whether a file with this claim has the licence `expression` with all its choices. This is stricter than
+    /// Whether a file with this declaration has the licence `expression` with all its choices. This is stricter than
     /// [`Self::fits`]: `MIT` does not confirm `MIT OR Apache-2.0`.
     pub fn confirms(&self, expression: &str) -> bool {
         match self {

@@ -48,7 +48,7 @@ const NOTICES: [NoticeLocation; 3] = [
         words_after: Some("If it is not possible"),
     },
 ];
-/// These words begin an *appendix*, which a copy of the licence may leave out.
+/// These words begin an appendix, which a copy of the licence may leave out.
 const APPENDICES: [&str; 6] = [
     "END OF TERMS AND CONDITIONS",
     "Exhibit A - Source Code Form",
@@ -88,7 +88,7 @@ pub(super) struct ReferenceWords {
     pub words: Vec<Cow<'static, str>>,
     /// The positions of the words between the title and the appendix.
     pub terms: Range<usize>,
-    /// For each word, whether it is a *slot*: a word that people replace with a name.
+    /// For each word, whether it is a slot: a word that people replace with a name.
     pub is_slot: Vec<bool>,
 }
 

@@ -1,9 +1,8 @@
 //! Judges the sentences that are no part of a known licence text. A sentence that is not known to be harmless makes the
 //! licence unclear.
 //!
-//! A *claim* is what a sentence says about the licence. It is *exact* (an SPDX expression), *vague* (only families) or
-//! *unclear*. A *family* is a licence without its version, such as GPL. A sentence is *legal* if it speaks of the terms
-//! of use.
+//! The declaration of a sentence is exact (an SPDX expression), vague (only licence families) or unclear. A sentence is
+//! legal if it speaks of the terms of use.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +13,7 @@ use super::{
     words::{addresses, written_words},
 };
 
-/// In a vague claim, this family stands for the unknown licence behind a link.
+/// In a vague declaration, this licence family stands for the unknown licence behind a link.
 pub(super) const LINKED: &str = "linked";
 
 /// The name of the project may stand before these words.
@@ -43,7 +42,7 @@ pub(super) enum TextKind {
     Terms,
 }
 
-/// Returns the claim of each sentence that says something about the licence.
+/// Returns the declaration of each sentence that says something about the licence.
 pub(super) fn declarations_in(text: &str, kind: TextKind) -> Vec<Declaration> {
     let mut judge = SentenceJudge { kind, follows_copyright: false, is_paragraph_legal: false };
     let mut declarations = Vec::new();
@@ -116,8 +115,8 @@ fn may_be_title(sentence: &str) -> bool {
     is_short && !sentence.ends_with('.') && !tells_of_change()
 }
 
-/// Returns the claim of one sentence. The sentence is allowed to name licences and to refer to a file. If it has any
-/// other word that is not known to be harmless, the claim is unclear.
+/// Returns the declaration of one sentence. The sentence is allowed to name licences and to refer to a file. If it has
+/// any other word that is not known to be harmless, the declaration is unclear.
 fn declaration_of_sentence(sentence: &str) -> Declaration {
     // GNU notices end with these words and a link. The "not" in them limits nothing.
     let sentence = sentence.trim_start_matches("If not, see");

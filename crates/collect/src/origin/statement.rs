@@ -1,6 +1,6 @@
-//! Judges a whole text that may state a licence. The result is a *claim*: an exact licence, a vague statement such as
-//! "BSD", or unclear terms. The text is recognised as a known licence only if it adds nothing of substance to the words
-//! of that licence.
+//! Judges a whole text that may state a licence. The result is an exact licence, a vague statement such as "BSD", or
+//! unclear terms. The text is recognised as a known licence only if it adds nothing of substance to the words of that
+//! licence.
 
 use std::sync::LazyLock;
 
@@ -82,8 +82,8 @@ fn known_license_in(text: &str, words: &Words, kind: TextKind, rarity: Rarity) -
     })
 }
 
-/// Like [`Declaration::agreed`], for claims that may come from a link to an unknown page. Such a link says nothing new if a
-/// licence is named too. If none is named, the page may have any terms.
+/// Like [`Declaration::agreed`], for declarations that may come from a link to an unknown page. Such a link says
+/// nothing new if a licence is named too. If none is named, the page may have any terms.
 fn agreed(mut declarations: Vec<Declaration>) -> Option<Declaration> {
     let mut has_link = false;
     for declaration in &mut declarations {

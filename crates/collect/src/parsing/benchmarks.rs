@@ -1,7 +1,7 @@
 //! Finds the functions that occur in a benchmark (`--decontaminate`).
 //!
 //! A function occurs there if the benchmark has a function with the same fingerprint, which is a hash of the code's
-//! canonical form. It also occurs there if both share an *n-gram*: a sequence of [`NGRAM_WORDS`] words.
+//! canonical form. It also occurs there if both share an n-gram: a sequence of [`NGRAM_WORDS`] words.
 
 use std::{collections::HashMap, io, path::PathBuf};
 
@@ -198,7 +198,7 @@ impl Benchmarks {
         self.overlap_in_words(words)
     }
 
-    /// Like [`Self::overlap`], by the rules of 0.7.0 and older.
+    /// Like [`Self::overlap`], as 0.7.0 and older releases computed it.
     pub(crate) fn older_overlap(&self, function: &SimilarityHashes) -> Option<Overlap> {
         if let Some(overlap) = self.overlap_in_words(function) {
             return Some(overlap);
@@ -232,8 +232,8 @@ fn hashes_and_functions_of(module: &Module) -> (Vec<SimilarityHashes>, Vec<Canon
     let hashes =
         Vec::from_iter(definitions.iter().map(|definition| extraction::similarity_hashes(module, definition, None)));
 
-    // Each function is listed twice: alone, and together with its *context*, which is the other code that it needs. The
-    // input functions of `--derive` have no context, so they can match only the form without one.
+    // Each function is listed twice: alone, and together with its context. The input functions of `--derive` have no
+    // context, so they can match only the form without one.
     let mut functions =
         Vec::from_iter(definitions.iter().map(|definition| extraction::canonical(module, definition, None)));
     functions.extend(extraction::canonical_functions(module));

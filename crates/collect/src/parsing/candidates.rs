@@ -1,10 +1,6 @@
 //! Finds the functions in a piece of raw code, and checks each of them.
 //!
-//! The result for one function is a *candidate*: the accepted function, or its rejection. The *context* of a function
-//! is the other code that it needs, such as imports and helpers.
-//!
-//! *Raw code* is the text of one input file or table row. A *plain copy* of a function is its unchanged text with its
-//! context. If that cannot run, the `Extractor` may rewrite the function to stand alone.
+//! If the plain copy of a function cannot run, the `Extractor` may rewrite the function to stand alone.
 
 use std::sync::Arc;
 
@@ -30,7 +26,7 @@ use crate::{
     surroundings::{home::HomeModule, repository::RepositoryPath, repository_folder::project_of},
 };
 
-/// A function is compared with this many preceding candidates to find a *near twin*, which has nearly the same code.
+/// A function is compared with this many preceding candidates to find a near twin.
 const MAX_TWIN_DISTANCE: usize = 100;
 
 /// Returns the candidates of a piece of raw code. There is at least one. `secrets` are the passwords and keys that were
@@ -229,8 +225,7 @@ fn check_function<'a>(
     Ok(checked_copy)
 }
 
-/// Rejects a function if it has a *near twin*: an accepted function with nearly the same code, a little earlier in the
-/// same file.
+/// Rejects a function if it is a near twin of an accepted function a little earlier in the same file.
 fn reject_near_twin(checked: CheckResult, earlier: &[Candidate]) -> CheckResult {
     let (function, hashes) = checked?;
     // `unnamed` is the code without its names. A short function has none, and is not compared.

@@ -1,7 +1,6 @@
 //! Checks whether a plain copy of a function can run outside its module.
 //!
-//! A *plain copy* is the unchanged text of the function. It comes with its *context*: copies of the statements that it
-//! needs, such as imports, constants and helpers.
+//! A *plain copy* is the unchanged text of the function, with copies of the statements of its context.
 
 use extraction::{Bindings, Definition, Dependencies, Obstacle};
 use python::Module;
@@ -162,7 +161,6 @@ impl FunctionChecker<'_, '_> {
     ) -> Result<String, Problem> {
         self.check_dependencies(definition, bindings, dependencies)?;
 
-        // A *screen* is a check that `--without-screens` can switch off.
         for (reason, message) in bindings.failed_screens(definition, dependencies) {
             if self.settings.is_enabled(reason) {
                 return Err((reason, message));

@@ -1,7 +1,6 @@
-//! Checks the functions, such as methods, that cannot run as a *plain copy*. A plain copy is the unchanged text of a
-//! function with its *context*, which is the other code that the function needs.
+//! Checks the functions, such as methods, that cannot run as a plain copy.
 //!
-//! Such a function is *extracted*: it is written anew at the top level, without its class and without the code that it
+//! Such a function is extracted: it is written anew at the top level, without its class and without the code that it
 //! does not need. The result is a program of its own, and must pass the same checks as a plain copy.
 
 use std::collections::BTreeSet;
@@ -143,7 +142,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
         Ok(extract)
     }
 
-    /// Whether a *screen*, which is an optional check, applies to this function. `reason` identifies the screen.
+    /// Whether a screen applies to this function. `reason` identifies the screen.
     fn applies_screen(&self, reason: Reason, found: &FoundFunction) -> bool {
         let settings = self.checker.settings;
 

@@ -1,8 +1,4 @@
 //! A function that the parser has found, with its source and with the hashes by which its duplicates are recognised.
-//!
-//! A *rejection* is the record of code that is left out, with the reason. An *item* is a function or a rejection that
-//! the run processes. The *context* of a function is the other code that it needs. A *project* is the folder in which
-//! calls of the function are searched for.
 
 use std::sync::Arc;
 
@@ -183,8 +179,8 @@ impl ParsedFunction {
 
     /// Adds calls that were found in source code.
     pub fn add_calls(&mut self, mut calls: Vec<KnownCall>) {
-        // The call of a method does not show the attributes of its object. So if the function needs attributes, the call
-        // is only a hint for the rules that write inputs.
+        // The call of a method does not show the attributes of its object. So if the function needs attributes, the
+        // call is only a hint for the heuristics that write inputs.
         if !self.function.attributes().is_empty() {
             for call in &mut calls {
                 call.origin = Origin::Rules;

@@ -1,6 +1,4 @@
-//! Parses raw code on all cores, and returns its candidates in input order. A *candidate* is a function or a
-//! *rejection*, which is the record of code that is left out. A *secret* is a password, key or e-mail address that must
-//! stay out of the output.
+//! Parses raw code on all cores, and returns its candidates in input order.
 //!
 //! There are two passes over batches of rows:
 //!

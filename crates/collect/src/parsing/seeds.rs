@@ -1,7 +1,6 @@
 //! With `--derive`, finds the seeds in raw code and in the samples of finished datasets.
 //!
-//! A *seed* is a function or a method from which a model writes new functions. The seed itself never runs, so it needs no
-//! context and passes only a few checks.
+//! A seed itself never runs, so it needs no context and passes only a few checks.
 
 use std::sync::Arc;
 
@@ -22,8 +21,8 @@ use crate::CollectSettings;
 /// The model sees at most this much of a seed.
 const MAX_SEED_BYTES: usize = 4_000;
 
-/// Returns one candidate for each function and method. A *candidate* is a function or a rejection. If the code is a
-/// sample of a finished dataset, only its main function becomes a seed, and its helper functions do not.
+/// Returns one candidate for each function and method. If the code is a sample of a finished dataset, only its main
+/// function becomes a seed, and its helper functions do not.
 pub(crate) fn seeds_of(
     source: &Arc<EnclosingSource>,
     benchmarks: &Benchmarks,
@@ -100,8 +99,7 @@ fn check(
     python::with_module(&seed.code, hash_function).map_err(|_| unreadable())?
 }
 
-/// Makes the function that stands for a seed. Its *lineage*, which records where a function comes from, is the one that
-/// the derived functions will have.
+/// Makes the function that stands for a seed. Its lineage is the one that the derived functions will have.
 fn function_of(id: String, seed: SeedSource, raw: &RawCode) -> Function {
     let SeedSource { name, code, .. } = seed;
     let Ancestor { level, family, validation, .. } = raw.ancestor.clone().unwrap_or_default();

@@ -33,7 +33,8 @@ pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: Colle
     let name = text("function_name").unwrap_or_default();
     let family = match text("family") {
         Some(family) => Some(family.to_owned()),
-        // A function that a model has mended stays in the family of its original code. Runs up to 0.8.0 lack this rule.
+        // A function that a model has mended stays in the family of its original code. Runs up to 0.8.0 do not keep it
+        // there.
         None if rules > CollectorVersion::V3 => {
             text("original_code").and_then(|code| extraction::family_of(code, name))
         }

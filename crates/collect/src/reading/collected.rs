@@ -1,8 +1,8 @@
 //! Reads the output of `case2code collect` as input, so that users can run their own filter between `collect` and
 //! `run`.
 //!
-//! A *record* is one row of that output, and holds one function. The module `record` describes its columns. The user's
-//! filter may have dropped columns, or stored the records in another format.
+//! The module `record` describes the columns of that output. The user's filter may have dropped columns, or stored the
+//! records in another format.
 
 use std::sync::Once;
 

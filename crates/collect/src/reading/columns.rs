@@ -71,7 +71,7 @@ pub(crate) const BLOB_ID: &str = "blob_id";
 /// The column with the encoding of a file at Software Heritage.
 pub(crate) const BLOB_ENCODING: &str = "src_encoding";
 
-// The next three lists have the *origin columns*, which say where code comes from. They are always copied to `meta`,
+// The next three lists have the origin columns, which say where code comes from. They are always copied to `meta`,
 // under the name that they have in the row. Each list begins with the default name.
 
 /// Columns with the name of a repository.

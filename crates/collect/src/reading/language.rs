@@ -1,4 +1,4 @@
-//! Finds the rows to skip: those in another language than Python, and those that the corpus marks as *vendored*, which
+//! Finds the rows to skip: those in another language than Python, and those that the corpus marks as vendored, which
 //! means copied from another project.
 
 use records::SkippedRows;

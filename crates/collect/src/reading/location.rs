@@ -17,8 +17,8 @@ pub(crate) struct Position {
     pub file: usize,
     /// How many rows of this file have been read.
     pub rows: usize,
-    /// How many rows of this file come before the group of the last row that was read. A *group* is consecutive rows from
-    /// one repository. They may use each other's code, so a resumed reader reads the whole group again.
+    /// How many rows of this file come before the group of the last row that was read. The rows of a group may use each
+    /// other's code, so a resumed reader reads the whole group again.
     pub rows_before_group: usize,
     /// The number of earlier rows and Python files in the whole input. Skipped ones do not count.
     pub total: u64,

@@ -1,7 +1,6 @@
 //! Reads the code cells of a Jupyter notebook, or the fenced code blocks of a Markdown text, as one module.
 //!
-//! A *rejection* is the record of a piece of input that is left out, with the reason. A *row* is one entry of an input
-//! table. The *prose* of a notebook is its text outside the code cells.
+//! The prose of a notebook is its text outside the code cells.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 

@@ -1,7 +1,6 @@
 //! Reads the raw code of all inputs, in order. Here, a Python file or a notebook counts as one row.
 //!
-//! Only one row is in memory at a time. With `--collect broad`, it is one *group*: consecutive rows of a table that are
-//! from the same repository (see `row_groups`).
+//! Only one row is in memory at a time. With `--collect broad`, it is one group (see `row_groups`).
 
 use std::{iter, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Writes and reads the *record* of a function: the line of JSON that `case2code collect` prints for it.
+//! Writes and reads the record of a function: the line of JSON that `case2code collect` prints for it.
 //!
 //! Table libraries guess the type of a nested column from its first rows, and then drop or refuse what does not fit.
 //! But all of these libraries keep a string unchanged. So the column `packed` has the exact nested values as one JSON

@@ -1,7 +1,4 @@
 //! Converts a Python file or the row of a table to raw code, or rejects it.
-//!
-//! *Raw code* is source code with its id and metadata, before it is split into functions. A *sample* is a row of a
-//! dataset that this program has written.
 
 use records::{Meta, RawCode, Rejection, reason::Reason};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! With `--derive`, reads a text file in which each line is a *subject*: a topic on which a model writes functions.
+//! With `--derive`, reads a text file in which each line is a subject: a topic on which a model writes functions.
 //!
 //! A subject is treated as a seed without code (see `seeds`).
 

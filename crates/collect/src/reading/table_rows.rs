@@ -1,7 +1,7 @@
 //! Turns the rows of a table into raw code.
 //!
-//! With `--blobs`, the code of a row is a *blob* that must be downloaded. Rows are then read ahead, so that many downloads
-//! run at once.
+//! With `--blobs`, the code of a row is a blob that must be downloaded. Rows are then read ahead, so that many
+//! downloads run at once.
 
 use std::{collections::VecDeque, io, iter, sync::Arc};
 

@@ -16,7 +16,7 @@ const ALL_POSITIONS: Range<u32> = 0..u32::MAX;
 /// Stored as bytes, because a `u64` would add padding to each [`PathEntry`].
 type PathHash = [u8; 8];
 
-/// Where the files of a set are stored. The *position* of a file is its index in this list.
+/// Where the files of a set are stored. The position of a file is its index in this list.
 #[derive(Debug)]
 pub(crate) enum FileStorage {
     /// The inputs that are of this kind.

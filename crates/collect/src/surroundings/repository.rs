@@ -1,7 +1,4 @@
 //! Reads other files of a repository when a function needs code from them.
-//!
-//! The *reader* is the step that reads files and table rows before they are parsed. The *context* of a function is the
-//! other code that it needs in order to run.
 
 use std::{
     collections::{HashMap, HashSet},

@@ -1,6 +1,6 @@
 //! Finds the folders around a file in which calls and secrets are searched for.
 //!
-//! The calls of a function are searched for in the *project* of its file (see `projects`). Secrets, such as passwords,
+//! The calls of a function are searched for in the project of its file (see `projects`). Secrets, such as passwords,
 //! are searched for in a folder that may be larger (see `folder_secrets`).
 
 use std::sync::Arc;

@@ -92,7 +92,7 @@ pub(crate) fn secret_in(function: &Function, file_secrets: &[String], settings: 
     None
 }
 
-/// Removes secrets from the *hints* of a function: the calls that were found for it, its doctests and its notes.
+/// Removes secrets from the hints of a function: the calls that were found for it, its doctests and its notes.
 pub(crate) fn clean_hints(function: &mut Function, file_secrets: &[String], settings: &CollectSettings) {
     if !is_active(settings) {
         return;

@@ -3,7 +3,7 @@
 //!
 //! A function is written as its syntax tree, followed by the helpers and constants that it reaches, in the order in
 //! which it reaches them. This *canonical* form leaves out layout, comments, docstrings, annotations, the names that
-//! the code binds, and a class around the function. A function is *short* if it has fewer than `MIN_TOKENS` tokens.
+//! the code binds, and a class around the function. A function is short if it has fewer than `MIN_TOKENS` tokens.
 
 mod globals;
 mod length;

@@ -1,7 +1,7 @@
 //! Writes a function and its helpers as a sequence of tokens, with numbers in place of the names that the code binds.
 //!
-//! A token starts with the kind of a node or with a [`Tag`], and ends with [`TOKEN_END`]. A *helper* is a function,
-//! class or constant of the program that the function uses, directly or indirectly.
+//! A token starts with the kind of a node or with a [`Tag`], and ends with [`TOKEN_END`]. A helper is a function, class
+//! or constant of the program that the function uses, directly or indirectly.
 
 use foldhash::HashMap;
 use python::{

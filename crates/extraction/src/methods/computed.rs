@@ -3,9 +3,7 @@
 //! If such an attribute became a parameter, an example could give it a value that no real object has. So the extracted
 //! function computes the attribute too, in its first lines. If that is not possible, the function is rejected.
 //!
-//! A *piece* is the extracted function, or a method or constant of a class that the function needs. A *setter* is a
-//! statement of a constructor that sets an attribute. An attribute is *free* if its setter does not tie it to any other
-//! value.
+//! An attribute is free if its setter does not tie it to any other value.
 
 use std::collections::BTreeSet;
 

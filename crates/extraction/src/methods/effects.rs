@@ -8,8 +8,8 @@ use python::syntax::{Nodes, last_name, variable};
 use ruff_python_ast::{Comprehension, Expr, ExprAttribute, Stmt, StmtFunctionDef};
 use ruff_text_size::Ranged;
 
-/// The methods of *plain* values, which are those that can be written out as the input of an example, such as strings
-/// and lists. The methods that change their value are in [`CHANGING_METHODS`] instead.
+/// The methods of plain values, which are those that can be written out as the input of an example, such as strings and
+/// lists. The methods that change their value are in [`CHANGING_METHODS`] instead.
 static PLAIN_METHODS: LazyLock<HashSet<&str>> =
     LazyLock::new(|| include_str!("plain_methods.txt").split_whitespace().collect());
 
@@ -66,7 +66,7 @@ pub(super) fn changed_part<'a>(nodes: &Nodes<'a>, objects: &[&'a str]) -> Option
     changed.into_iter().find(|value| is_part_of(value, &aliases))
 }
 
-/// Returns a *foreign* method: one that the function calls on an argument or attribute, and that no plain value has.
+/// Returns a foreign method: one that the function calls on an argument or attribute, and that no plain value has.
 /// `object` is the function's name for `self`.
 pub(super) fn foreign_call<'a>(def: &'a StmtFunctionDef, nodes: &Nodes<'a>, object: Option<&str>) -> Option<&'a str> {
     let methods = nodes.expressions.iter().copied().filter_map(|call| call.as_call_expr()?.func.as_attribute_expr());
@@ -90,7 +90,7 @@ fn is_method_of_class(method: &ExprAttribute, object: Option<&str>) -> bool {
     object.is_some() && (variable(&method.value) == object || last_name(&method.value) == "__class__")
 }
 
-/// Adds the *aliases* of these variables: the variables that may hold one of them, or a part of one.
+/// Adds the aliases of these variables: the variables that may hold one of them, or a part of one.
 fn with_aliases<'a>(mut variables: HashSet<&'a str>, nodes: &Nodes<'a>) -> HashSet<&'a str> {
     for (target, value) in targets_with_origins(nodes) {
         if is_part_of(value, &variables) {

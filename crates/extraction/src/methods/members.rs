@@ -1,8 +1,8 @@
 //! Decides what `self.name` means in a class: a method, a constant that all objects share, or an attribute that may
 //! differ between objects.
 //!
-//! A `class: usize` is the index of a class in the module's `Outline`. Its *lineage* is the class itself, followed by
-//! its known ancestors.
+//! A `class: usize` is the index of a class in the module's `Outline`. Its lineage is the class itself, followed by its
+//! known ancestors.
 
 use foldhash::{HashMap, HashSet};
 use python::{

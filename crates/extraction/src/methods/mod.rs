@@ -1,7 +1,6 @@
 //! Takes a function out of its class or module, where a plain copy would not run.
 //!
-//! The function and each method or constant of a class that it needs is a *piece* (see `pieces`). An *attribute* is a
-//! value that may differ between objects, such as `self.rate`. It becomes a parameter.
+//! An *attribute* is a value that may differ between objects, such as `self.rate`. It becomes a parameter.
 //!
 //! 1. `outline` lists all functions and classes. `members` says what `self.name` means, with the help of
 //!    `declarations`.
@@ -95,8 +94,8 @@ impl<'o, 'a> Extract<'o, 'a> {
         self.pieces.iter().map(|piece| self.outline.module.line(start(piece.node))).collect()
     }
 
-    /// Returns the reasons why the function would give no useful sample, as far as the syntax tree shows them. Each
-    /// such check is called a *screen*.
+    /// Applies the screens: returns the reasons why the function would give no useful sample, as far as the syntax tree
+    /// shows them.
     pub fn failed_screens(&self) -> Vec<Problem> {
         let function = self.function();
         let mut failed = Vec::new();

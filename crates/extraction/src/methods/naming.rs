@@ -1,7 +1,4 @@
 //! Chooses the names that methods and constants get at the top level, and the names of the parameters for attributes.
-//!
-//! A *piece* is the extracted function, or a method or constant of a class that the function needs. An *attribute* is a
-//! value such as `self.rate` that may differ between objects. It becomes a parameter of the extracted function.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
 //! Writes hints about realistic values, for the model that writes a function's inputs. An extracted function no longer
-//! shows its class, so the *notes* quote the lines of the module that set its attributes.
+//! shows its class, so the notes quote the lines of the module that set its attributes.
 
 use std::collections::BTreeSet;
 

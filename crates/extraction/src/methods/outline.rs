@@ -1,6 +1,6 @@
 //! Lists the functions and classes of a module, and knows how the classes inherit from each other.
 //!
-//! Everywhere in `extract`, a `class: usize` is an index into [`Outline::classes`].
+//! Everywhere in `methods`, a `class: usize` is an index into [`Outline::classes`].
 
 use std::cell::OnceCell;
 
@@ -157,8 +157,7 @@ impl<'m, 'a> Outline<'m, 'a> {
         !function.is_method() && !is_top_level && namesakes.nth(1).is_some()
     }
 
-    /// Whether the function is an *independent* method: one that uses its object only to call other independent
-    /// methods.
+    /// Whether the function is an independent method.
     pub fn is_independent(&self, function: &FoundFunction) -> bool {
         function.is_method() && self.is_independent_method(function.node)
     }

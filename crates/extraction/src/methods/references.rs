@@ -1,8 +1,5 @@
-//! Scans one [`Piece`] for its *references*, which are the places that refer to a member of a class, such as
-//! `self.rate` or `Taxi.fare`. Each method or constant that is found this way becomes a piece too.
-//!
-//! A *piece* is the extracted function, or a method or constant of a class that the function needs. An *attribute* is a
-//! value such as `self.rate` that may differ between objects. It becomes a parameter of the extracted function.
+//! Scans one [`Piece`] for its references, which are the places that refer to a member of a class, such as `self.rate`
+//! or `Taxi.fare`. Each method or constant that is found this way becomes a piece too.
 
 use std::collections::BTreeSet;
 

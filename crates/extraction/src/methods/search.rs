@@ -1,5 +1,4 @@
-//! Finds all *pieces* of a function, which are the methods and constants that it needs, and the attributes that each of
-//! them reads.
+//! Finds all pieces of a function, and the attributes that each of them reads.
 
 use records::reason::Reason;
 use ruff_text_size::Ranged;

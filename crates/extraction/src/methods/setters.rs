@@ -1,7 +1,7 @@
 //! Finds out how a class gives values to its attributes: which statements set them, and from which other values.
 //!
-//! A *setter* here is a statement of a constructor, not a method. A value is *given* if the caller of the constructor
-//! can choose it freely.
+//! A *setter* here is a statement of a constructor that sets an attribute, not a method. A value is given if the caller
+//! of the constructor can choose it freely.
 
 use std::collections::BTreeSet;
 

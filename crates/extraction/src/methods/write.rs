@@ -2,9 +2,7 @@
 //!
 //! The attributes that a method reads become its first parameters, in the place of `self`.
 //!
-//! A *piece* is the extracted function, or a method or constant of a class that the function needs. A *computed*
-//! attribute is one that `__init__` derives from other values. The function repeats that computation in its first
-//! lines.
+//! The function repeats in its first lines what `__init__` does to derive the computed attributes.
 
 use std::collections::BTreeSet;
 
@@ -99,8 +97,7 @@ impl<'w, 'a> TopLevelWriter<'w, 'a> {
         edited(&module.source[piece.node.range()], relative_edits) + self.comment_at_end(piece.node) + "\n"
     }
 
-    /// Returns the comment at the end of the last line of an *independent* method, which uses `self` only to call other
-    /// such methods. Other pieces lose that comment.
+    /// Returns the comment at the end of the last line of an independent method. Other pieces lose that comment.
     fn comment_at_end(&self, node: &Stmt) -> &'a str {
         let rest_of_line = self.outline.module.source[node.end().to_usize()..].lines().next().unwrap_or_default();
         let keeps_comment = rest_of_line.trim_start().starts_with('#') && self.outline.is_independent_method(node);

@@ -57,7 +57,7 @@ const READING_MODULES: &[&str] = &[
 /// These modules have settings that change what their functions return.
 const MODULES_WITH_SETTINGS: &[&str] = &["calendar", "codecs", "csv", "decimal", "locale"];
 
-/// Standard modules that are often imported with `*`, and that the rules for imports do not list.
+/// Standard modules that are often imported with `*`, and that are not among the allowed imports.
 const FURTHER_STANDARD_MODULES: &[&str] = &["Tkinter", "argparse", "queue", "timeit", "turtle"];
 
 /// These decorators leave a function as it is, as far as changes are concerned.

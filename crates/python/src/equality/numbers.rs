@@ -1,5 +1,4 @@
-//! Decides which differences between two numbers are *accidents*: effects of how a result was computed, such as
-//! rounding errors, that do not make it wrong.
+//! Decides which differences between two numbers are accidents, such as rounding errors.
 //!
 //! A *residue* is what rounding leaves of a sum that should be 0, such as the `5.6e-17` of `0.1 + 0.2 - 0.3`. It counts
 //! as 0.
@@ -151,7 +150,7 @@ pub(super) fn largest_by_field(results: &[&str]) -> Vec<f64> {
     largest
 }
 
-/// Follows the tokens of a result through its *fields*. If the result is a tuple, a dict or an object, each of its
+/// Follows the tokens of a result through its fields. If the result is a tuple, a dict or an object, each of its
 /// entries is a field, such as a mean and a variance. Any other result is one field.
 #[derive(Default)]
 struct FieldCounter {

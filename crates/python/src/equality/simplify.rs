@@ -1,7 +1,5 @@
 //! Rewrites a `repr` so that equal values of different types get the same text. For example,
 //! `Counter({'a': np.int64(1)})` becomes `{'a': 1}`.
-//!
-//! A type is called an *accident* if it depends only on how the value was computed, and should not affect a comparison.
 
 use crate::literals::repr::{MAX_DEPTH, next_token};
 

@@ -1,7 +1,4 @@
 //! Reads the entries of the list `examples` from the source, without running it.
-//!
-//! A model writes the inputs for a function as this list, in a *block* of code. Each *entry* holds the arguments of one
-//! call.
 
 use records::Call;
 use ruff_python_ast::{Expr, ExprCall, ExprDict, Operator, Stmt, token::parenthesized_range};

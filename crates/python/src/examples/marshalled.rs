@@ -1,8 +1,5 @@
 //! Writes the list `examples` as data, in the format of Python's module `marshal`. Python loads that some thirty times
 //! as fast as it compiles the source.
-//!
-//! The list holds the inputs for a function. Each *entry* is a dict with the arguments of one call, and a *block* is
-//! the code that builds the list.
 
 use ruff_python_ast::{CmpOp, Expr};
 

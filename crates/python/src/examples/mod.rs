@@ -1,5 +1,5 @@
 //! Reads and writes the list `examples`, with which a model gives the inputs of a function. A block of Python code
-//! builds the list, and each *entry* holds the arguments of one call: `examples = [dict(a=1, b=2), …]`.
+//! builds the list, and each entry holds the arguments of one call: `examples = [dict(a=1, b=2), …]`.
 
 pub mod entries;
 mod marshalled;

@@ -1,5 +1,5 @@
 //! Compares Python values by their `repr`. An object may have any text as its `repr`, so the text is not parsed. The
-//! module `tokens` splits the text into tokens. The module `rewrite` makes it *canonical*: it sorts sets and dicts, so
+//! module `tokens` splits the text into tokens. The module `rewrite` makes it canonical: it sorts sets and dicts, so
 //! that equal values have the same text.
 
 mod rewrite;

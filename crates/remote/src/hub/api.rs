@@ -1,5 +1,5 @@
-//! Asks the Hugging Face Hub for commits and for lists of files. A *revision* is a branch, a tag or a commit. A
-//! *pinned* commit is one that a run has saved, so that it reads the same files when it is continued.
+//! Asks the Hugging Face Hub for commits and for lists of files. A revision is a branch, a tag or a commit. A *pinned*
+//! commit is one that a run has saved, so that it reads the same files when it is continued.
 
 use std::sync::Arc;
 

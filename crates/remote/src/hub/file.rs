@@ -1,6 +1,6 @@
 //! Reads byte ranges of a file on the Hugging Face Hub.
 //!
-//! For a large file, the Hub redirects to a signed *link* on another server. Requests to the link do not count against
+//! For a large file, the Hub redirects to a signed link on another server. Requests to the link do not count against
 //! the Hub's rate limit, so the link is used until it expires.
 
 use std::{ops::Range, sync::Arc};

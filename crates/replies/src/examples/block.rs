@@ -1,7 +1,4 @@
 //! Finds the block of an answer that builds the list `examples`, and salvages the list if the answer is truncated.
-//!
-//! A model writes the inputs for a function as a Python list called `examples`. Each *entry* of the list holds the
-//! arguments of one call.
 
 use markup::{
     fences::{self, CodeBlock},

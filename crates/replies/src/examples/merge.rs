@@ -1,7 +1,4 @@
 //! Merges the lists `examples` of several blocks or answers.
-//!
-//! A model writes the inputs for a function as this list, in a *block* of code. Each *entry* holds the arguments of one
-//! call.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Finds the calls that a *blind reader* asks about. That is a model which tries to solve a task from its prompt alone.
+//! Finds the calls that a blind reader asks about.
 
 use markup::fences::python_blocks;
 use python::{

@@ -1,8 +1,7 @@
 //! Finds the rows in a JSON object that holds a whole table. `orient` is the argument of pandas' `to_json` that writes
 //! a layout.
 //!
-//! A *wanted* column is one that the caller has asked for by name. A *split* is a subset of a dataset, such as `train`
-//! or `test`; pandas' `orient="split"` is unrelated.
+//! A split is a subset of a dataset, such as `train` or `test`. Pandas' `orient="split"` is unrelated.
 
 use serde_json::Value;
 

@@ -1,7 +1,8 @@
 //! Reads JSON Lines, lists of rows, and the other layouts that `json.dump` and pandas write.
 //!
-//! Module `split` cuts text into *pieces*, each of which is one JSON value. A piece is mostly one row. But it can also
-//! be a row with a list of items, each of which becomes a row, or a `document` that holds the whole table.
+//! Module `split` cuts text into *pieces*, each of which is the unparsed text of one JSON value. A piece is mostly one
+//! row. But it can also be a row with a list of items, each of which becomes a row, or a `document` that holds the
+//! whole table.
 
 mod document;
 mod repair;

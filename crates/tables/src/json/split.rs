@@ -1,6 +1,4 @@
 //! Cuts JSON text into rows without parsing it, so that a bad or huge row does not affect the others.
-//!
-//! The unparsed text of one row is called a *piece*.
 
 use std::io::{self, BufRead, ErrorKind, Read};
 

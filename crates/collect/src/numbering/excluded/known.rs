@@ -73,7 +73,7 @@ impl CodeHashes {
             return Self { digests: vec![hash(family)], keys: Vec::new() };
         }
 
-        // If a model has *mended* the function (fixed a bug in it), the corpus still has the original, with its bug.
+        // If a model has mended the function, the corpus still has the original, with its bug.
         let program = program_of(row);
         let versions: Vec<&str> = program.as_deref().into_iter().chain(row["original_code"].as_str()).collect();
         let keys = versions.iter().flat_map(|version| keys_of(id, version)).collect();

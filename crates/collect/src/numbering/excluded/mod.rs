@@ -9,9 +9,7 @@
 //!
 //! `table_hashes` reads both from the earlier output.
 //!
-//! A *digest* is a hash of code that confirms a match by id. A *key* is a hash that recognises a function under any id.
-//! A *candidate* is a parsed function or a rejection. The *family* of a function stands for the parent from which
-//! `--derive` has made it.
+//! The family of a function stands for the parent from which `--derive` has made it.
 
 mod known;
 mod rejections;

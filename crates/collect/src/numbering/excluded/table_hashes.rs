@@ -1,8 +1,7 @@
 //! Reads the hashes of one table of an earlier output, such as `data/part-00003.parquet`.
 //!
-//! `--exclude` recognises functions by these hashes. A *shard* is a group of items whose tables have the same number.
-//! Its *manifest* is a file that describes them, and already contains the hashes. So the table itself is read only if
-//! it has no usable manifest, or was changed.
+//! `--exclude` recognises functions by these hashes. The manifest of the table's shard already contains them. So the
+//! table itself is read only if it has no usable manifest, or was changed.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -21,7 +20,7 @@ use crate::{reading::unique_ids::hash, settings::CollectorVersion};
 /// The second line of a shard's manifest.
 #[derive(Serialize, Deserialize)]
 pub struct KnownFunctions {
-    /// The version of the rules by which the functions were hashed.
+    /// The version of the collector that hashed the functions.
     rules: u8,
     /// The functions in each table of the shard, by the folder of the table.
     pub by_folder: BTreeMap<String, Vec<KnownFunction>>,
@@ -76,7 +75,7 @@ impl TableHashes {
     /// Reads the hashes from the manifest. Returns `None` if the manifest is missing or cannot be used instead of the
     /// table.
     fn in_manifest(table: &Path, rules: CollectorVersion) -> anyhow::Result<Option<Self>> {
-        // A run with older rules hashes functions in another way than manifests do.
+        // A run with an older collector hashes functions in another way than manifests do.
         if (rules as u8) < KnownFunction::RULES {
             return Ok(None);
         }

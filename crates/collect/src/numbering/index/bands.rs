@@ -2,8 +2,6 @@
 //!
 //! The search for near-duplicates looks up 25 band hashes for each function, and nearly none of them are in the index.
 //! Without this filter, each lookup checks several files of the index.
-//!
-//! A *band* is a hash of a piece of a function's MinHash signature. Near-duplicates are likely to share a band.
 
 use fjall::Keyspace;
 

@@ -1,8 +1,7 @@
-//! Reads what the top of a source file says about its licence, by the rules of release 0.7.0.
+//! Reads what the top of a source file says about its licence, as release 0.7.0 did.
 //!
-//! The *header* is the comments and docstrings before the first function or class. Its *terms* are the legal text of a
-//! licence. A *claim* is what a text says about the licence, and a *family* is a licence without its version, such as
-//! GPL.
+//! The header is the comments and docstrings before the first function or class. Its terms are the legal text of a
+//! licence.
 
 use super::texts::recognise;
 use crate::origin::{

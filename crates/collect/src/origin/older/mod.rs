@@ -1,5 +1,5 @@
-//! How release 0.7.0 reads licences. Licences decide which items a run has, so a run that 0.7.0 has begun goes on with
-//! these rules.
+//! How release 0.7.0 reads licences. Licences decide which items a run has, so a run that 0.7.0 has begun goes on
+//! reading them in this way.
 
 mod header;
 mod texts;

@@ -1,6 +1,5 @@
-//! Recognises the text of a licence by the rules of release 0.7.0. The library `spdx` finds the most similar known
-//! text, which is called a reference. The match is accepted only if the text adds no conditions to the reference. A
-//! *notice* is the short text that a licence recommends for the top of a source file.
+//! Recognises the text of a licence as release 0.7.0 did. The library `spdx` finds the most similar reference. The
+//! match is accepted only if the text adds no conditions to the reference.
 
 use std::sync::{LazyLock, OnceLock};
 
