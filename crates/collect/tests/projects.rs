@@ -172,6 +172,7 @@ fn the_nearest_clear_statement_gives_the_licence() {
         ("restricted", "", vec![("LICENSE", &restricted), ("setup.py", "setup(license='MIT')")], "unknown"),
         ("conflict", "", vec![("LICENSE", text("ISC")), ("setup.py", "setup(license='BSD')")], "unknown"),
         ("poetry", "", vec![("pyproject.toml", "[tool.poetry]\nlicense = 'ISC'")], "ISC"),
+        ("capitals", "", vec![("setup.cfg", "[metadata]\nLICENSE = GPL-3.0-only\n")], "GPL-3.0-only"),
         ("config", "", vec![("setup.cfg", "[metadata]\r\nlicense = Apache 2.0\r\n")], "Apache-2.0"),
         ("classified", "", vec![("PKG-INFO", "Classifier: License :: OSI Approved :: BSD License")], "unknown"),
         ("silent", "", vec![("pyproject.toml", "[project]\nname = 'part'"), ("license.py", "")], "MIT"),

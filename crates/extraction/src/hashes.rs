@@ -1,6 +1,4 @@
 //! Computes hashes for finding functions that are equal or similar, whatever their comments, docstrings and layout.
-//!
-//! The *context* of a function is the code of its module that it needs, such as helpers, constants and imports.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -110,18 +108,14 @@ pub fn similarity_hashes_of_all(module: &Module) -> SimilarityHashes {
     let (code_words, docstring_words) = words_of(module, 0..module.statements.len());
 
     // Imports are left out, so that programs that differ only in their imports get the same hash.
-    let mut statement_hashes = Vec::new();
-    for (statement, Fingerprint(bytes)) in module.statements.iter().zip(structure_of_all(module)) {
-        if !is_import(statement.node) {
-            statement_hashes.push(bytes);
-        }
-    }
+    let code = Vec::from_iter((0..module.statements.len()).filter(|index| !is_import(module.statement(*index).node)));
 
     // A program that is a single function gets the same hash as in `similarity_hashes`.
-    let structure = if statement_hashes.len() == 1 {
-        structure(module, module.statements.len() - 1, LiteralValues::Hashed)
+    let structure = if let [function] = code[..] {
+        structure(module, function, LiteralValues::Hashed)
     } else {
-        Fingerprint::of(statement_hashes.as_flattened())
+        let structures = structure_of_all(module);
+        Fingerprint::of(&Vec::from_iter(code.iter().flat_map(|index| structures[*index].0)))
     };
     // A whole program gets no separate shape, so its numbers and strings always count.
     SimilarityHashes { code_words, docstring_words, structure, shape: structure }
@@ -221,4 +215,20 @@ fn hash(value: &(impl Hash + ?Sized)) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     hasher.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use python::with_module;
+
+    use super::similarity_hashes_of_all;
+
+    #[test]
+    fn an_import_after_the_function_is_not_hashed_in_its_place() {
+        let hash = |source: &str| with_module(source, similarity_hashes_of_all).expect("it is Python").structure;
+        let (double, square) = ("def f(x):\n    return x + x\n", "def f(x):\n    return x * x\n");
+
+        assert_eq!(hash(&format!("{double}import re\n")), hash(double));
+        assert_ne!(hash(&format!("{double}import re\n")), hash(&format!("{square}import re\n")));
+    }
 }

@@ -85,7 +85,8 @@ fn of_setup(text: &str) -> Option<LicenseMetadata> {
 fn of_lines(text: &str, section: &str, license_keys: &[&str]) -> LicenseMetadata {
     let license_fields = ini_entries(text)
         .into_iter()
-        .filter(|entry| entry.section == section && license_keys.contains(&entry.key))
+        .filter(|entry| entry.section == section)
+        .filter(|entry| license_keys.iter().any(|key| key.eq_ignore_ascii_case(entry.key)))
         .map(|entry| entry.value.to_owned())
         .collect();
     let possible_classifiers =

@@ -129,3 +129,17 @@ fn describe(graph: &mut Graph, value: ValueId, parameter: AnyParameterRef, prece
         is_optional,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::parameter_types;
+
+    #[test]
+    fn the_largest_index_asks_for_no_more_items_than_other_large_ones() {
+        let type_with = |index: i64| {
+            let parameters = parameter_types(&format!("def f(items: list):\n    return items[{index}]\n"), "f");
+            parameters.expect("it is Python").remove(0).kind
+        };
+        assert_eq!(type_with(i64::MAX), type_with(1_000_000));
+    }
+}

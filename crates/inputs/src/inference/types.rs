@@ -284,7 +284,7 @@ impl Graph {
     fn item_count(&mut self, value: ValueId) -> usize {
         let count = |component: &Component| match component {
             // Both `x[2]` and `x[-3]` need three items.
-            Component::Item(at) => usize::try_from(if *at < 0 { -at } else { at + 1 }).ok(),
+            Component::Item(at) => usize::try_from(at.unsigned_abs() + u64::from(*at >= 0)).ok(),
             _ => None,
         };
         self.facts(value)

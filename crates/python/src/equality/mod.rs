@@ -97,9 +97,9 @@ impl Equality {
     }
 }
 
-/// Whether the code calls a function whose name ends with `min` or `max`.
+/// Whether the code calls `min` or `max`, or one of numpy's forms of them.
 fn calls_min_or_max(code: &str) -> bool {
-    let names = ["min", "max"];
+    let names = ["min", "max", "amin", "amax", "fmin", "fmax", "nanmin", "nanmax"];
 
     // Most programs need not be parsed.
     if !names.iter().any(|name| code.contains(name)) {
@@ -108,7 +108,7 @@ fn calls_min_or_max(code: &str) -> bool {
 
     let has_call = |module: &Module| {
         let mut calls = Nodes::of_module(module).expressions.into_iter().filter(|node| node.is_call_expr());
-        calls.any(|call| names.iter().any(|name| last_name(call).ends_with(name)))
+        calls.any(|call| names.contains(&last_name(call)))
     };
     with_module(code, has_call).unwrap_or(false)
 }
@@ -229,6 +229,8 @@ mod tests {
     fn the_type_of_a_tie_is_an_accident() {
         assert!(holds("", "x=0.0", "0", "0.0") && holds("", "x=0.0", "-0.0", "0"));
         assert!(holds("def f(x): return min(x, 100)", "x=100.0", "100.0", "100"));
+        assert!(holds("def f(x): return np.nanmin([x, 100])", "x=100.0", "100.0", "100"));
+        assert!(!holds("def f(x): return is_admin(x) / 1", "x=100.0", "100.0", "100"));
         assert!(
             !holds("def f(x): return x / 1  # not min(x, 100)", "x=100.0", "100.0", "100")
                 && !holds("", "", "False", "0")
