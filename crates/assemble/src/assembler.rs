@@ -1,6 +1,6 @@
 //! Checks the settings for samples, and answers the questions that other steps have about them.
 //!
-//! A *rule* is a check that can reject a function. `--skip-filters` identifies a rule by its `Reason`.
+//! `--skip-filters` identifies a filter by its `Reason`.
 
 use basics::{profile::Profile, usage::UsageError};
 use records::{ExecutedFunction, Rejection, Sample, reason::Reason};
@@ -30,7 +30,7 @@ const FURTHER_SKIPPABLE_REASONS: [Reason; 10] = [
 #[derive(Clone, Debug)]
 pub struct Assembler {
     pub(crate) settings: AssembleSettings,
-    /// The rules that `--skip-filters` switches off.
+    /// The filters that `--skip-filters` switches off.
     pub(crate) skipped_rules: Vec<Reason>,
     pub(crate) wording: Wording,
     pub(crate) seed: u64,
@@ -38,9 +38,8 @@ pub struct Assembler {
     pub(crate) assemble_variants: Option<OfVariants>,
 }
 
-/// Makes the samples of a function with *switches*, which are places where its behaviour can be changed. Each setting
-/// of the switches gives one *variant* of the function. The crate `variants` implements this callback. That crate
-/// depends on this one, so the callback has to be passed in.
+/// Makes the samples of a function with switches. The crate `variants` implements this callback. That crate depends on
+/// this one, so the callback has to be passed in.
 pub type OfVariants = fn(&ExecutedFunction, &Assembler) -> Result<Vec<Sample>, Box<Rejection>>;
 
 impl Assembler {

@@ -1,4 +1,4 @@
-//! Bundles a function with its examples, as the rules and the measurements need them.
+//! Bundles a function with its examples, as the filters and the measurements need them.
 
 use std::collections::BTreeMap;
 

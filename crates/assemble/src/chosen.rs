@@ -1,9 +1,5 @@
 //! Makes the samples of a function whose shown examples and tests the caller has chosen. The crate `variants` uses
 //! this.
-//!
-//! An *example* is a call of the function with its result. A prompt shows some examples, and the others are *tests* for
-//! an answer. A *task* is what a sample asks for: the function (induction), an output (deduction) or an input
-//! (abduction). A *rendering* is one of several samples for the same task.
 
 use basics::random::Random;
 use records::{ExecutedFunction, Sample};
@@ -22,7 +18,7 @@ use super::{
     text::code_block,
 };
 
-/// The parts from which the caller writes the prompt that asks for the function.
+/// The pieces from which the caller writes the prompt that asks for the function.
 pub struct PromptContents<'a> {
     /// The name of the function, which may be masked.
     pub function_name: &'a str,

@@ -42,9 +42,8 @@ pub(crate) fn retired_rule(name: &str) -> Option<Reason> {
 
 /// Gives a record of format 4 the marks that a review leaves today.
 ///
-/// The *blind reader* is a model that tries to write the function from its prompt alone. A record of format 4 only says
-/// on which calls that attempt differs from the function. The prompt must show the shortest of these calls, and the
-/// others become tests.
+/// A record of format 4 only says on which calls the blind reader's attempt differs from the function. The prompt must
+/// show the shortest of these calls, and the others become tests.
 pub(crate) fn convert_marks_of_format_4(executed: &mut ExecutedFunction) {
     let mut differing: Vec<&mut Execution> = executed
         .executions

@@ -1,8 +1,5 @@
 //! Writes the *control* of a prompt: the same text, with the outputs shuffled among the calls. A control shows the
-//! names, the types and the form of the task, but not the rule that leads from inputs to outputs.
-//!
-//! A *wording* is a set of phrases and formats for prompts. A *notation* is the way in which one prompt writes its
-//! examples.
+//! names, the types and the form of the task, but not how the outputs follow from the inputs.
 
 use std::path::Path;
 
@@ -21,7 +18,7 @@ use super::{
     wording::{BaseWording, Wording},
 };
 
-/// The part of a sample that its control is made from. The fields are those of [`records::Sample`].
+/// The fields of a sample that its control is made from. They are those of [`records::Sample`].
 #[derive(Deserialize)]
 pub struct ControlSource {
     prompt: String,
@@ -137,7 +134,7 @@ fn to_execution(example: &Example) -> Option<Execution> {
 /// Shuffles the outcomes among the calls until at least one call has another outcome.
 ///
 /// Some calls may keep their outcomes. If every outcome had to change, a function that returns `True` or `False` would
-/// simply be negated, and the control would still show a rule.
+/// simply be negated, and the control would still show a pattern.
 fn with_shuffled_outputs<'a>(shown: &[&ExecutedExample<'a>], random: &mut Random) -> Vec<ExecutedExample<'a>> {
     let has_different_outcomes = shown.windows(2).any(|pair| pair[0].outcome_key != pair[1].outcome_key);
     let changes_nothing = |donors: &[&ExecutedExample]| {

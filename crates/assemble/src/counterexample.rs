@@ -1,9 +1,5 @@
-//! Improves a sample whose shown examples also fit a wrong function. A *counterexample* is a call on which that wrong
+//! Improves a sample whose shown examples also fit a wrong function. A counterexample is a call on which that wrong
 //! function differs from the right one.
-//!
-//! The examples that the prompt does not show are *tests*. A test is *fair* if it depends only on behaviour that the
-//! shown examples reveal. The *given* code is the part of the program that the prompt includes, such as helper
-//! functions.
 
 use std::ops::Range;
 

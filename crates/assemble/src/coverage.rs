@@ -1,7 +1,4 @@
 //! Finds out which statements and branches of a function each example reaches.
-//!
-//! An *example* is one call of the function. A *mutant* is a copy of the function with one small change. An example
-//! *kills* a mutant if the mutant gives a different result for that call.
 
 use std::ops::Range;
 
@@ -10,7 +7,7 @@ use python::CodeSpan;
 
 use super::{executed_example::ExecutedExample, program::PreparedProgram};
 
-/// The *points* that each example reaches. The points of a function are its statements, followed by its branches, and
+/// The points that each example reaches. The points of a function are its statements, followed by its branches, and
 /// they are identified by their indices in that order.
 pub(crate) struct ExampleCoverage {
     points_by_example: Vec<FixedBitSet>,

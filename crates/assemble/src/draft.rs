@@ -1,9 +1,6 @@
 //! Checks a choice of examples: whether the shown ones kill enough mutants, and whether the tests are strong enough.
 //!
-//! An *example* is a call with its result. The prompt shows some examples, and others are *tests* for an answer. A test
-//! is *fair* if it depends only on behaviour that the shown examples reveal. A *mutant* is a copy of the program with
-//! one small change, and an example *kills* it if the result differs. Each check returns `Some` with an explanation if
-//! it fails, and `None` if it passes.
+//! Each check returns `Some` with an explanation if it fails, and `None` if it passes.
 
 use std::collections::BTreeSet;
 

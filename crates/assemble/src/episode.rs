@@ -1,4 +1,4 @@
-//! Turns a finished sample into the task of an *episode*, in which a model may call the function before it answers.
+//! Turns a finished sample into the task of an episode.
 
 use inputs::wide::inputs_sentence;
 use minijinja::{Environment, context};

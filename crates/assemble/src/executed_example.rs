@@ -1,6 +1,4 @@
-//! An example: one call of a function with its outcome, in the form that the rules and the prompts need.
-//!
-//! The *rules* are the checks that can reject a function. A *mutant* is a copy of the function with one small change.
+//! An example: one call of a function with its outcome, in the form that the filters and the prompts need.
 
 use std::borrow::Cow;
 
@@ -33,14 +31,12 @@ pub(crate) struct ExecutedExample<'a> {
     pub outcome_key: Cow<'a, str>,
     /// The lines of the function that ran, if they were recorded.
     pub lines: Option<&'a [u32]>,
-    /// The lines of the context that ran. The *context* is the other code from the function's module that the function
-    /// needs.
+    /// The lines of the context that ran.
     pub context_lines: &'a [u32],
     pub origin: Option<Origin>,
     /// What the review has decided about the call.
     pub mark: Option<Mark>,
-    /// The indices of the mutants that this call *kills*: their outcome differs from that of the function. This is
-    /// empty for a [wide](Self::is_wide) call.
+    /// The indices of the mutants that this call kills. This is empty for a [wide](Self::is_wide) call.
     pub killed: &'a [u32],
     /// Whether the arguments need no import. Here `float('nan')` is a literal, too.
     pub has_literal_arguments: bool,
@@ -81,7 +77,7 @@ impl<'a> ExecutedExample<'a> {
         })
     }
 
-    /// Whether the call is *wide*: its arguments go beyond those of the other examples, so it can only be a test.
+    /// Whether the call is wide, so that it can only be a test.
     pub fn is_wide(&self) -> bool {
         self.mark == Some(Mark::Wide)
     }

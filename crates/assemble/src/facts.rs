@@ -1,13 +1,11 @@
-//! Finds out which *facts* each example reveals about a function, such as a branch that it takes or a mutant that it
+//! Finds out which facts each example reveals about a function, such as a branch that it takes or a mutant that it
 //! kills.
 //!
 //! A prompt should show all facts about the code. A test is *fair* if the shown examples reveal all facts that the test
-//! reveals. The exception is a *wide* call, whose arguments go beyond those of the other examples on purpose. It is
-//! allowed to kill further mutants and to have longer values.
+//! reveals. The exception is a wide call, which goes beyond the other examples on purpose. It is allowed to kill
+//! further mutants and to have longer values.
 //!
-//! An *example* is a call with its result. A *mutant* is a copy of the program with one small change, and an example
-//! *kills* it if the result differs. The *given* code is the part of the program that the prompt includes. An *answer*
-//! has to contain the rest.
+//! An answer has to contain all code that the prompt does not give.
 
 use std::collections::BTreeMap;
 
@@ -198,8 +196,8 @@ fn add_facts_about_values<'a>(facts: &mut Vec<Fact<'a>>, example: &ExecutedExamp
     }
 }
 
-/// A *place* is an argument, or a part of one, that holds texts or collections. Returns a list for each place, with the
-/// length that each example has there. An example that has no text or collection at a place gets the length 0.
+/// Returns a list for each place that holds texts or collections, with the length that each example has there. An
+/// example that has no text or collection at a place gets the length 0.
 fn lengths_by_place(examples: &[ExecutedExample]) -> Vec<Vec<usize>> {
     let mut places = BTreeMap::new();
     for (index, example) in examples.iter().enumerate() {

@@ -1,8 +1,7 @@
-//! The rules that reject functions which would make bad samples. If several apply, the first one is the reason.
+//! The filters that reject functions which would make bad samples. If several apply, the first one is the reason.
 //!
-//! A rule *applies* if it rejects the function. A *profile* selects a set of rules: `strict`, or `reference`, which
-//! imitates the published dataset. Inputs are *guessed* if no person or model has written them. The *built-in writer*
-//! makes such inputs without a model.
+//! A filter applies if it rejects the function. The profile selects the filters. Inputs count as guessed if no person
+//! or model has written them, as with those of the built-in writer.
 
 use basics::profile::Profile;
 use inputs::parameter_types;
@@ -16,9 +15,9 @@ use super::{
 };
 
 pub(crate) struct Filter {
-    /// The reason of the rejection. It is also the rule's name in `--skip-filters`.
+    /// The reason of the rejection. It is also the filter's name in `--skip-filters`.
     pub reason: Reason,
-    /// Returns the detail of the rejection if the rule applies.
+    /// Returns the detail of the rejection if the filter applies.
     pub check: fn(&SampleCandidate<'_>) -> Option<String>,
 }
 
@@ -34,7 +33,7 @@ impl FailedCheck {
     }
 }
 
-/// The rules of the strict profile, without those that depend on what a prompt shows.
+/// The filters of the strict profile, without those that depend on what a prompt shows.
 const STRICT: [Filter; 13] = [
     Filter { reason: Reason::NothingReturned, check: nothing_returned },
     Filter { reason: Reason::UndefinedName, check: undefined_name },
@@ -51,13 +50,13 @@ const STRICT: [Filter; 13] = [
     Filter { reason: Reason::Unmeasured, check: unmeasured },
 ];
 
-/// The only rule of the published dataset.
+/// The only filter of the published dataset.
 const REFERENCE: [Filter; 1] = [Filter { reason: Reason::NothingReturned, check: nothing_returned }];
 
 /// A call of a `trivial` function with up to this many steps leaves nothing to follow.
 const MAX_TRIVIAL_STEPS: u32 = 2;
 
-/// Whether the rule for this reason also rejects the deductions and abductions of a function.
+/// Whether the filter for this reason also rejects the deductions and abductions of a function.
 pub(crate) fn applies_to_questions(reason: Reason, candidate: &SampleCandidate<'_>) -> bool {
     match reason {
         Reason::HiddenFields | Reason::SideEffects | Reason::GuessedInputs | Reason::Unmeasured => false,
@@ -195,8 +194,7 @@ fn guessed_inputs(candidate: &SampleCandidate<'_>) -> Option<String> {
     Some(format!("rules cannot tell what callers pass as `{name}`"))
 }
 
-/// Finds a required parameter that the code does not use, or that needs a *stand-in*: an object that the built-in
-/// writer makes up.
+/// Finds a required parameter that the code does not use, or for which the built-in writer needs a stand-in.
 fn parameter_of_unknown_type(program: &PreparedProgram) -> Option<String> {
     let unused = unused_parameters(&program.source, &program.function_name);
     let parameters = parameter_types(&program.source, &program.function_name).unwrap_or_default();
@@ -213,8 +211,7 @@ fn parameter_with_stand_in(candidate: &SampleCandidate<'_>) -> Option<String> {
     Some(name.clone())
 }
 
-/// Applies if the run asked for *mutants*, which are copies of the function with one small change, but none could be
-/// run.
+/// Applies if the run asked for mutants, but none could be run.
 fn unmeasured(candidate: &SampleCandidate<'_>) -> Option<String> {
     let mutants = candidate.executed.mutants.as_ref()?;
     mutants.is_empty().then(|| "no mutant could be run".to_owned())

@@ -1,9 +1,5 @@
 //! Finishes a sample by filling in the columns that depend on its examples. Among them are the measurements by which
 //! users select samples.
-//!
-//! The *design* of a sample says which code its prompt includes, which examples the prompt shows, and which examples
-//! test an answer. A *mutant* is a copy of the program with one small change, and an example *kills* it if the result
-//! differs.
 
 use basics::profile::Profile;
 use foldhash::HashMap;
@@ -98,7 +94,7 @@ fn check_prompt_length(prompt: &str, settings: &AssembleSettings) -> Result<(), 
     Ok(())
 }
 
-/// Marks the sample as *masked* if the function's original name was replaced in it, and records the original name.
+/// Marks the sample as masked if the function's original name was replaced in it, and records the original name.
 fn note_masked_name(sample: &mut Sample, source_name: &str) {
     if sample.function_name != source_name {
         sample.traits.masked = true;

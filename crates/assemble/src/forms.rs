@@ -1,4 +1,4 @@
-//! Describes the *forms* of a value: its type, and the special cases that it is, such as being empty or negative.
+//! Describes the forms of a value: its type, and the special cases that it is, such as being empty or negative.
 //!
 //! Two functions that agree on ordinary values often differ in special cases. So a test is fair only if the prompt
 //! shows each of its forms. Forms are recognized in the Python source of a value, without parsing it.

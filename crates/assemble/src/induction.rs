@@ -1,11 +1,10 @@
-//! Designs an *induction*, which is a sample that asks for the function. The design says which code the prompt gives,
-//! which examples it shows, and which examples test an answer.
+//! Designs an induction. The design says which code the prompt gives, which examples it shows, and which examples test
+//! an answer.
 //!
 //! If a design fails a check, other examples are tried. If that does not help, the prompt also gives the function's
 //! helpers.
 //!
-//! A *mutant* is a copy of the program with one small change. The *mutation score* is the share of the mutants that the
-//! shown examples distinguish from the function. The other mutants are *survivors*.
+//! The *mutation score* is the share of the mutants that the shown examples kill. The other mutants survive.
 
 use basics::random::Random;
 use presentation::{Given, given, imports_of_results, readable_imports, with_imports};

@@ -1,11 +1,8 @@
 //! Makes sure that some tests are longer than the shown examples. Without such tests, an answer that gives up on long
 //! inputs would earn the full reward.
 //!
-//! Lengths are compared for each *place*, which is an argument or a part of one that holds texts or collections.
-//! Examples are identified by their indices.
-//!
-//! A *fact* is something that an example reveals about the function, such as a branch that it takes. A test is *fair*
-//! if the shown examples reveal its facts too.
+//! Lengths are compared for each place in the arguments that holds texts or collections. Examples are identified by
+//! their indices.
 
 use fixedbitset::FixedBitSet;
 use records::Mark;

@@ -1,8 +1,7 @@
 //! Turns an executed function into samples, or rejects it.
 //!
-//! An *example* is one call of the function with its outcome. A sample's prompt *shows* some examples, and the others
-//! are the *tests* of an answer. A *mutant* is a copy of the function with one small change. An example *kills* a
-//! mutant if the mutant has another outcome for it.
+//! A sample's task is what it asks for: the function (*induction*), an output (deduction) or an input (abduction). A
+//! *rendering* is one of the `--renderings` samples that a function gets for the same task.
 //!
 //! [`assemble`] is in `samples`, which chooses between the original function, its mended version and its rewrite.
 //! [`questions`] makes deductions and abductions. For an induction, `program_samples` takes these steps:
@@ -11,14 +10,14 @@
 //! 2. `program` parses the function and prepares the text of the answer.
 //! 3. `filters` and `side_effects` reject functions that would make bad samples.
 //! 4. `induction` designs the sample. `coverage` and `facts` find out what each example reveals, and `select` uses this
-//!    to choose the shown examples and the tests. `draft` and `not_inferable` have the rules that check this choice.
+//!    to choose the shown examples and the tests. `draft` and `not_inferable` have the filters that check this choice.
 //! 5. `render` and `notation` write prompt and answer. The phrases come from `wording`, which reads
 //!    `prompts/samples.toml`.
 //! 6. `finish` adds the examples and the measurements.
 //!
 //! The crate has these further entry points:
 //!
-//! - [`with_counterexample`] improves a finished sample by the same rules.
+//! - [`with_counterexample`] improves a finished sample, and applies the same filters.
 //! - [`review`] prepares a function for a reviewing model.
 //! - [`episode`] makes a task in which the model may call the function.
 //! - [`chosen`] makes samples from examples that the caller has chosen.
@@ -26,7 +25,7 @@
 //!
 //! `compat` has all logic for the records and runs of older releases.
 //!
-//! Rules read the syntax tree and the kinds of mutants, never the layout or the names of locals. All random choices
+//! Filters read the syntax tree and the kinds of mutants, never the layout or the names of locals. All random choices
 //! come from the run's seed and the sample's id.
 
 mod assembler;

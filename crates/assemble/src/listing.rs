@@ -1,7 +1,6 @@
-//! Writes the *listing* of a function: its program and a choice of its calls, as the reviewing model sees them.
+//! Writes the listing of a function: its program and a choice of its calls, as the reviewing model sees them.
 //!
-//! The *search* is the automatic search for further inputs. A *mutant* is a copy of the function with one small change,
-//! and a call *kills* it if the result differs. A call is *useful* if a sample may contain it.
+//! A call is useful if a sample may contain it.
 
 use presentation::for_reviewer;
 use records::{ExecutedFunction, Execution, Origin, review::Listing};
@@ -14,7 +13,7 @@ use super::{
 /// A listing has at most this many useful calls that do not come from the search.
 const MAX_WRITTEN: usize = 40;
 
-/// A listing has at most this many *finds*, which are the inputs that the search has found.
+/// A listing has at most this many inputs that the search has found.
 const MAX_FINDS: usize = 20;
 
 /// A listing has at most this many calls that crash.

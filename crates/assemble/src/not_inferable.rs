@@ -1,10 +1,8 @@
-//! The rules that reject a function as `not_inferable`: its prompt would not tell a reader all that it does.
+//! The filters that reject a function as `not_inferable`: its prompt would not tell a reader all that it does.
 //!
-//! Each rule is one function. It returns the detail of the rejection if it applies.
+//! Each filter is one function. It returns the detail of the rejection if it applies.
 //!
-//! The *reader* is whoever tries to write the function from the prompt. A *mutant* is a copy of the program with one
-//! small change. It is *killed* by an example whose result differs, and otherwise *survives*. A *fact* is something
-//! that an example reveals about the code, such as a branch that it takes.
+//! The reader is whoever tries to write the function from the prompt.
 
 use std::collections::BTreeSet;
 
@@ -57,7 +55,7 @@ const FEW_EXAMPLES: usize = 4;
 /// The shown examples may leave out 1 in `FACTS_PER_UNSHOWN` facts about the code.
 const FACTS_PER_UNSHOWN: usize = 20;
 
-/// If several rules apply, the first one gives the detail.
+/// If several filters apply, the first one gives the detail.
 const FILTERS: [fn(&DesignDraft) -> Option<String>; 8] = [
     too_many_statements,
     unreached_statement,
@@ -87,7 +85,7 @@ fn too_many_statements(draft: &DesignDraft) -> Option<String> {
     (count > MAX_STATEMENTS).then(|| format!("the function has {count} statements; a prompt can show {MAX_STATEMENTS}"))
 }
 
-/// No shown example runs a statement, so a reader cannot know that it exists. A single unreached *guard*, which only
+/// No shown example runs a statement, so a reader cannot know that it exists. A single unreached guard, which only
 /// refuses arguments outside the domain, does no harm.
 ///
 /// Example: `if year == 1582: days -= 10`, and no example has that year.
@@ -187,7 +185,7 @@ fn scrambled_results(draft: &DesignDraft) -> Option<String> {
 fn hidden_constants(draft: &DesignDraft) -> Option<String> {
     let visible = visible_text(draft);
     // In code that uses pandas or numpy, strings are mostly options and names of temporary columns. A reviewer can
-    // distinguish those from constants that nobody could guess, so after a review this rule ignores strings.
+    // distinguish those from constants that nobody could guess, so after a review this filter ignores strings.
     let ignores_strings =
         draft.candidate.is_reviewed() && python::imports_package(&draft.candidate.program.source, &["pandas", "numpy"]);
 

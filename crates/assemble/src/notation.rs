@@ -1,6 +1,6 @@
 //! Writes the examples of a prompt, such as `f(a=1) == 2`, and finds out in which notation a prompt has them.
 //!
-//! A *wording* is a set of phrases for prompts. It includes several *formats*, which are templates for an example.
+//! The formats of the wording are the templates for an example.
 
 use std::{borrow::Cow, cmp::Reverse};
 

@@ -1,8 +1,7 @@
-//! Parses the *program* of a function, and prepares the text of its answer. The program is the function together with
-//! its *context*, which is the other code from the function's module that the function needs.
+//! Parses the program of a function, and prepares the text of its answer. The program is the function together with its
+//! context.
 //!
-//! A function is *masked* if its name is replaced by a meaningless one. A *mutant* is a copy of the program with one
-//! small change. The *rules* are the checks that can reject a function.
+//! A function is *masked* if its name is replaced by a meaningless one.
 
 use basics::profile::Profile;
 use presentation::{Signature, signature, tidy, unshadowed};
@@ -20,7 +19,7 @@ pub(crate) const MASKED_NAMES: [&str; 4] = ["func", "target", "mystery", "unname
 /// Only this many statements of a program are searched for definitions.
 const MAX_STATEMENTS: usize = 10_000;
 
-/// The texts of a program that go into samples, and what the rules need to know about its code.
+/// The texts of a program that go into samples, and what the filters need to know about its code.
 #[derive(Clone, Default)]
 pub(crate) struct PreparedProgram {
     /// The program as the answer shows it, for example without comments.

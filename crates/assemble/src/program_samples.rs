@@ -1,5 +1,4 @@
-//! Applies the rules to one program, and writes its inductions. A *rendering* is one of the `--renderings` samples that a
-//! function gets for the same task.
+//! Applies the filters to one program, and writes its inductions.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +42,7 @@ pub(crate) fn inductions_of(
     written.map_err(|failed| failed.rejecting(executed))
 }
 
-/// Prepares a program and its examples, and checks the rules that `applies` selects. If they pass, `work` gets the
+/// Prepares a program and its examples, and checks the filters that `applies` selects. If they pass, `work` gets the
 /// candidate and the reasons that later checks must skip.
 pub(crate) fn with_candidate<T>(
     executed: &ExecutedFunction,
@@ -75,7 +74,7 @@ pub(crate) fn sample_id(function_id: &str, task: Task, rendering: u32, settings:
     if has_one_sample { function_id.to_owned() } else { format!("{function_id}/{}/{rendering}", task.as_str()) }
 }
 
-/// Checks the rules of the profile. If the function passes, returns the reasons that the later checks must skip.
+/// Checks the filters of the profile. If the function passes, returns the reasons that the later checks must skip.
 fn apply_rules(
     candidate: &SampleCandidate,
     assembler: &Assembler,
@@ -98,8 +97,8 @@ fn apply_rules(
     Ok(skipped)
 }
 
-/// Returns the further checks to skip for a function that breaks a rule which the user has switched off. The user wants
-/// such functions, and these checks would reject nearly all of them.
+/// Returns the further checks to skip for a function that fails a filter which the user has switched off. The user
+/// wants such functions, and these checks would reject nearly all of them.
 fn also_skipped_with(broken_rule: Reason) -> &'static [Reason] {
     match broken_rule {
         Reason::Trivial => &[Reason::Trivial, Reason::SideEffects, Reason::GuessedInputs, Reason::Unmeasured],
@@ -137,7 +136,7 @@ pub(crate) fn unfinished_sample(
     }
 }
 
-/// Writes the inductions of a function that has passed the rules.
+/// Writes the inductions of a function that has passed the filters.
 struct InductionWriter<'a> {
     candidate: &'a SampleCandidate<'a>,
     assembler: &'a Assembler,

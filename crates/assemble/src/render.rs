@@ -1,6 +1,4 @@
-//! Writes the prompt and the answer of a sample, with phrases chosen at random from the *wording*, which is a file of
-//! phrases and formats. An *induction* is a sample that asks for the function. A *notation* is the way in which one
-//! prompt writes its examples.
+//! Writes the prompt and the answer of a sample, with phrases chosen at random from the wording.
 
 use basics::random::Random;
 use presentation::Signature;
@@ -60,9 +58,9 @@ struct PromptStyle<'a> {
     given_header: Option<&'a str>,
     /// The line that introduces the examples, if they have one.
     examples_header: Option<&'a str>,
-    /// The order of the three parts of the prompt.
+    /// The order of the three sections of the prompt.
     parts: &'a [PromptSection],
-    /// The text that follows each part.
+    /// The text that follows each section.
     separators: [&'a str; 3],
     answer: &'a str,
 }
@@ -104,7 +102,7 @@ impl<'a> PromptStyle<'a> {
         }
     }
 
-    /// Writes the part of the prompt that contains the given code and the function's name or signature.
+    /// Writes the section of the prompt that contains the given code and the function's name or signature.
     fn function_part(&self, given: &str, names: &[(&str, &str)]) -> String {
         let function_header = fill_template(self.function_header, names);
         match self.given_header {
@@ -127,7 +125,7 @@ impl<'a> PromptStyle<'a> {
         examples + &self.format.after
     }
 
-    /// Joins the three parts of the prompt in the drawn order.
+    /// Joins the three sections of the prompt in the drawn order.
     fn arrange(&self, instruction: &str, function_part: &str, examples_part: &str) -> String {
         let mut prompt = String::new();
         for (part, separator) in self.parts.iter().zip(self.separators) {

@@ -1,8 +1,6 @@
 //! Answers the questions that the crate `review` has about a function before it is a sample.
 //!
-//! In a *review*, a model checks a function, and may add calls or write a cleaner version, the *rewrite*. A *rule* is a
-//! check that can reject a function. A call is *useful* if a sample may contain it. A *plan* records the code and the
-//! calls from which a prompt was made.
+//! A plan records the code and the calls from which a prompt was made.
 
 use basics::profile::Profile;
 use presentation::{has_helper, has_one_result, interpreter_detail, scrambling_module, triviality, with_imports};
@@ -30,15 +28,15 @@ pub use super::{
     readable::imports_of_model,
 };
 
-/// A function that breaks one of these rules may still pass with the calls that a reviewer adds.
+/// A function that fails one of these filters may still pass with the calls that a reviewer adds.
 const CURABLE_BY_OTHER_CALLS: [Reason; 4] =
     [Reason::TooFewExamples, Reason::ConstantOutput, Reason::Identity, Reason::GuessedInputs];
 
 /// A function with up to this many statements is reviewed, because its rewrite may be short enough for a sample.
 const MAX_STATEMENTS_BEFORE_REWRITE: usize = 2 * MAX_STATEMENTS;
 
-/// Whether the rules reject a function whatever its inputs are. A model need not write inputs for such a function.
-/// If the run `asks_questions`, there is hope for the wrapper of a helper.
+/// Whether the filters reject a function whatever its inputs are. A model need not write inputs for such a function. If
+/// the run `asks_questions`, there is hope for the wrapper of a helper.
 pub fn is_hopeless(function: &Function, asks_questions: bool) -> bool {
     let program = function.program();
 
@@ -74,7 +72,7 @@ fn breaks_incurable_rule(candidate: &SampleCandidate, assembler: &Assembler) -> 
 /// Whether the function has a chance to escape the rejection as `not_inferable`.
 fn may_become_inferable(candidate: &SampleCandidate, assembler: &Assembler) -> bool {
     // A function that a model has derived from another one need not be inferable from a prompt. It may still be usable
-    // for *episodes*, in which a model calls the function itself before it answers.
+    // for episodes.
     let is_derived = candidate.executed.function.lineage.is_some();
     if is_derived || assembler.skips(Reason::NotInferable) {
         return true;
@@ -137,7 +135,7 @@ pub fn useful_call_indices(executed: &ExecutedFunction, assembler: &Assembler) -
 }
 
 /// Returns the prompt and the plan of the first sample that asks for the function, or `None` if there is no such
-/// sample. The prompt goes to the *blind reader*, a model that tries to answer it without having seen the function.
+/// sample. The prompt goes to the blind reader.
 pub fn draft(executed: &ExecutedFunction, assembler: &Assembler) -> Option<(String, PromptPlan)> {
     if !assembler.asks_for_functions() {
         return None;

@@ -1,10 +1,9 @@
 //! Makes the samples of an executed function, with what its review has found.
 //!
-//! A review can leave two further versions of a function. In the *mended* version, the reviewer has fixed a bug. The
-//! *rewrite* is a cleaner program with the same results. This module decides which version the samples get.
+//! A review can leave two further versions of a function: the mended one and the rewrite. This module decides which
+//! version the samples get.
 //!
-//! The *record* is the `ExecutedFunction` with all its calls. A sample that is fit only for *episodes* is usable only
-//! where a model may call the function before it answers.
+//! The record is the `ExecutedFunction` with all its calls.
 
 use presentation::with_imports;
 use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, reason::Reason, review::Review};
@@ -218,8 +217,8 @@ fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
     }
 }
 
-/// Takes the review out of the record. A stub stays behind with all that the rules need to know: that there was a
-/// review, and whether the reviewer wants the function's name *masked*, that is, replaced by a meaningless one.
+/// Takes the review out of the record. A stub stays behind with all that the filters need to know: that there was a
+/// review, and whether the reviewer wants the function's name masked.
 ///
 /// Returns an empty review if there is none, or if the profile is `reference`, which ignores the reviewer's verdict.
 fn take_review(executed: &mut ExecutedFunction, assembler: &Assembler) -> Review {
@@ -242,7 +241,7 @@ fn reject_if_reviewer_found_fault(
     Ok(())
 }
 
-/// Makes samples whose answer is the rewrite. If the rules reject the rewrite, the rejection is recorded for the
+/// Makes samples whose answer is the rewrite. If the filters reject the rewrite, the rejection is recorded for the
 /// original function.
 fn samples_from_rewrite(
     original: &ExecutedFunction,

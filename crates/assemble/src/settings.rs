@@ -3,7 +3,7 @@
 //! The doc comments of the flags and of their values are the text of `--help`.
 //!
 //! The *profile* is `strict`, which filters functions for quality, or `reference`, which imitates the published
-//! dataset. The *wording* is the file of phrases and formats from which prompts are made.
+//! dataset.
 
 use std::path::PathBuf;
 
@@ -273,8 +273,7 @@ impl AssembleSettings {
         Ok(Self { wording: None, wording_text: Some(text.into_owned()), ..self.clone() })
     }
 
-    /// Returns all settings that change the output. They are part of the run's *identity*: a run can only be continued
-    /// with the same ones.
+    /// Returns all settings that change the output. They belong to the run's identity.
     ///
     /// The wording is represented by its hash. If the file of `--wording` cannot be read, the hash is null, and
     /// [`super::Assembler::new`] reports the error.

@@ -1,11 +1,11 @@
-//! The rules that reject a function as `side_effects`: its real work is something that no result shows.
+//! The filters that reject a function as `side_effects`: its real work is something that no result shows.
 
 use presentation::{changing_statements, printing_work};
 use records::Mutant;
 
 use super::{candidate::SampleCandidate, executed_example::ORDINARY_VALUE};
 
-/// Returns the detail of the rejection if one of the rules applies.
+/// Returns the detail of the rejection if one of the filters applies.
 pub(crate) fn side_effects(candidate: &SampleCandidate) -> Option<String> {
     changes_attribute(candidate).or_else(|| mainly_prints(candidate)).or_else(|| mainly_changes_arguments(candidate))
 }
@@ -50,7 +50,7 @@ fn mainly_prints(candidate: &SampleCandidate) -> Option<String> {
 }
 
 /// The function changes an argument, and most mutants of the statements that do so survive. If those statements have no
-/// mutants, the rule applies to a function that returns only `None`, `True` or `False`.
+/// mutants, the filter applies to a function that returns only `None`, `True` or `False`.
 ///
 /// Example: `stock[name] = stock.get(name, 0) + count`, and then `return True`. Sorting a list to take its median does
 /// not count.

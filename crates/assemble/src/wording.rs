@@ -64,7 +64,7 @@ pub(crate) enum Quoting {
     Json,
 }
 
-/// The order of a prompt's parts and the text between them. Probabilities are numbers from 0 to 1.
+/// The order of a prompt's sections and the text between them. Probabilities are numbers from 0 to 1.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Order {
@@ -78,13 +78,13 @@ pub(crate) struct Order {
     /// The probability of a format that puts quotes around outputs.
     #[serde(default)]
     pub quoted: f64,
-    /// The texts between two parts of a prompt.
+    /// The texts between two sections of a prompt.
     pub separators: Texts,
-    /// The texts after the last part.
+    /// The texts after the last section.
     pub ends: Texts,
 }
 
-/// One order of the parts of a prompt.
+/// One order of the sections of a prompt.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Arrangement {

@@ -3,8 +3,7 @@
 //!
 //! Any change of these inputs changes all fingerprints, and datasets can then no longer be compared.
 //!
-//! A *round* is a list of inputs that the sandbox tries together. Work is counted in *steps*, which are calls and turns
-//! of loops.
+//! Work is counted in steps, which here are calls and turns of loops.
 
 use std::collections::{BTreeMap, BTreeSet};
 

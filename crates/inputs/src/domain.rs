@@ -1,5 +1,5 @@
-//! Infers the *domain* of a function, which is the set of inputs that a caller would pass. The evidence is the *first
-//! inputs*, those known before any are varied: their types, and the properties that all of them have.
+//! Infers the *domain* of a function, which is the set of inputs that a caller would pass. The evidence is the first
+//! inputs: their types, and the properties that all of them have.
 //!
 //! If the program itself checks a property, new inputs need not have that property, because the program expects that
 //! some callers violate it.

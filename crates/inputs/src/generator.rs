@@ -1,8 +1,8 @@
-//! Checks the argument types in the calls that a *generator* makes, which is Python code that draws random calls of a
-//! function. The types are compared with the function's annotations and with known calls.
+//! Checks the argument types in the calls that a generator makes. The types are compared with the function's
+//! annotations and with known calls.
 //!
-//! Types are compared by *place*. A place is a parameter such as `rows`, or a part of it: `rows[]` stands for the elements
-//! of `rows`, `rows[]['id']` for a field of these, and `ages.keys()` and `ages.values()` for the parts of a dict.
+//! Types are compared by place. For a parameter `rows`, the place `rows[]` stands for its elements, and `rows[]['id']`
+//! for a field of these. `ages.keys()` and `ages.values()` are the places inside a dict.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +31,7 @@ pub struct Types {
     known: BTreeSet<PlacedType>,
     /// The places whose annotation says `int`. At any other place, a float is accepted where only ints are known.
     int_places: BTreeSet<String>,
-    /// The places whose annotation says `Any`. They and their parts take every type.
+    /// The places whose annotation says `Any`. They and the places inside them take every type.
     open_places: BTreeSet<String>,
 }
 
@@ -58,7 +58,7 @@ impl Types {
 
     /// Whether an element, a key or a value in an argument has a type that is not known there.
     pub fn has_new_part(&self, call: &Call) -> bool {
-        // The place of a part ends like `rows[]` or `ages.keys()`. That of a whole argument is a plain name.
+        // A place inside an argument ends like `rows[]` or `ages.keys()`. That of a whole argument is a plain name.
         let is_part = |placed: &PlacedType| placed.place.ends_with([']', ')']);
         types_in(call).iter().any(|placed| is_part(placed) && self.is_new(placed))
     }
@@ -84,7 +84,7 @@ impl Types {
         self.known.iter().any(|known| known.place == place)
     }
 
-    /// Whether the place is one that takes every type, or a part of such a place.
+    /// Whether the place is one that takes every type, or lies inside such a place.
     fn is_open(&self, place: &str) -> bool {
         let mut rests = self.open_places.iter().filter_map(|open| place.strip_prefix(open));
         rests.any(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
@@ -98,7 +98,7 @@ impl Types {
         }
     }
 
-    /// Allows the types that occur in an annotation, both at the place itself and at its parts.
+    /// Allows the types that occur in an annotation, both at the place itself and at the places inside it.
     fn declare(&mut self, place: &str, annotation: &Expr) {
         match annotation {
             Expr::BinOp(union) => {
@@ -214,14 +214,14 @@ fn types_in(call: &Call) -> BTreeSet<PlacedType> {
     types
 }
 
-/// Adds the type of the value at this place, and the types of all its parts.
+/// Adds the type of the value at this place, and the types of all values inside it.
 fn add_types(types: &mut BTreeSet<PlacedType>, place: String, value: &Literal) {
     match value {
         Literal::List(items) | Literal::Tuple(items) | Literal::Set(items) => {
             items.iter().for_each(|item| add_types(types, format!("{place}[]"), item));
         }
         Literal::Dict(entries) => {
-            // A dict whose values have different types counts as a *record*, and each of its fields is a place of its
+            // A dict whose values have different types counts as a record, and each of its fields is a place of its
             // own. In any other dict, all values share one place.
             let is_record = has_mixed_values(entries);
             for (key, item) in entries {

@@ -1,9 +1,7 @@
-//! Writes the first inputs of a function without a model. The heuristics that guess these inputs are called the
-//! *rules*. Calls that people wrote come first. They set the *domain*: the types and properties that all further inputs
-//! must have too.
+//! The heuristics that write the first inputs of a function without a model. Calls that people wrote come first. They
+//! set the domain, to which all further inputs must keep.
 //!
-//! A *hint* is a known call that lacks arguments, or whose values were passed to a related function. A record marks it
-//! with [`Origin::Rules`].
+//! A record marks a hint with [`Origin::Rules`].
 
 use basics::random::Random;
 use python::literals::Literal;
@@ -27,7 +25,7 @@ const ENOUGH_CALLS: usize = 5;
 const NEED_SORTED_LISTS: [&str; 8] =
     ["bisect", "binarysearch", "bsearch", "insort", "mergesorted", "searchsorted", "lowerbound", "upperbound"];
 
-/// The known calls of a function, followed by inputs that rules write.
+/// The known calls of a function, followed by inputs that the heuristics write.
 ///
 /// # Errors
 /// The text says why there are none.
@@ -121,8 +119,8 @@ fn take_values_from_hint(input: &mut Input, parameters: &[Parameter], hints: &[I
             continue;
         }
 
-        // Rules cannot guess the form of a text that is mostly digits, such as an account number. So such a text is
-        // always copied.
+        // The heuristics cannot guess the form of a text that is mostly digits, such as an account number. So such a
+        // text is always copied.
         if is_mostly_digits(value) == Some(true) || random.chance(percent_copied) {
             input.set(name, value.clone(), parameters);
         }

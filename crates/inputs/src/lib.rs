@@ -11,6 +11,9 @@
 //!
 //! The number and the order of the random draws in this crate decide the inputs of every dataset. A draw whose result
 //! goes unused still matters, because it shifts all later ones.
+//!
+//! The *first inputs* of a function are those that are known before any are varied. A *place* is an argument or a
+//! position inside one, such as the elements of a list.
 
 pub mod affordable;
 pub mod behaviour;

@@ -2,13 +2,11 @@
 //! and how much work to spend. The sandbox only runs them, in lists that are called *rounds*.
 //!
 //! The first round measures the *written* inputs, which exist before the search starts. They come from people, from a
-//! model, or from the *rules*, which are built-in heuristics that guess inputs. Later rounds try changed inputs, and
-//! keep those that kill a mutant or show a behaviour that has too few examples. The last rounds *shrink* the kept
-//! inputs, that is, they look for simpler ones. No input is tried twice.
+//! model, or from the heuristics. Later rounds try changed inputs, and keep those that kill a mutant or show a
+//! behaviour that has too few examples. The last rounds shrink the kept inputs, that is, they look for simpler ones. No
+//! input is tried twice.
 //!
-//! A *mutant* is a copy of the function with one small change. An input *kills* a mutant if the mutant and the function
-//! have different results for that input. A *path* identifies the places in the function that a call reaches. A *find*
-//! is an input that the search has added.
+//! A path identifies the places in the function that a call reaches. A *find* is an input that the search has added.
 
 mod limits;
 mod round;
@@ -51,8 +49,8 @@ const MIN_SIZE_TO_SHRINK: usize = 16;
 /// of a loop.
 const MEASURE_STEPS: u64 = 300_000;
 const SEARCH_STEPS: u64 = 60_000;
-/// The step limits of one call. They apply, in this order, to an input that somebody wrote, to an input that the rules
-/// guessed, and to an input that the search made.
+/// The step limits of one call. They apply, in this order, to an input that somebody wrote, to an input that the
+/// heuristics guessed, and to an input that the search made.
 const WRITTEN_STEPS: u64 = 5_000;
 const GUESSED_STEPS: u64 = 600;
 const CANDIDATE_STEPS: u64 = 200;
@@ -69,7 +67,7 @@ pub enum Extent {
     Measure,
     /// Also takes the fingerprint of the function's [`crate::behaviour`].
     Fingerprint,
-    /// Divides the inputs into three groups. The first group runs on all mutants. The second group, the *screened*
+    /// Divides the inputs into three groups. The first group runs on all mutants. The second group, the screened
     /// inputs, runs on a mutant only until that mutant has enough kills. The remaining inputs run on no mutant.
     Screened {
         /// The number of inputs that run on all mutants.
@@ -106,7 +104,8 @@ pub struct Find {
 pub struct Search<'a> {
     function: &'a Function,
     written: Vec<Option<Input>>,
-    /// Whether the rules have guessed all written inputs. New guesses are then as trustworthy as the written inputs.
+    /// Whether the heuristics have guessed all written inputs. New guesses are then as trustworthy as the written
+    /// inputs.
     are_guessed: bool,
     extent: Extent,
     variations: Variations,
@@ -382,7 +381,7 @@ impl<'a> Search<'a> {
     }
 
     /// Chooses the written inputs that later rounds change. These are the ones that return. If none returns, they are
-    /// the ones that raise an exception, unless rules have only guessed them.
+    /// the ones that raise an exception, unless the heuristics have only guessed them.
     fn start_variations(&mut self) {
         let is_variadic = python::Variadic::of(&self.function.code, &self.function.name).is_some();
         let returning = self.changeable_inputs(CallStatus::Returned, is_variadic);

@@ -1,8 +1,8 @@
 //! Writes texts that look as if people had written them, and that contain what a function looks for.
 //!
-//! A *fragment* is a string that the function looks for in a text. A *piece* is a fragment that comes from another
+//! A *fragment* is a string that the function looks for in a text. A piece is a fragment that comes from another
 //! argument, such as a separator that the caller passes. A *topic* is a set of sample texts that suit a parameter's
-//! name, such as URLs.
+//! name, such as URLs. It is closed if only its own texts are valid.
 
 use basics::random::Random;
 use python::literals::Literal;

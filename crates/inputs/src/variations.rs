@@ -1,8 +1,7 @@
 //! Makes further inputs of a function by changing copies of its known inputs.
 //!
-//! The *first inputs* are those that are known at the start. They set the *domain*: the types and properties that all
-//! new inputs must have too. A *parent* is an input of which changed copies are made. The *shape* of an argument
-//! describes the values that it has in the first inputs.
+//! All new inputs keep to the domain of the first inputs. An input of which changed copies are made is their parent.
+//! The *shape* of an argument describes the values that it has in the first inputs.
 
 mod change;
 mod widen;

@@ -1,5 +1,4 @@
-//! Makes the mutants of calls. A *mutant* is a copy of the program with one small change. Here, it drops the call,
-//! calls a similar function, or changes the arguments.
+//! Makes the mutants of calls. They drop the call, call a similar function, or change the arguments.
 //!
 //! The parameter `whole` is always the call as an expression. The lists of names are separated by spaces.
 

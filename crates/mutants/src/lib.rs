@@ -1,11 +1,10 @@
-//! Makes mutants of a function: copies that differ from it in one small place. An input *kills* a mutant if the
-//! mutant has another result for it. Such an input shows that the code at this place matters for the result.
+//! Makes the mutants of a function. An input that kills a mutant shows that the changed code matters for the result.
 //!
-//! The mutation operators follow the *sufficient* set of Offutt et al. (1996), with the three replacements of each
-//! comparison that Kaminski, Ammann and Offutt (2011) found to be enough, the deletion of statements by Deng, Offutt and
-//! Li (2013), and the removal of calls as in the tool PIT (*argument propagation* and *naked receiver*). All mutants are
-//! in one program, and a variable chooses one of them, because compiling each by itself would take longer than running
-//! it. Untch, Offutt and Harrold (1993) call this a mutant schema.
+//! The mutation operators follow the sufficient set of Offutt et al. (1996), with the three replacements of each
+//! comparison that Kaminski, Ammann and Offutt (2011) found to be enough, the deletion of statements by Deng, Offutt
+//! and Li (2013), and the removal of calls as in the tool PIT (argument propagation and naked receiver). All mutants
+//! are in one program, and a variable chooses one of them, because compiling each by itself would take longer than
+//! running it. Untch, Offutt and Harrold (1993) call this a mutant schema.
 
 mod calls;
 mod choice;

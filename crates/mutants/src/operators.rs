@@ -1,9 +1,7 @@
 //! Walks through a program, and makes the mutants of its statements, conditions, operators and numbers.
 //!
-//! A *mutant* is a copy of the program with one small change, and a *site* is the place of that change. An input
-//! *kills* a mutant if the mutant's result differs from the original's. All mutants are compiled into one program, in
-//! which a variable selects the active one. A *wrap* is text that is inserted around a part of that program. Some wraps
-//! count *steps*, which are loop iterations and calls, so that an endless mutant can be stopped.
+//! All mutants are compiled into one program, in which a variable selects the active one. Some wraps in that program
+//! count loop iterations and calls as steps, so that an endless mutant can be stopped.
 
 use python::{
     Module,

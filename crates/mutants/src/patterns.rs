@@ -1,5 +1,5 @@
-//! Makes the mutants of a regular expression: copies with one small change, such as another quantifier. Each mutant is
-//! a valid pattern with the same groups. In this file, a *class* is a character class such as `[a-z]`.
+//! Makes the mutants of a regular expression, for example with another quantifier. Each mutant is a valid pattern with
+//! the same groups. In this file, a class is a character class such as `[a-z]`.
 
 use std::ops::Range;
 

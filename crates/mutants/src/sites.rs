@@ -1,6 +1,4 @@
 //! The places of a program that mutants change, and what is known about the program around them.
-//!
-//! A *mutant* is a copy of the program with one small change, and a *site* is the place of that change.
 
 use python::{
     Module,

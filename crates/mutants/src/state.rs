@@ -1,5 +1,5 @@
-//! Checks whether a Python program keeps state between calls, for example in a global list or a cache. A name is
-//! *shared* if several calls can reach the same object through it.
+//! Checks whether a Python program keeps state between calls, for example in a global list or a cache. A name is shared
+//! if several calls can reach the same object through it.
 
 use python::{
     Module,

@@ -1,5 +1,4 @@
-//! Makes the mutants of strings, bytes and f-strings. A *mutant* is a copy of the program with one small change, and a
-//! *site* is the place of that change. A *pattern* is a regular expression.
+//! Makes the mutants of strings, bytes and f-strings. A pattern is a regular expression.
 
 use python::{
     literals::Literal,

@@ -1,13 +1,10 @@
 //! Learns from the blind reader what the prompt leaves open, and marks the calls that close these gaps.
 //!
-//! The reader answers the prompt with an *attempt*, and may add *questions*: calls whose results it cannot infer from
-//! the prompt. If the attempt fits the shown examples and still differs from the function, the calls on which it
-//! differs are its *failed tests* and, among the fresh calls, its *counterexamples*.
+//! The reader answers the prompt with an *attempt*, and may add questions: calls whose results it cannot infer from the
+//! prompt. If the attempt fits the shown examples and still differs from the function, the calls on which it differs
+//! are its failed tests and, among the fresh calls, its counterexamples.
 //!
-//! The *blind reader* is a model that sees only the prompt. The *reviewer* is a model that sees the code and judges
-//! calls. *Fresh* calls are in no sample, and only test programs that a model writes. The *generator* is the
-//! reviewer's code for making calls. A call's *mark* says how a sample uses the call, and its *path* is the set of
-//! lines that it runs.
+//! A call's path is the set of lines that it runs.
 
 use std::collections::BTreeSet;
 
@@ -198,8 +195,8 @@ pub fn drop_refused_calls(executed: &mut ExecutedFunction, listed: &[usize], kep
 }
 
 /// Replaces the temporary marks of an attempt by those that `assemble` reads, and records whether the prompt is still
-/// *open*, which means that the attempt differs on a call that was kept. `is_judged` says whether the reviewer has
-/// judged the calls of the attempt.
+/// open, which means that the attempt differs on a call that was kept. `is_judged` says whether the reviewer has judged
+/// the calls of the attempt.
 pub fn set_final_marks(executed: &mut ExecutedFunction, is_judged: bool) {
     let review = executed.review.get_or_insert_default();
 

@@ -1,7 +1,4 @@
 //! Turns a choice of calls into a job for the sandbox, and puts the results of that job into the function's record.
-//!
-//! A *mutant* is a copy of the function with one small change. A call *kills* a mutant if the mutant has another
-//! result on that call. A *generator* is code from the reviewing model that makes calls.
 
 use assemble::review::imports_of_model;
 use python::{dict_of, examples_code, literals::is_literal};

@@ -1,7 +1,7 @@
 //! Writes inputs without a model.
 //!
-//! The crate `inputs` starts with the calls that people wrote, and adds inputs by rules.
-//! Some inputs will not suit the function. The sandbox finds out which ones, and they are left out of the sample.
+//! The crate `inputs` starts with the calls that people wrote, and adds inputs by heuristics. Some inputs will not suit
+//! the function. The sandbox finds out which ones, and they are left out of the sample.
 
 use basics::random::Random;
 use inputs::first_inputs;

@@ -1,14 +1,13 @@
 //! Adds calls to the record of a function, and drops calls from it.
 //!
-//! A record has two lists of calls. `executions` has those that may become examples. `review.fresh` has the *fresh*
+//! A record has two lists of calls. `executions` has those that may become examples. `review.fresh` has the fresh
 //! calls, which only test the programs that a model writes during the review. A call is never deleted from
 //! `executions`, but only marked as dropped. So an index keeps its meaning, and a dropped call is recognized if it
-//! comes again.
+//! comes again. The other calls are in use. A call's *mark* says how a sample uses it, for example as a shown example
+//! or as a test.
 //!
-//! The *reviewer* is a model that judges the function and its calls. It may write a *generator*, which is code that
-//! makes further calls. A call *kills* a mutant, a slightly changed copy of the function, if their results differ.
-//! Once six calls of a generator have killed a mutant, that mutant is not run again. So a call's list `killed` may
-//! lack mutants that are easy to kill.
+//! Once six calls of a generator have killed a mutant, that mutant is not run again. So a call's list `killed` may lack
+//! mutants that are easy to kill.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,9 +32,9 @@ const MAX_ADDED_BYTES: usize = 4_000;
 /// All fresh calls together may have this many bytes, so that the record fits into a message.
 const MAX_FRESH_BYTES: usize = 200_000;
 
-/// A call is *invalid* if it raises an exception, or if the reviewer says so. The first invalid call on each code
-/// path stays. Beyond those, this many more stay for each result: a prompt may need a second invalid call to show a
-/// limit, and a test needs a third.
+/// A call is invalid if it raises an exception, or if the reviewer says so. The first invalid call on each code path
+/// stays. Beyond those, this many more stay for each result: a prompt may need a second invalid call to show a limit,
+/// and a test needs a third.
 const MAX_FURTHER_INVALID: usize = 2;
 
 /// The lines that a call has run. Two calls with the same path have taken the same way through the program.

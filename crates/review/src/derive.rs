@@ -1,4 +1,4 @@
-//! Reads the answer in which a model has derived a new function from a *seed*, which holds the parent function. The
+//! Reads the answer in which a model has derived a new function from a seed, which holds the parent function. The
 //! answer should have the function, a sentence about its intent, and a list of calls.
 
 use extraction::family_of;

@@ -1,8 +1,7 @@
 //! Compares the results of a fix with those of the original function, and decides whether the fix is acceptable.
 //!
-//! The *reviewer* is the model that has reported a bug and written the fix. Its claim is not taken on trust. A fix
-//! must change the result of some call, must agree with the tests of the project that the function comes from, and
-//! must not make any call worse.
+//! The reviewer's fix is not taken on trust. It must change the result of some call, must agree with the tests of the
+//! project that the function comes from, and must not make any call worse.
 
 use std::collections::BTreeSet;
 

@@ -1,10 +1,4 @@
 //! Chooses which calls of an accepted generator join the record, as examples, as wide tests or as fresh calls.
-//!
-//! A *wide* call goes beyond the examples, for example with longer inputs, so it can only be a test. A *fresh* call is
-//! in no sample, and only tests the programs that a model writes during the review.
-//!
-//! A *generator* is code from the reviewing model that makes calls. Its calls that are not wide are *ordinary*. A
-//! call *kills* a mutant, a slightly changed copy of the function, if their results differ.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -193,8 +187,8 @@ fn returns_argument(call: &Execution) -> bool {
     call.arguments.iter().any(|(_, source)| source == value) || returns_input(&call.arguments, value)
 }
 
-/// Takes *precedents* out of the candidates: short calls with a special case, such as a repeated entry, that so far
-/// only the `possible_tests` have. Without a precedent in the prompt, those tests would be unfair.
+/// Takes precedents out of the candidates: short calls with a special case, such as a repeated entry, that so far only
+/// the `possible_tests` have. Without a precedent in the prompt, those tests would be unfair.
 fn take_precedents(
     executed: &ExecutedFunction,
     candidates: &mut Vec<Execution>,

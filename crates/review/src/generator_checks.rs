@@ -1,8 +1,7 @@
 //! Checks the calls that a generator makes, and their results. Each error tells the model what is wrong.
 //!
-//! A generator is Python code from the *reviewer*, the model that judges a function and its calls. Its function
-//! `generate` makes *ordinary* calls, which may become examples. Its function `generate_wide` makes *wide* calls,
-//! which go beyond the examples and can only be tests.
+//! A generator's function `generate` makes ordinary calls, which may become examples. Its function `generate_wide`
+//! makes wide calls, which can only be tests.
 
 use std::{collections::BTreeSet, ops::Range};
 
@@ -15,8 +14,7 @@ use crate::{
     calls::{self, has_intended_outcome, returned_value},
 };
 
-/// The review *draws* one call for each of these random seeds, which means that it runs the generator once. Episodes,
-/// the tasks in which a model chooses its own calls, use higher seeds.
+/// The review draws one call for each of these random seeds. Episodes use higher seeds.
 pub const SEEDS: Range<u64> = 0..200;
 
 /// At most one in this many calls may fail, crash the function or have a new type.
@@ -26,8 +24,7 @@ const CALLS_PER_FAULT: usize = 10;
 /// enough.
 const MIN_DIFFERENT: usize = 10;
 
-/// At most this many calls are *screened*: they also run on the mutants, which are slightly changed copies of the
-/// function, and may become examples. The others only test answers.
+/// At most this many calls also run on the mutants, and may become examples. The others only test answers.
 const MAX_SCREENED: usize = 90;
 
 /// A longer call is too long to read in a prompt, so it is not screened.
@@ -155,8 +152,7 @@ pub fn is_unavoidable(problem: &str, executed: &ExecutedFunction) -> bool {
     problem.contains(NO_DATA) && calls::in_use(executed).all(|call| !has_only_literals(&call.arguments))
 }
 
-/// Describes the *narrow* parameters. The generator gives them so few different values that tests could not
-/// distinguish a general solution from one that lists the cases. Returns `None` if there are no such parameters.
+/// Describes the parameters for which the generator is narrow. Returns `None` if there are none.
 pub fn describe_narrowness(source: &str, calls: &[NewCall], program: &str) -> Option<String> {
     let valid_inputs = wide::inputs_sentence(source).unwrap_or_default();
     let arguments = calls.iter().map(|call| &call.arguments);
@@ -169,8 +165,8 @@ pub fn describe_narrowness(source: &str, calls: &[NewCall], program: &str) -> Op
     Some(format!("`generate_wide` is too narrow. In all calls together, {phrases}"))
 }
 
-/// *Stretches* a generator: adds a `generate_wide` for its narrow parameters, by rules and without a model. Returns
-/// `None` if the generator has that function already, or has no narrow parameters.
+/// *Stretches* a generator: adds a `generate_wide` for its narrow parameters, by heuristics and without a model.
+/// Returns `None` if the generator has that function already, or has no narrow parameters.
 pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> Option<String> {
     if wide::is_wide(source) {
         return None;

@@ -1,5 +1,4 @@
-//! Checks the source of a *generator* before it runs. A generator is Python code from a model that makes random calls
-//! of a function.
+//! Checks the source of a generator before it runs.
 
 use presentation::{tidy, without_redefinitions, without_statements_of};
 use python::{syntax::reads, with_module};

@@ -3,9 +3,9 @@
 //! [`Machine::next`] takes a [`Record`] and an [`Event`], and returns the next [`Step`]: ask the model, run something,
 //! or end. It does no I/O. The workers carry the steps out, and know nothing of their order.
 //!
-//! A model has two roles in a review. The *reviewer* sees the function with its calls, and judges both. It may add
-//! calls, a *generator* that makes further calls, a cleaner *rewrite*, or a fix for a bug. The *blind reader* sees only
-//! the prompt of the sample and tries to answer it, which shows what that prompt leaves open.
+//! The reviewer sees the function with its calls, and judges both. It may add calls, a generator, a fix for a bug, or a
+//! *rewrite*, which is a cleaner version of the function with the same results. The blind reader then shows what the
+//! prompt of the sample leaves open.
 //!
 //! `machine` has the order of the steps, and `step` has its types. Each other module decides one thing, and returns
 //! data:

@@ -3,9 +3,6 @@
 //!
 //! A *witness* is a call that shows the bug. Before the fix runs, the witnesses are the calls that the reviewer has
 //! named. Afterwards, they are the calls whose results the fix has changed.
-//!
-//! The *reviewer* is the model that judges a function. The *mended* function is the function with the fix applied.
-//! The *collector* is the stage that extracts functions from source files and checks them.
 
 use assemble::{Assembler, Task, assemble};
 use extraction::CanonicalFunction;
@@ -69,7 +66,7 @@ pub fn inputs_for_fix(
     Ok(Box::new(GeneratedInputs { generation: executed.generation.clone(), wants_review: true, ..*inputs }))
 }
 
-/// Reads the function in a fix. It must differ from the original, and meet the rules of the collector.
+/// Reads the function in a fix. It must differ from the original, and pass the checks of the collector.
 fn mended_function(executed: &ExecutedFunction, proposed_fix: &str, collect: Collect) -> Result<Function, String> {
     let original = &executed.function;
     let mut mended = match rewrite::function_of(proposed_fix, executed) {

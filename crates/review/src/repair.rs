@@ -1,7 +1,6 @@
 //! Decides which inputs go back to the model for repair, and describes their problem to it.
 //!
-//! A *mutant* is a copy of the function with one small change. An input *kills* a mutant if the two have different
-//! results on that input. A mutant that no input kills *survives*, or is *alive*.
+//! A mutant that no input kills is alive.
 
 use std::collections::BTreeSet;
 

@@ -1,10 +1,7 @@
-//! Checks a *rewrite*, which is the reviewer's cleaner version of a function.
+//! Checks the reviewer's rewrite of a function.
 //!
 //! A rewrite must agree with the original on the calls in use and on fresh calls. On other inputs it may differ. Each
 //! error says why a rewrite is refused.
-//!
-//! The *reviewer* is the model that judges a function. The calls *in use* are those that have not been dropped.
-//! *Fresh* calls are further calls that are in no sample.
 
 use presentation::{new_numbers, split_records, with_imports};
 use python::{
@@ -206,7 +203,7 @@ fn adds_effects(old: &Execution, new: &Execution) -> bool {
 }
 
 /// A number that the original lacks may be a limit that no fresh call reaches, as in `items[:12]`. So for each new
-/// number, some call must give another result in a *mutant*, a copy of the rewrite in which that number is changed.
+/// number, some call must kill a mutant of the rewrite in which that number is changed.
 fn check_new_numbers(rewrite: &Rewrite, original: &Function) -> Result<(), String> {
     let Some(mutants) = &rewrite.mutants else { return Ok(()) };
     let killed_indices = rewrite.executions.iter().flatten().flat_map(|call| &call.killed);

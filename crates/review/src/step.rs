@@ -1,9 +1,5 @@
 //! The types that the [`Machine`](crate::Machine) takes and returns. It takes a [`Record`] and an [`Event`], and
 //! returns a [`Step`].
-//!
-//! The *reviewer* is a model that judges a function and its calls. It may write a *generator*, which is code that
-//! makes calls. The *blind reader* is a model that sees only the prompt. A *mutant* is a copy of the function with
-//! one small change. *Fresh* calls are in no sample, and only test programs that a model writes.
 
 use std::ops::Range;
 
@@ -226,8 +222,7 @@ pub enum ModelStep {
     Derive(Box<Seed>),
     /// Write better inputs. They come back as [`Event::Written`].
     Repair(Box<RepairRequest>),
-    /// Answer a question about a function with switches, which are options that turn parts of it on or off. The crate
-    /// `variants` takes the answer.
+    /// Answer a question about a function with switches. The crate `variants` takes the answer.
     Switches(Box<records::variants::SwitchRequest>),
     /// Answer a question of the review. The answer comes back as [`Event::Answered`].
     Review(Box<ReviewRequest>),

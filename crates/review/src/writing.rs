@@ -1,35 +1,33 @@
-//! Decides who writes the inputs of a function: the model, or the rules of the [`builtin`] writer.
+//! Decides who writes the inputs of a function: the model, or the heuristics of the [`builtin`] writer.
 //!
 //! `worker-llm` carries these steps out. The [`Machine`](crate::Machine) then goes on with the written inputs.
-//!
-//! In this file, *the rules* always means that built-in writer, which makes inputs without a model.
 
 use assemble::review::is_hopeless;
 use records::{Function, GeneratedInputs, Generation, RepairRequest, StageDecision, WriteMethod};
 
 use crate::builtin;
 
-/// When the rules of the built-in writer write the inputs of a function.
+/// When the heuristics of the built-in writer write the inputs of a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Heuristics {
-    /// The rules write all inputs, because there is no model.
+    /// The heuristics write all inputs, because there is no model.
     Always,
-    /// The rules go first for every function. The model is asked only if their inputs are too weak.
+    /// The heuristics go first for every function. The model is asked only if their inputs are too weak.
     First,
-    /// The rules go first only if it is evident which inputs the function takes.
+    /// The heuristics go first only if it is evident which inputs the function takes.
     IfEvident,
     /// The model writes all inputs.
     Never,
 }
 
 impl Heuristics {
-    /// Whether the rules write all inputs of a function although there is a model. They do so for a function that will
-    /// be rejected anyway.
+    /// Whether the heuristics write all inputs of a function although there is a model. They do so for a function that
+    /// will be rejected anyway.
     pub fn spare_model(self, function: &Function, asks_questions: bool) -> bool {
         matches!(self, Self::First | Self::IfEvident) && is_hopeless(function, asks_questions)
     }
 
-    /// Whether the rules write the first inputs of a function although there is a model.
+    /// Whether the heuristics write the first inputs of a function although there is a model.
     pub fn go_first(self, function: &Function) -> bool {
         match self {
             Self::First => true,
@@ -46,10 +44,10 @@ pub enum WriteStep {
     Ask {
         /// The function that needs inputs.
         function: Box<Function>,
-        /// Whether the model may *decline* the function, which means to say that it is of no use instead of writing
+        /// Whether the model may decline the function, which means to say that it is of no use instead of writing
         /// inputs. This happens only in runs in which the model also reviews functions.
         may_decline: bool,
-        /// The inputs that the rules have written, if they are worth keeping in case the model gives none.
+        /// The inputs that the heuristics have written, if they are worth keeping in case the model gives none.
         fallback: Option<Box<GeneratedInputs>>,
     },
     /// Show the model what is wrong with its inputs.
@@ -75,7 +73,7 @@ pub fn begin(function: Function, rules: Heuristics, asks_questions: bool, seed: 
     WriteStep::Ask { function: Box::new(function), may_decline: true, fallback: None }
 }
 
-/// Returns the step for inputs that the machine has sent back. The model repairs only its own inputs. If the rules
+/// Returns the step for inputs that the machine has sent back. The model repairs only its own inputs. If the heuristics
 /// wrote them, the model is asked for new ones.
 pub fn repair(request: Box<RepairRequest>, rules: Heuristics) -> WriteStep {
     let has_model = rules != Heuristics::Always;
@@ -88,7 +86,7 @@ pub fn repair(request: Box<RepairRequest>, rules: Heuristics) -> WriteStep {
     let was_declined = inputs.declined.is_some();
     let final_inputs = GeneratedInputs { repairs_left: 0, declined: None, ..inputs };
     if !has_model {
-        // The rules would write the same inputs again.
+        // The heuristics would write the same inputs again.
         return WriteStep::Written(Box::new(StageDecision::Pass(final_inputs)));
     }
 
@@ -118,8 +116,8 @@ pub fn take_answer(
     }
 }
 
-/// Lets the rules write inputs for a function that the model has declined, so that `assemble --skip-filters` can still
-/// make a sample of it. The result keeps the model's verdict, and the tokens that it has cost.
+/// Lets the heuristics write inputs for a function that the model has declined, so that `assemble --skip-filters` can
+/// still make a sample of it. The result keeps the model's verdict, and the tokens that it has cost.
 fn inputs_for_declined_function(answer: GeneratedInputs, seed: u64) -> StageDecision<GeneratedInputs> {
     let Generation { prompt_tokens, completion_tokens, .. } = answer.generation;
 
@@ -171,7 +169,7 @@ mod tests {
         let mut declined = GeneratedInputs { declined: Some(fault), examples: String::new(), ..paid_inputs() };
         assert_eq!(tokens_of(take_answer(StageDecision::Pass(declined.clone()), None, 0)), [700, 30]);
 
-        // The rules cannot write inputs for a function without parameters.
+        // The heuristics cannot write inputs for a function without parameters.
         declined.function.code = "def f():\n    return 3\n".into();
         let rejected = take_answer(StageDecision::Pass(declined), None, 0);
         assert!(matches!(rejected, StageDecision::Reject(_)));

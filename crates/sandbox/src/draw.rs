@@ -1,5 +1,4 @@
-//! Draws calls from a *generator*: code that a model has written, and that makes the arguments of one call from a
-//! random seed. To *draw* a call is to run the generator with one seed.
+//! Draws calls from a generator. To draw a call is to run the generator with one random seed.
 //!
 //! The generator runs in a process of its own, so that it cannot change a true result of the function. It returns the
 //! arguments as source code, and they later run like any other call.

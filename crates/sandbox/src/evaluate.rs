@@ -19,7 +19,7 @@ use crate::{
     stability::second_job,
 };
 
-/// The *published evaluation*, which is that of the Case2Code paper, stops a program after this time.
+/// The published evaluation of the Case2Code paper stops a program after this time.
 const PUBLISHED_TIMEOUT: Duration = Duration::from_secs(10);
 /// Largest answer of one process, as JSON. A message queue has to carry it.
 pub(crate) const MAX_ANSWER_BYTES: usize = 2 * json_size::MAX_BYTES;
@@ -156,8 +156,8 @@ impl Executor {
         Ok((0..count).map(returned_text).collect())
     }
 
-    /// Runs a function on the given examples, and measures its line coverage and which *mutants* (slightly changed
-    /// copies of the function) give other results. Adds no inputs. Returns `None` if the function is rejected.
+    /// Runs a function on the given examples, and measures its line coverage and which mutants give other results. Adds
+    /// no inputs. Returns `None` if the function is rejected.
     async fn measure(&self, function: &Function, examples: &str) -> Result<Option<ExecutedFunction>, StageError> {
         let inputs = GeneratedInputs {
             function: function.clone(),

@@ -1,7 +1,7 @@
 //! Runs a function on its example inputs and records the outcomes.
 //!
 //! This file has the constructor and the accessors of the [`Executor`]. The module `execute` has the steps for one
-//! function, and `record` turns their results into a record. A *fleet* is a deployment with separate workers.
+//! function, and `record` turns their results into a record.
 //!
 //! The result of a call must depend on the program alone:
 //!

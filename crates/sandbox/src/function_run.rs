@@ -1,7 +1,7 @@
 //! Runs one function on all its inputs.
 //!
-//! Usually a *quick run* is enough: one process with a short CPU limit. If that process does not reach its end, a *careful
-//! run* follows. It starts a new process whenever a call ends the old one, so that only that call loses its result.
+//! Usually a quick run is enough: one process with a short CPU limit. If that process does not reach its end, a careful
+//! run follows. It starts a new process whenever a call ends the old one, so that only that call loses its result.
 
 use std::time::Duration;
 
@@ -52,8 +52,8 @@ impl Pool {
         self.run_carefully(id, job.clone()).await
     }
 
-    /// Runs all calls in one process, as an *urgent* job, which is one whose answer a client waits for: first with
-    /// the short limit, and if need be with the full one.
+    /// Runs all calls in one process, as an urgent job, which is one whose answer a client waits for: first with the
+    /// short limit, and if need be with the full one.
     pub(crate) async fn run_once(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let job = Job { is_urgent: true, ..job.clone() };
 
@@ -233,9 +233,8 @@ fn reason_to_repeat(job: &Job<'_>, sharing: Sharing, report: &ProcessReport) -> 
     if job.is_urgent && report.exit.cause == ExitCause::WallLimit {
         return None;
     }
-    // An *extended* script is one with extra rights, files or a memory limit of its own. It can kill itself, which
-    // looks like a fault of the machine. It is not repeated, because all other programs would have to wait while it
-    // runs alone.
+    // An extended script can kill itself, which looks like a fault of the machine. It is not repeated, because all
+    // other programs would have to wait while it runs alone.
     if job.script().is_some_and(|script| script.is_extended) {
         return None;
     }

@@ -1,6 +1,7 @@
-//! Describes a *job*: the work of one process in a sandbox. [`Job::message`] turns a job into the bytes that are sent.
+//! Describes a job for a sandbox, which is the work of one process. [`Job::message`] turns a job into the bytes that
+//! are sent.
 //!
-//! The *runner* is the Python code in the sandbox that carries the job out (`sandbox-init/runner/`).
+//! The runner (`sandbox-init/runner/`) carries the job out.
 
 mod message;
 
@@ -24,8 +25,7 @@ pub enum JobKind<'a> {
     Script(ScriptJob<'a>),
     /// A round of the search for inputs, which [`Job::mutants`] describes. See the runner's `search.py`.
     Search,
-    /// The program runs, and then a *generator*, which is code that makes the arguments of a call from a seed. See
-    /// the runner's `draw.py`.
+    /// The program runs, and then a generator. See the runner's `draw.py`.
     Draw {
         /// The source code of the generator.
         generator: &'a str,
@@ -114,7 +114,7 @@ pub struct ScriptJob<'a> {
     pub is_extended: bool,
 }
 
-/// The part of a job that is about *mutants*, which are copies of the function with one small change.
+/// The part of a job that is about mutants.
 #[derive(Clone, Debug, Default)]
 pub struct MutantJob {
     /// The program with all mutants.

@@ -1,7 +1,7 @@
 //! Runs programs in a pool of sandboxes.
 //!
-//! A *slot* is the permission to run one program at a time. [`Pool::run`] puts a job into a queue, and each slot has a
-//! task that takes jobs from that queue and runs them in a sandbox.
+//! [`Pool::run`] puts a job into a queue. Each slot has a task that takes jobs from that queue and runs them in a
+//! sandbox.
 //!
 //! - `slots`: counts the free slots
 //! - `slot_tasks`: the tasks of the slots

@@ -1,8 +1,7 @@
 //! What is known about a program's process: what it reported itself, which the program may have forged, and how it
 //! ended, which `sandbox-init` measured.
 //!
-//! `sandbox-init` supervises the sandbox. A *second run* repeats a function's calls to check that they are stable. A
-//! *mutant* is a copy of the function with one small change, and a *round* is a list of inputs to try on the mutants.
+//! A second run repeats a function's calls to check that they are stable.
 
 mod exit;
 mod frames;

@@ -1,8 +1,8 @@
 //! Runs the scripts that clients send to the server's endpoint `/run_code`. See `docs/server.md`.
 //!
-//! A *plain* script runs with the same restricted rights as the functions of a dataset, which is fastest. An
-//! *extended* script also gets files, packages, timers, threads and child processes. Neither kind can look up the
-//! names of users, or execute files that it has written.
+//! A plain script runs with the same restricted rights as the functions of a dataset, which is fastest. An *extended*
+//! script also gets files, packages, timers, threads and child processes, and may have a memory limit of its own.
+//! Neither kind can look up the names of users, or execute files that it has written.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -161,7 +161,7 @@ fn return_code_of(report: &ProcessReport, summary: &str) -> Option<i32> {
         return None;
     }
 
-    // An extended script reports its return code in the first line of its *summary*, the text that its process sends
+    // An extended script reports its return code in the first line of its summary, the text that its process sends
     // about the return code and the files.
     let reported_code = summary.split('\n').next().and_then(|line| line.parse().ok());
     Some(reported_code.unwrap_or(report.exit.return_code()))

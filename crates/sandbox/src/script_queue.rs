@@ -1,8 +1,8 @@
 //! Decides which slow script runs next.
 //!
-//! Nobody can tell an endless loop from a slow script. So each script first gets a *quick run*, which has a very
-//! short time limit. A script that needs more time starts again in *rounds*, each with a longer time limit than the
-//! one before. Scripts in earlier rounds go first.
+//! Nobody can tell an endless loop from a slow script. So each script first gets a quick run, which has a very short
+//! time limit. A script that needs more time starts again in rounds, each with a longer time limit than the one before.
+//! Scripts in earlier rounds go first.
 
 use std::{
     collections::HashMap,
@@ -39,7 +39,7 @@ pub struct ScriptQueue {
 /// The number of scripts in each round.
 #[derive(Default)]
 struct RoundCounts {
-    /// The number of *slots* in the pool of sandboxes, which is how many programs can run at the same time.
+    /// The number of slots in the pool of sandboxes.
     slots: usize,
     /// The scripts that are waiting or running.
     present: [usize; ROUNDS],

@@ -1,10 +1,7 @@
 //! Measures how well the inputs of a function distinguish it from similar functions, and searches for further inputs.
 //!
-//! A *mutant* is a copy of the function with one small change. An input *kills* a mutant if the mutant has another result
-//! for it than the function. The *written* inputs are those that the function has before the search.
-//!
-//! [`inputs::search`] plans the search in *rounds*, each of which is a list of inputs to try. This module runs the
-//! rounds in sandboxes, and collects what they have found.
+//! [`inputs::search`] plans the search in rounds. This module runs the rounds in sandboxes, and collects what they have
+//! found.
 
 mod round_runner;
 
@@ -87,10 +84,10 @@ pub async fn search(
         search.keep_only(indices);
     }
 
-    // The search changes the inputs in two cases: from `Extent::Survivors` on it adds some, and if the built-in input
-    // writer (the *rules*) has guessed them, the slow ones are dropped afterwards. In all other cases the inputs are
-    // final, so the calls can run now and share their process with the search. They cannot run in that process after
-    // the search, because a mutant may change the imported modules.
+    // The search changes the inputs in two cases: from `Extent::Survivors` on it adds some, and if the heuristics have
+    // guessed them, the slow ones are dropped afterwards. In all other cases the inputs are final, so the calls can run
+    // now and share their process with the search. They cannot run in that process after the search, because a mutant
+    // may change the imported modules.
     let are_inputs_final = extent < Extent::Survivors && !are_inputs_from_rules;
     let calls = if are_inputs_final { runner.begin_with_calls().await? } else { None };
 

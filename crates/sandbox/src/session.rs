@@ -1,6 +1,4 @@
 //! One open sandbox: sends jobs to `sandbox-init`, the program that supervises the sandbox, and reads what it sends back.
-//!
-//! A *job* is the work of one process in the sandbox. A *frame* is one message from `sandbox-init`.
 
 use std::{
     collections::BTreeMap,

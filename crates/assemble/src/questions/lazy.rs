@@ -1,4 +1,4 @@
-//! Lists the *lazy* answers to a question: those that a model can give without following the code.
+//! Lists the lazy answers to a question.
 //!
 //! A deduction's lazy answers are compared with the recorded result. An abduction's are calls, which a sandbox has to run.
 
@@ -14,7 +14,7 @@ use replies::AskedFunction;
 use super::reshaped;
 use crate::text::is_word_character;
 
-/// The *stock* values, which a model gives when it has no idea. Each row begins with the plainest value of its type.
+/// The stock values, which a model gives when it has no idea. Each row begins with the plainest value of its type.
 const STOCK_NUMBERS: [&str; 8] = ["0", "1", "2", "-1", "3", "5", "10", "100"];
 const STOCK_FLOATS: [&str; 5] = ["0.0", "1.0", "2.0", "-1.0", "0.5"];
 const STOCK_TEXTS: [&str; 6] = ["''", "'a'", "'abc'", "'hello'", "'hello world'", "'1'"];

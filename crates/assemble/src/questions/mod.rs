@@ -1,4 +1,4 @@
-//! Makes the deductions and abductions of a function. Both are *questions*: they show the code, and ask about one call.
+//! Makes the questions about a function: its deductions and abductions.
 //!
 //! 1. `choice` ranks the calls that can be asked about. It leaves out those that [`lazy`] answers or `copying`
 //!    win, and those that `by_hand` finds too hard.

@@ -18,8 +18,7 @@ const MAX_TESTS_PER_ERROR: usize = 3;
 /// Only a few tests may have an empty input or result, because those say little and are often accidents.
 const MAX_EMPTY_TESTS: usize = 3;
 
-/// Chooses the tests among the `others` and the wide examples. Each test is *fair*: it depends on no fact that the
-/// `shown` examples do not reveal.
+/// Chooses the tests among the `others` and the wide examples. Each test is fair, given the `shown` examples.
 pub(super) fn choose(pool: &ExamplePool, shown: &[usize], others: Vec<usize>) -> Vec<usize> {
     let revealed = pool.facts.revealed_by(shown);
 

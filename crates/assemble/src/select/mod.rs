@@ -3,8 +3,8 @@
 //! Examples are identified by their indices throughout. `pool` holds what is known about them, `prompt` chooses the
 //! shown ones, and `held_out` chooses the tests.
 //!
-//! The *strict* profile chooses the examples by what they reveal about the code. The *reference* profile imitates the
-//! published dataset, and chooses them at random.
+//! The strict profile chooses the examples by what they reveal about the code. The reference profile chooses them at
+//! random, like the published dataset.
 
 mod held_out;
 mod pool;

@@ -1,12 +1,11 @@
 //! Chooses the examples that a prompt shows.
 //!
 //! The prompt first gets the examples that a review has marked. Then it gains one example after another: first the
-//! *necessary* ones, which reveal new facts about the code, and then further ones while there is room. Each step takes
+//! necessary ones, which reveal new facts about the code, and then further ones while there is room. Each step takes
 //! the example with the highest ratio of value to cost.
 //!
-//! A *fact* is something that an example reveals, such as a branch that it takes. The *ordinary* examples are those
-//! that a prompt is allowed to show. The *kind* of a result is `None`, `True`, `False`, any other value, or the class
-//! of an exception.
+//! The ordinary examples are those that a prompt is allowed to show. The kind of a result is `None`, `True`, `False`,
+//! any other value, or the class of an exception.
 
 use records::Mark;
 

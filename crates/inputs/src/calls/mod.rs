@@ -4,8 +4,8 @@
 //!    `evaluate`, `operations` and `arrays` find the `value` of each argument, and `expectation` what a test expects.
 //!    `circumstances` says whether that binds the function.
 //! 2. `index` groups the calls of many files by their callee. For that, `resolve` follows the imports.
-//! 3. `select` chooses the calls and hints for one function. A *hint* is a call that lacks arguments, or whose values were
-//!    passed to a related function.
+//! 3. `select` chooses the calls and hints for one function. A *hint* is a call that lacks arguments, or whose values
+//!    were passed to a related function.
 
 mod arrays;
 mod circumstances;

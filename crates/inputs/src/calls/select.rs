@@ -1,7 +1,7 @@
 //! Chooses the calls that go into the record of one function. If few complete calls of the function are known, the
-//! record also gets *hints*: calls that lack arguments, and values that people pass to related parameters.
+//! record also gets hints.
 //!
-//! A parameter is *related* to another if its value is passed on to that one, or if both have the same name.
+//! A parameter is related to another if its value is passed on to that one, or if both have the same name.
 
 use std::{collections::BTreeMap, sync::Arc};
 

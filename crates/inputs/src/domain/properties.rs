@@ -1,7 +1,4 @@
 //! The properties that all values in one place of the first inputs may have, such as being sorted.
-//!
-//! The *first inputs* are those that are known before any are varied. A *place* is an argument or a position inside
-//! one, such as the elements of a list.
 
 use std::cmp::Ordering;
 

@@ -1,7 +1,6 @@
 //! Turns annotations, and the classes in `isinstance`, into evidence about a value.
 //!
-//! The evidence is a *vote* for a *kind*, such as integer or list. The argument `weight` says how much that vote
-//! counts.
+//! The argument `weight` says how much a vote counts.
 
 use python::{literals::Literal, with_module};
 use ruff_python_ast::{Expr, ExprSubscript, Operator};
@@ -72,7 +71,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Adds the class `name`, and its `arguments` as the types of the value's parts.
+    /// Adds the class `name`, and its `arguments` as the types of the value's components.
     fn add_collection_type(&mut self, value: ValueId, name: &str, arguments: &[Expr], weight: u32) {
         self.add_class(value, name, weight);
 

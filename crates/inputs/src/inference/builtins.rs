@@ -1,7 +1,6 @@
 //! Collects what calls of builtin functions show about their arguments.
 //!
-//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. The number passed to `vote` is
-//! that weight. To *unify* two values is to merge them because they must have the same type.
+//! The number passed to `vote` is the weight of the vote.
 
 use python::literals::Literal;
 use ruff_python_ast::Expr;

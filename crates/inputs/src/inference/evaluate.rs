@@ -1,8 +1,7 @@
 //! Follows the values through a program and collects what its statements and expressions show about them.
 //!
-//! The program is not run. A *value* is a node in a graph that stands for whatever an expression may evaluate to. A
-//! *vote* is weighted evidence that a value has some *kind*, such as integer or list. The number passed to `vote` is
-//! that weight. To *unify* two values is to merge them because they must have the same type.
+//! The program is not run. A value is a node in the graph that stands for whatever an expression may evaluate to. The
+//! number passed to `vote` is the weight of the vote.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -134,7 +133,7 @@ impl<'a> Evaluator<'a> {
         self.assign(target, element);
     }
 
-    /// Binds the names of the parameters. Each is a part of the function, both by its name and by its position.
+    /// Binds the names of the parameters. Each is a component of the function, both by its name and by its position.
     fn define_parameters(&mut self, function: ValueId, parameters: &'a ast::Parameters) {
         if let Some(rest) = &parameters.vararg {
             let value = self.graph.component(function, Component::Entry(rest.name.to_string()));

@@ -1,9 +1,7 @@
 //! The values in a program and what is known about them. Values that must have the same type are merged, as in a
 //! union-find structure.
 //!
-//! A *kind* is a type without its details, such as a list with any elements. Each use of a value casts weighted *votes*
-//! for the kinds that allow this use. A *part* is a value that is reached from another one, such as an element or an
-//! attribute. A *fragment* is a string that the function looks for inside a text.
+//! To merge two values in this way is to *unify* them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +18,8 @@ use python::literals::Literal;
 const MAX_CONSTANTS: usize = 24;
 const MAX_FRAGMENTS: usize = 80;
 
-/// How many levels of parts are collected below a value. A text needs three: the list from splitting it, the elements
-/// of that list, and their characters.
+/// How many levels of components are collected below a value. A text needs three: the list from splitting it, the
+/// elements of that list, and their characters.
 const MAX_TEXT_LEVELS: usize = 3;
 
 /// The weight of an annotation. It outweighs how the function uses the parameter.
@@ -31,10 +29,10 @@ pub(super) const ANNOTATION_WEIGHT: u32 = 1000;
 /// `shape` votes for an array, because data frames have such members too.
 pub(super) const FRAME_NAME_WEIGHT: u32 = 35;
 
-/// How many levels of parts `contains` searches.
+/// How many levels of components `contains` searches.
 const MAX_DEPTH: usize = 5;
 
-/// A part of a value.
+/// A *component* is a value that is reached from another one, such as an element or an attribute.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Component {
     /// An element of a collection, or a key of a dict.
@@ -183,7 +181,7 @@ impl Graph {
         self.facts[self.root(value)].votes.contains_key(&kind)
     }
 
-    /// Returns a part of a value. The part is added if it is new.
+    /// Returns a component of a value. The component is added if it is new.
     pub fn component(&mut self, value: ValueId, component: Component) -> ValueId {
         if let Some(known) = self.facts(value).components.get(&component) {
             return *known;
@@ -215,7 +213,8 @@ impl Graph {
         }
     }
 
-    /// Returns a value and its parts, which are nested at most [`MAX_TEXT_LEVELS`] deep. Each comes before its own parts.
+    /// Returns a value and its components, which are nested at most [`MAX_TEXT_LEVELS`] deep. Each comes before its own
+    /// components.
     pub fn with_components(&self, value: ValueId) -> Vec<ValueId> {
         let mut values = Vec::new();
         self.collect_components(value, MAX_TEXT_LEVELS, &mut values);
@@ -231,15 +230,15 @@ impl Graph {
         }
     }
 
-    /// Returns the parts that stand for the elements of a value: the one that a loop over the value yields, and those
-    /// that are accessed with a constant index.
+    /// Returns the components that stand for the elements of a value: the one that a loop over the value yields, and
+    /// those that are accessed with a constant index.
     pub fn elements_of(&mut self, value: ValueId) -> Vec<ValueId> {
         let components = &self.facts(value).components;
         let is_element = |component: &Component| matches!(component, Component::Element | Component::Item(_));
         components.iter().filter(|(component, _)| is_element(component)).map(|(_, element)| *element).collect()
     }
 
-    /// Returns the literals that a value and its parts are compared or combined with.
+    /// Returns the literals that a value and its components are compared or combined with.
     pub fn constants_of(&mut self, value: ValueId) -> Vec<Literal> {
         let mut constants = Vec::new();
         for component in self.with_components(value) {
@@ -290,7 +289,8 @@ impl Graph {
         }
     }
 
-    /// Merges two values that have the same type, unless one contains the other. Their matching parts are merged too.
+    /// Merges two values that have the same type, unless one contains the other. Their matching components are merged
+    /// too.
     pub fn unify(&mut self, first: ValueId, second: ValueId) {
         let mut pending = vec![(first, second)];
         while let Some((kept, merged)) = pending.pop() {
@@ -306,7 +306,7 @@ impl Graph {
         }
     }
 
-    /// Whether `inner` is a part of `outer`, or a part of one of its parts.
+    /// Whether `inner` is a component of `outer`, or a component of one of its components.
     fn contains(&self, outer: ValueId, inner: ValueId, depth: usize) -> bool {
         let mut components = self.facts[self.root(outer)].components.values();
         depth < MAX_DEPTH
@@ -316,7 +316,7 @@ impl Graph {
 }
 
 impl ValueFacts {
-    /// Adds the facts of another value. A part that both values have is added to `components_to_merge`.
+    /// Adds the facts of another value. A component that both values have is added to `components_to_merge`.
     fn absorb(&mut self, other: Self, components_to_merge: &mut Vec<(ValueId, ValueId)>) {
         for (kind, weight) in other.votes {
             *self.votes.entry(kind).or_default() += weight;

@@ -1,7 +1,6 @@
 //! Collects what calls of methods show about their objects and arguments.
 //!
-//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. The number passed to `vote` is
-//! that weight. A *fragment* is a string that the function looks for inside a text.
+//! The number passed to `vote` is the weight of the vote.
 
 use python::literals::Literal;
 use ruff_python_ast::Expr;

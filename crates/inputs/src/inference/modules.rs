@@ -1,7 +1,4 @@
 //! Collects what calls into imported modules show about their arguments.
-//!
-//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. A *topic* is a set of sample
-//! texts, such as paths or URLs.
 
 use ruff_python_ast::Stmt;
 

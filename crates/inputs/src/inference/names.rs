@@ -1,7 +1,4 @@
 //! What a value's name tells about the value.
-//!
-//! A *kind* is a type without its details, such as integer or list. A *topic* is a set of sample texts that suit a
-//! name, such as URLs. A topic is *closed* if only its own texts are valid.
 
 use super::kind::ValueKind;
 use crate::topics::{Topic, has_word};

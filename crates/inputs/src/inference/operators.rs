@@ -1,7 +1,4 @@
 //! Collects what arithmetic and comparisons show about their operands.
-//!
-//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. To *unify* two values is to
-//! merge them because they must have the same type.
 
 use python::literals::Literal;
 use ruff_python_ast::{self as ast, CmpOp, Expr, Operator};

@@ -1,7 +1,7 @@
 //! The result of the inference: the parameters of a function, and their types.
 //!
-//! The *rules* are the heuristics that write inputs without a model. A *stand-in* is a made-up value that only imitates
-//! a real argument, such as an object that has just the attributes that the function reads.
+//! A *stand-in* is a made-up value that only imitates a real argument, such as an object that has just the attributes
+//! that the function reads.
 
 use python::literals::Literal;
 
@@ -92,16 +92,16 @@ pub struct Parameter {
     pub is_zipped: bool,
     /// Whether an annotation or an operation shows its type.
     pub has_evidence: bool,
-    /// Whether its annotation allows only a class that rules cannot build.
+    /// Whether its annotation allows only a class that the heuristics cannot build.
     pub has_unknown_class: bool,
-    /// The literals that the function compares it and its parts with.
+    /// The literals that the function compares it and its components with.
     pub constants: Vec<Literal>,
     /// Whether a call can leave it out. This is false if the default is mutable, such as a list.
     pub is_optional: bool,
 }
 
 impl Parameter {
-    /// Whether rules can only pass something that stands in for a real argument.
+    /// Whether the heuristics can only pass something that stands in for a real argument.
     pub fn needs_stand_in(&self) -> bool {
         // Any value suits a parameter with a general name, such as `x` or `value`.
         let is_general = names::words(&self.name)

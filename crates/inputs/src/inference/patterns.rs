@@ -86,7 +86,7 @@ fn push_escape(text: &mut String, escaped: char) {
 fn natural_run(repetition: &Repetition, random: &mut Random) -> Option<String> {
     let HirKind::Class(Class::Unicode(class)) = repetition.sub.kind() else { return None };
 
-    // A *run* is a candidate text for the whole repetition. The first run that matches is taken. The word usually gets
+    // A run is a candidate text for the whole repetition. The first run that matches is taken. The word usually gets
     // the first try, and sometimes the number does.
     let word = *random.pick(&WORDS);
     let mut runs = [word.to_owned(), word.to_uppercase(), random.between(1, 120).to_string(), " ".to_owned()];

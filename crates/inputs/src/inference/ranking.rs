@@ -1,7 +1,4 @@
 //! Orders the kinds that a value may have by their votes, after some corrections of those votes.
-//!
-//! A *kind* is a type without its details, such as a list with any elements. Each use of a value in the program has
-//! cast weighted *votes* for the kinds that allow this use.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -72,8 +69,7 @@ impl Graph {
             *votes.entry(ValueKind::List).or_default() += 2;
         }
 
-        // An element suggests a text if it is compared only with single characters, or if its topic is *closed*, that
-        // is, has a fixed set of values.
+        // An element suggests a text if it is compared only with single characters, or if its topic is closed.
         let is_character = |constant: &Literal| matches!(constant, Literal::Str(text) if text.chars().count() == 1);
         for element in elements {
             let facts = self.facts(element);

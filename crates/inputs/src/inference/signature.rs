@@ -1,7 +1,4 @@
 //! Runs the inference over a program, and describes each parameter of one function.
-//!
-//! A *vote* is weighted evidence that a value has some *kind*, such as integer or list. A *topic* is a set of sample
-//! texts that suit a name, such as URLs.
 
 use python::{Module, SyntaxError, with_module};
 use ruff_python_ast::{AnyParameterRef, Expr, StmtFunctionDef, visitor::Visitor};
@@ -111,7 +108,7 @@ fn describe(graph: &mut Graph, value: ValueId, parameter: AnyParameterRef, prece
     let has_unknown_class =
         parameter.annotation().is_some() && facts.traits.contains(&Trait::UnknownClass) && !has_declared_kind;
 
-    // Building a type adds parts to the graph, so the order of these fields matters.
+    // Building a type adds components to the graph, so the order of these fields matters.
     Parameter {
         kind: if is_seed {
             Type::Int { known: Vec::new(), is_small: true, range: None }

@@ -1,7 +1,6 @@
 //! Turns the evidence about a value into its type.
 //!
-//! The evidence consists mainly of weighted *votes* for *kinds*. A kind is a type without its details, such as a list
-//! with any elements. A *part* is a value that is reached from another one, such as an element or an attribute.
+//! The evidence consists mainly of the votes for kinds.
 
 use std::collections::HashSet;
 
@@ -122,7 +121,7 @@ impl Graph {
         text
     }
 
-    /// Returns where a part stands in a text. For example, what `text[0]` is compared with is a prefix of `text`.
+    /// Returns where a component stands in a text. For example, what `text[0]` is compared with is a prefix of `text`.
     fn position_in_text(&mut self, text: ValueId, component: ValueId) -> FragmentPosition {
         let known_positions = [
             (Component::Item(0), FragmentPosition::Prefix),
@@ -244,7 +243,7 @@ impl Graph {
         Box::new(self.type_of(component, depth + 1))
     }
 
-    /// Returns the name and the type of each part for which `name_of` gives a name.
+    /// Returns the name and the type of each component for which `name_of` gives a name.
     fn named_components(
         &mut self,
         value: ValueId,

@@ -1,8 +1,8 @@
 //! Changes one argument of an input. Its type stays the same.
 //!
 //! Most methods draw a number, and choose the kind of change by it. If a change does not suit the value, a later arm of
-//! the `match` takes over. The *first inputs* are those that were known before any change. The parameter `shape` lists
-//! the values that they have in the same position as the value being changed.
+//! the `match` takes over. The parameter `shape` lists the values that the first inputs have in the same position as
+//! the value being changed.
 
 use basics::random::Random;
 use python::literals::Literal;
@@ -139,7 +139,7 @@ impl ValueChanger<'_> {
         let value_shape = shape.and_then(|shape| shape.part(dict, at));
         let mut changed = entries.to_vec();
 
-        // A *record* is a dict that has the same keys in all first inputs. It must keep these keys, so only the first
+        // A record is a dict that has the same keys in all first inputs. It must keep these keys, so only the first
         // arm, which changes a value, applies to it.
         let is_record = shape.is_some_and(|shape| shape.is_record);
         match self.random.below(if is_record { 1 } else { 4 }) {

@@ -1,12 +1,12 @@
 //! Wide calls: valid calls with larger and smaller numbers, other words and longer lists than the examples have. They
 //! are used as tests, so that an answer fails if it is right only for values like those in the prompt.
 //!
-//! A *generator* is Python code that draws random calls. A model writes its function `generate` for the examples, and
-//! `generate_wide` for these calls. [`combined`] makes one generator of both, so whoever draws fresh inputs gets both
+//! A model writes a generator's function `generate` for the ordinary calls, from which the examples come, and
+//! `generate_wide` for the wide ones. [`combined`] makes one generator of both, so whoever draws fresh inputs gets both
 //! kinds. [`marked`] and [`split`] tell them apart again.
 //!
 //! No prompt shows a wide call. A wide call is a fair test if it runs only code that the examples run too. That can be
-//! checked without *mutants*, the slightly changed copies of the function, so no mutant is run on a wide call.
+//! checked without mutants, so no mutant is run on a wide call.
 
 mod named;
 mod names;

@@ -1,5 +1,5 @@
 //! Tells codes from free values. A number or a word that the program names is probably one of a few codes, and a call
-//! with another one may be invalid. Other values are *free*: a wide call may replace them.
+//! with another one may be invalid. Other values are free: a wide call may replace them.
 
 use std::collections::BTreeSet;
 

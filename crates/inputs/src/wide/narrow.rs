@@ -1,8 +1,7 @@
-//! Finds the *narrow* places of a generator's calls: arguments, or parts of them, that take too few different values to
-//! distinguish a general solution from one that only lists the cases.
+//! Finds the *narrow* places of a generator's calls. These take too few different values to distinguish a general
+//! solution from one that only lists the cases.
 //!
-//! A *generator* is Python code that draws random calls of a function. It comes with a *sentence* that describes the
-//! valid inputs.
+//! A generator comes with a sentence that describes the valid inputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,10 +22,10 @@ const FEW_LENGTHS: usize = 4;
 const NUMBER_WORDS: [&str; 11] =
     ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
-/// The parameters of which some part has at most `few` values in all these calls, each with a phrase that says so.
+/// The parameters of which some place has at most `few` values in all these calls, each with a phrase that says so.
 ///
-/// Parts that the program never reads do not count. A part is also skipped if the generator's sentence, which is passed
-/// as `inputs`, allows no further values for that part.
+/// Places that the program never reads do not count. A place is also skipped if the generator's sentence, which is
+/// passed as `inputs`, allows no further values for that place.
 pub fn narrow_parameters<'a>(
     calls: impl IntoIterator<Item = &'a Call>,
     program: &str,

@@ -1,8 +1,4 @@
-//! Measures the range of the values in some calls, separately for each *place*. A place is an argument or a position
-//! inside one, such as the elements of a list.
-//!
-//! *Ordinary* calls are those from which the examples come. *Wide* calls have more extreme numbers, other words or
-//! longer lists, and are used only to test answers.
+//! Measures the range of the values in some calls, separately for each place.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,12 +1,8 @@
 //! Step 5: lets the blind reader attempt the prompt, and improves the prompt with what that shows.
 //!
-//! An attempt gives two kinds of *reader calls*: the calls that the reader asks about, and the calls on which its
-//! program differs from the function. These calls run, the reviewer judges them, and the prompt gains some of them. If
-//! the attempt has differed, the reader then gets the new prompt.
-//!
-//! The *blind reader* is a model that sees only the prompt, and its *attempt* is the program that it answers with.
-//! The *reviewer* is a model that sees the code, and may have written a cleaner version of it, the *rewrite*. A
-//! call's *mark* says how a sample uses the call, for example as a shown example or as a test.
+//! An attempt gives two kinds of reader calls: the calls that the reader asks about, and the calls on which its program
+//! differs from the function. These calls run, the reviewer judges them, and the prompt gains some of them. If the
+//! attempt has differed, the reader then gets the new prompt.
 
 use assemble::review::{draft, listing};
 use inputs::search::Extent;

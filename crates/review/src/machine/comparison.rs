@@ -28,8 +28,8 @@ impl Machine {
         }
     }
 
-    /// Compares a program with the function, on the examples and on *fresh* calls, which no sample contains. If the
-    /// record has no fresh calls yet, they are made first, and this method is called again.
+    /// Compares a program with the function, on the examples and on fresh calls. If the record has no fresh calls yet,
+    /// they are made first, and this method is called again.
     pub(super) fn compare(&self, executed: Executed, program: ModelProgram) -> Step {
         let Some(fresh) = calls::fresh_calls(&executed) else {
             let job = SandboxStep::Fresh(Box::new(reference(&executed, &self.assembler)));

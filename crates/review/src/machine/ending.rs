@@ -1,10 +1,8 @@
 //! Step 6: checks the calls for deductions and abductions, tries the reviewer's fix of a bug, and scores the answers of
 //! the finished samples.
 //!
-//! To try a fix, the original and the fix run on the same calls. If the results differ in an acceptable way, the
-//! *mended* function gets a review of its own, and then arrives here too. A function is mended only once.
-//!
-//! The *reviewer* is the model that judges a function. A *witness* is a call that shows the bug.
+//! To try a fix, the original and the fix run on the same calls. If the results differ in an acceptable way, the mended
+//! function gets a review of its own, and then arrives here too. A function is mended only once.
 
 use assemble::{Task, questions};
 use inputs::search::Extent;

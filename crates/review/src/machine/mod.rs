@@ -11,9 +11,7 @@
 //!
 //! A method whose name starts with `take_` receives the result of a job or the answer to a question.
 //!
-//! A *job* is work for a sandbox, and a *question* is a request to a model. The *reviewer* is a model that judges the
-//! function and its calls. It may write a *generator*, which is code that makes calls, and a *rewrite*, which is a
-//! cleaner version of the function. The *blind reader* is a model that sees only the prompt.
+//! Here, a job is work for a sandbox, and a question is a request to a model.
 
 mod blind_reader;
 mod comparison;

@@ -1,12 +1,7 @@
 //! Step 3: runs the written calls together with those that the reviewer has added and those of its generator.
 //!
 //! A generator that fails a check goes back to the model once. Without a usable generator, a search adds calls. The
-//! reviewer then judges these *finds*.
-//!
-//! The *reviewer* is the model that judges a function, and a *generator* is its code for making calls. The *written*
-//! calls are the inputs that the function had before the review. A *wide* call goes beyond the examples, and can only
-//! be a test. A generator is *narrow* if its arguments vary too little. To *stretch* it is to add code for wide calls
-//! without asking a model.
+//! reviewer then judges these finds.
 
 use assemble::review::{listing, reference};
 use inputs::{search::Extent, wide};
@@ -57,7 +52,7 @@ impl Machine {
     }
 
     /// Checks the calls that a generator has made. If they vary too little, the model gets one chance to widen the
-    /// generator, and rules get one chance to stretch it.
+    /// generator, and heuristics get one chance to stretch it.
     pub(super) fn take_draws(
         &self,
         executed: Executed,

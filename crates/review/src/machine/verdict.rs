@@ -18,7 +18,7 @@ use crate::{
 const MAX_RECORD_BYTES: usize = json_size::MAX_BYTES / 4;
 
 impl Machine {
-    /// Asks for a review, unless the rules reject the function in any case, or the reviewer cannot be shown it.
+    /// Asks for a review, unless the filters reject the function in any case, or the reviewer cannot be shown it.
     pub(super) fn ask_for_review(&self, mut executed: Executed) -> Step {
         executed.function.is_mendable &= self.assembler.mends();
         if !is_worth_reviewing(&executed, &self.assembler) {

@@ -1,6 +1,6 @@
 //! The docker backend: opens sandboxes in containers of a Docker engine.
 //!
-//! In each container, `sandbox-init` supervises the *runners*, the Python processes that start the programs.
+//! In each container, `sandbox-init` supervises the runners.
 
 use std::{collections::HashMap, io, time::Duration};
 

@@ -21,8 +21,8 @@ use super::{
 };
 use crate::{protocol::OWN_EXECUTABLE, settings::ExecSettings};
 
-/// Commands in `/bin` that a sandbox with namespaces can see besides the interpreter. Only *extended* scripts, which
-/// are allowed to start child processes, can run them.
+/// Commands in `/bin` that a sandbox with namespaces can see besides the interpreter. Only extended scripts can run
+/// them, because only they may start child processes.
 const COMMANDS: &str =
     "sh dash bash cat cp echo env false grep head ls mkdir mv printf rm sed seq sleep sort tail touch tr true uniq wc";
 

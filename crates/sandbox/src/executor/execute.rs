@@ -5,10 +5,8 @@
 //! 3. Call the function on all inputs.
 //! 4. Repeat the calls under other conditions, to find out whether their outcomes are stable.
 //!
-//! A *mutant* is a copy of the function with one small change. Inputs are *measured* by checking on which of them a
-//! mutant has another result. The *written* inputs are those that the function has before the search. They come from
-//! a model, or from the *rules* of the built-in input writer. An `Extent` says how much measuring and searching is
-//! done.
+//! Inputs are measured by checking which mutants they kill. The written inputs come from a model, or from the
+//! heuristics of the built-in writer. An `Extent` says how much measuring and searching is done.
 
 use inputs::search::{Extent, origins};
 use python::{dict_of, entries, examples_code};
@@ -104,8 +102,8 @@ impl Executor {
         let writer = if are_inputs_from_rules { Origin::Rules } else { Origin::Model };
         let origin_of = origins(&input.function, &input.examples, writer);
 
-        // Rules only guess inputs. A guess that has taken too long in the search is missing from `measured`, and is not
-        // worth a call with the full time limit.
+        // The heuristics only guess inputs. A guess that has taken too long in the search is missing from `measured`,
+        // and is not worth a call with the full time limit.
         if are_inputs_from_rules
             && let Some(measured) = &findings.kills_by_written_input
             && let Some(written) = entries(&input.examples)

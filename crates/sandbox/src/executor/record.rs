@@ -1,7 +1,6 @@
 //! Combines the calls of a function, their repetitions and the findings of the search into an [`ExecutedFunction`].
 //!
-//! The *search* adds inputs to the *written* ones, which the function had before. It also finds out which *mutants*,
-//! slightly changed copies of the function, each input *kills* by giving another result. The *stability check*
+//! The search adds inputs to the written ones, and finds out which mutants each input kills. The stability check
 //! repeats each call under other conditions.
 
 use python::{Variadic, entries};
@@ -202,7 +201,7 @@ fn checked_effects(call: &Call, repeated_call: Option<&Call>) -> Effects {
 }
 
 /// The lines that a call has executed. A program is the context of a function, followed by the function. The lines of
-/// each of these parts count from 1.
+/// each of the two count from 1.
 struct ExecutedLines {
     in_context: Vec<u32>,
     in_function: Vec<u32>,

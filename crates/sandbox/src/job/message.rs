@@ -1,12 +1,11 @@
 //! Turns a job into the message that is sent to a sandbox.
 //!
 //! A message begins with a header of three little-endian numbers of 32 bits: the length of the payload, the CPU limit
-//! in milliseconds, and flags. `sandbox-init` reads the header (`sandbox-init/src/frame.rs`). The payload is a dict
-//! in the format of Python's module `marshal`. The *runner*, the Python code in the sandbox, reads the payload in its
-//! `job.py`. A test checks that this file and `job.py` agree on the format.
+//! in milliseconds, and flags. `sandbox-init` reads the header (`sandbox-init/src/frame.rs`). The payload is a dict in
+//! the format of Python's module `marshal`. The runner reads the payload in its `job.py`. A test checks that this file
+//! and `job.py` agree on the format.
 //!
-//! A *job* is the work of one process. In a *dialog*, that process stays alive and gets further messages, each with a
-//! *round* of inputs to try. An *extended* script is one with extra rights, files or a memory limit of its own.
+//! In a dialog, the process gets further messages, each with a round of inputs to try.
 
 use inputs::search::{BUDGET, Candidate, VARIETY};
 use python::{Variadic, literals::Literal, marshalled_examples, sees_identity};

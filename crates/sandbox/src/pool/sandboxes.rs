@@ -1,5 +1,5 @@
-//! Provides the sandboxes of a pool: reuses a free one, opens one if none is free, and closes those that are broken
-//! or *used up*, which means that they have run their maximum number of programs.
+//! Provides the sandboxes of a pool: reuses a free one, opens one if none is free, and closes those that are broken or
+//! used up. A sandbox is used up when it has run its maximum number of programs.
 
 use std::time::{Duration, Instant};
 

@@ -1,5 +1,4 @@
-//! The background tasks of a pool. A *slot* is the permission to run one program at a time. Each slot has a task that
-//! takes jobs from the pool's queue and runs them.
+//! The background tasks of a pool. Each slot has a task that takes jobs from the pool's queue and runs them.
 
 use std::{sync::Arc, time::Duration};
 

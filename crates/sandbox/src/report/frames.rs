@@ -4,9 +4,8 @@
 //! as forged if it is malformed, or if it comes at a time at which the runner never sends it. The private methods in this
 //! file return `None` for such a frame.
 //!
-//! In a *round* of the search for inputs, the runner tries each input, or *candidate*, on the function and on its
-//! *mutants*, which are slightly changed copies. An *observation* has a candidate's result, and lists the mutants
-//! that it *kills* by giving another result.
+//! In a round of the search, the runner tries each candidate on the function and on its mutants. An observation has a
+//! candidate's result, and lists the mutants that it kills.
 
 use inputs::search::{CallStatus, Observation};
 use records::{Effects, Limit, Outcome, RaisedError};

@@ -1,8 +1,8 @@
-//! Runs the rounds of one function's search in sandboxes. A round is a list of inputs, its *candidates*, to try on
-//! the function and its *mutants*, which are copies of the function with one small change.
+//! Runs the rounds of one function's search in sandboxes. The inputs of a round are its candidates. They are tried on
+//! the function and its mutants.
 //!
-//! Usually one process compiles a program that contains all mutants, and then gets one round after another. This is
-//! called a *dialog*. If that process ends early, each further round gets a process of its own. That is slower and gives
+//! Usually the search is a dialog: one process compiles a program that contains all mutants, and then gets one round
+//! after another. If that process ends early, each further round gets a process of its own. That is slower and gives
 //! the same results, but it shows which input or mutant has ended a process, so that the round can go on without it.
 
 use std::time::Duration;
