@@ -1,7 +1,7 @@
 //! Puts the identity of a run together from the settings of its stages.
 //!
-//! The *identity* describes the input, and has all settings that change the output. A run is saved with its identity, and
-//! only a command with the same identity may continue it.
+//! The identity of a run describes the input, and has all settings that change the output. A run is saved with its
+//! identity, and only a command with the same identity may continue it.
 
 use std::{num::NonZeroU64, path::PathBuf};
 

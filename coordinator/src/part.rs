@@ -1,4 +1,4 @@
-//! `--parts` divides a run into *parts*, which separate processes work on.
+//! `--parts` divides a run into parts, which separate processes work on.
 //!
 //! The parts take the shards of the run in turn: of three parts, part 1 has the shards 1, 4, 7 and so on. Each part numbers
 //! its own shards and items from 0, as if it were a whole run.

@@ -1,8 +1,8 @@
-//! Says which items make up each shard. A *shard* is a range of consecutive items, and becomes one file of the output.
+//! Says which items make up each shard.
 //!
 //! Without `--shard-size`, shards grow slowly with their number in the run. So a small run has small files and a large
-//! run has few files, and nobody needs to estimate its size. If `--parts` divides a run into *parts*, the shards are
-//! assigned to the parts round-robin. So the numbers of shards in two parts differ by at most one.
+//! run has few files, and nobody needs to estimate its size. With `--parts`, the shards are assigned to the parts
+//! round-robin. So the numbers of shards in two parts differ by at most one.
 
 use std::sync::Arc;
 

@@ -1,8 +1,6 @@
 //! `case2code benchmark`: scores a model on the held-out functions of the starter set.
 //!
-//! The starter set is a collection of built-in functions. Each has *rules*, which are pieces of its behaviour that can
-//! be switched on and off. A task is a *variant* of such a function, which is one choice of rules. The held-out
-//! functions are never used for training.
+//! The tasks are variants of the functions in the starter set. The held-out functions are never used for training.
 
 use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 
@@ -116,7 +114,7 @@ impl BenchmarkArgs {
         Ok(Some(ScoredModel { name, answers: AnswerSource::Model(Box::new(connected)) }))
     }
 
-    /// Makes the tasks, scores the model and the *baselines* (answers that are made without a model) on them, and saves
+    /// Makes the tasks, scores the model and the baselines (answers that are made without a model) on them, and saves
     /// both scores and tasks.
     async fn score(
         &self,

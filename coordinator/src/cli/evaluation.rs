@@ -1,8 +1,7 @@
 //! `case2code eval`: scores a model, or answers from a file.
 //!
-//! `--data` is one of two things. A *test set* has the form of the published Case2Code test set, and its items are put
-//! into a template. Samples and episodes, which are called *tasks* here, have prompts that are sent as they are. In an
-//! *episode*, the model may call the hidden function with tools before it answers.
+//! `--data` is one of two things. A test set has the form of the published Case2Code test set, and its items are put
+//! into a template. Samples and episodes, which are called tasks here, have prompts that are sent as they are.
 
 use std::{
     collections::HashSet,

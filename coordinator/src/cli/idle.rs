@@ -1,4 +1,4 @@
-//! The *idle* flags of a command are those that it accepts, but does not read. A release has accepted them, so scripts
+//! The idle flags of a command are those that it accepts, but does not read. A release has accepted them, so scripts
 //! may still pass them. They are hidden from the help.
 //!
 //! `tests/suite/idle_flags.rs` checks that all other flags have an effect.

@@ -102,7 +102,7 @@ fn warn_of_overridden(command: &str, given: &ArgMatches) {
     }
 }
 
-/// Warns of values of `--skip-filters` that name a rule which would not be applied anyway.
+/// Warns of values of `--skip-filters` that name a check which would not be applied anyway.
 fn warn_of_skipped_filters(given: &ArgMatches) {
     if !is_set("skip-filters") {
         return;
@@ -110,8 +110,7 @@ fn warn_of_skipped_filters(given: &ArgMatches) {
 
     for rule in values_of(given, "skip-filters") {
         let is_rule_of_reference = rule == "nothing_returned" || rule == "prompt_too_long";
-        // This rule has moved from the filters of `assemble` to the *screens*, the checks that reject functions while
-        // the input is read.
+        // This check has moved from the filters of `assemble` to the collector's screens.
         if rule == "context_too_long" {
             tracing::warn!("--skip-filters context_too_long has no effect; give it to --without-screens");
         } else if has_value(given, "profile", "reference") && !is_rule_of_reference {

@@ -114,7 +114,7 @@ impl MakeTestArgs {
         })
     }
 
-    /// Says how many samples were chosen, and how to keep them out of training. A *twin* is a sample with similar code.
+    /// Says how many samples were chosen, and how to keep them and samples with similar code out of training.
     fn print_summary(&self, test_set: &TestSet) -> Result<(), Failure> {
         let items = test_set.rows.len();
         let samples = test_set.samples;

@@ -1,8 +1,7 @@
 //! `case2code assemble OUT --out OUT2`: makes samples again from the saved records of a run.
 //!
-//! A run saves the record of each function in `stages/`, with one file for each shard. A shard is a range of
-//! consecutive items. The items that were rejected by the *collector*, the stage that reads the input, have no record,
-//! and are taken from the tables in `rejected/`.
+//! A run saves the record of each function in `stages/`, with one file for each shard. The items that the collector
+//! rejected have no record, and are taken from the tables in `rejected/`.
 
 use std::{
     collections::HashSet,

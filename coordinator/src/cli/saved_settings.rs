@@ -1,6 +1,6 @@
 //! The settings that a command takes from the run that it continues, so that new defaults do not change a run.
 //!
-//! A run stores its input and settings as its *identity*. This module finds that identity, and turns it back into flags.
+//! This module finds the identity that a run has stored, and turns it back into flags.
 
 use std::path::{Path, PathBuf};
 

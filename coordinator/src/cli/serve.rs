@@ -96,8 +96,7 @@ impl ServeArgs {
         Ok(())
     }
 
-    /// Opens the *curriculum*, a source of tasks whose difficulty adapts to the model in training. Returns `None`
-    /// without `--curriculum`.
+    /// Opens the curriculum, whose difficulty adapts to the model in training. Returns `None` without `--curriculum`.
     fn open_curriculum(&self) -> Result<Option<Tasks>, Failure> {
         let Some(file) = &self.curriculum else { return Ok(None) };
         Tasks::open(file, self.functions_of_user()?).map(Some)

@@ -1,8 +1,7 @@
 //! `case2code solve`: lets a model answer the samples of a run, and scores its answers.
 //!
 //! The crate `solve` does that work. This module checks the flags, and connects the crate to the source of the answers,
-//! to the sandboxes and to the output folder. A `InputShard` is one file of the input dataset. An *episode* is a task in
-//! which the model may call the hidden function with tools before it answers.
+//! to the sandboxes and to the output folder.
 
 use std::{
     ops::RangeInclusive,

@@ -1,8 +1,6 @@
 //! `case2code vary`: makes samples without a model, from functions with switches.
 //!
-//! A *rule* is one optional piece of such a function's behaviour, and a *switch* turns one rule on or off. A *variant*
-//! is the function with one choice of rules. The *starter set* is a collection of such functions that is built into the
-//! program.
+//! The starter set is a collection of such functions that is built into the program.
 
 use std::{ops::RangeInclusive, path::PathBuf};
 

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use collect::{CollectSettings, Listing};
 use runtime::manifest::Identity;
 
-/// Lists the input by the older rules, if only those give as many files as the `saved` run has.
+/// Lists the input in the older way, if only that gives as many files as the `saved` run has.
 ///
-/// `current` is the listing by today's rules. The returned settings make the collector follow the older rules too.
+/// `current` is today's listing. The returned settings make the collector list the input in the older way too.
 pub fn older_listing(
     arguments: &[PathBuf],
     settings: &CollectSettings,

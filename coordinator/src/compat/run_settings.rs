@@ -5,8 +5,8 @@ use collect::{CollectSettings, CollectorVersion};
 use runtime::manifest::Identity;
 use serde_json::json;
 
-/// Switches the collector's screen `context_too_long` off if the flags skip a filter of that name. The first release had
-/// this rule among the filters of `assemble`.
+/// Switches the collector's screen `context_too_long` off if the flags skip a filter of that name. The first release
+/// had this check among the filters of `assemble`.
 pub fn skip_moved_filter(assemble: &AssembleSettings, collect: &mut CollectSettings) {
     let rule = "context_too_long".to_owned();
     if assemble.skip_filters.contains(&rule) && !collect.without_screens.contains(&rule) {
@@ -17,7 +17,7 @@ pub fn skip_moved_filter(assemble: &AssembleSettings, collect: &mut CollectSetti
 /// Gives a new part the format of 0.7.0 if the other parts were begun by 0.6.0 or 0.7.0, because all parts need the same
 /// columns.
 pub fn with_format_of_older_parts(identity: Identity, collect: &CollectSettings) -> anyhow::Result<Identity> {
-    // A new part collects by the rules of the other parts. So older rules show that such a release began them.
+    // A new part collects in the same way as the other parts. So the older way shows that such a release began them.
     if collect.is_older() { identity.with(json!({ "first_format": 7 })) } else { Ok(identity) }
 }
 

@@ -1,9 +1,7 @@
 //! Ties a work folder and an output to each other, so that a process notices if its output is deleted or taken over.
 //!
-//! For each part, the output has a *claim*, which names the work folder that writes the part. The work folder has *marks*,
-//! which name the output and the claim.
-//!
-//! A *part* is one of the shares into which `--parts` divides a run. A run's *identity* is its input and its settings.
+//! For each part, the output has a claim, which names the work folder that writes the part. The work folder has
+//! *marks*, which name the output and the claim.
 
 use std::{
     fs,

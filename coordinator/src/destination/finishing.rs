@@ -1,10 +1,9 @@
 //! The last uploads of a process.
 //!
-//! A finished part uploads the rest of its files, and checks that the output has all of them. The part that finishes last also
-//! *publishes* the run: it writes the report, the dataset card and, at the very end, `run.json`.
+//! A finished part uploads the rest of its files, and checks that the output has all of them. The part that finishes
+//! last also publishes the run: it writes the report, the dataset card and, at the very end, `run.json`.
 //!
-//! A *part* is one of the shares into which `--parts` divides a run. A run without that flag has one part. *Paid work*
-//! is the results for which a model has been called.
+//! Paid work is the results for which a model has been called.
 
 use std::{collections::HashSet, fs, io::ErrorKind, path::Path, sync::atomic::Ordering, time::Duration};
 

@@ -1,8 +1,8 @@
 //! Where the output of a run goes.
 //!
-//! With a URL as `--out`, or with parts, a process writes to a *work folder*. Each finished file is uploaded from there and
-//! then deleted, so whatever is left in that folder is what still has to be uploaded. In all other runs, the work folder is the
-//! output itself, and nothing is uploaded.
+//! With a URL as `--out`, or with parts, a process writes to a work folder. Each finished file is uploaded from there
+//! and then deleted, so whatever is left in that folder is what still has to be uploaded. In all other runs, the work
+//! folder is the output itself, and nothing is uploaded.
 //!
 //! - [`claim`] ties a work folder and the output to each other.
 //! - `moving` moves the files of written shards, and [`uploads`] lists them.

@@ -1,9 +1,8 @@
-//! Moves files from the work folder to the output while a run works. To *move* a file is to upload it and then to
-//! delete the local file.
+//! Moves files from the work folder to the output while a run works. To move a file is to upload it and then to delete
+//! the local file.
 //!
-//! A *shard* is a group of consecutive input items whose results are written together. Its files are a *manifest* that
-//! lists the others, *records* with the full results, and *tables* with the samples and rejections. The *claim* is a
-//! file in the output that says which work folder may write there.
+//! The files of a shard are a manifest that lists the others, records with the full results, and tables with the
+//! samples and rejections.
 
 use std::{
     fs,

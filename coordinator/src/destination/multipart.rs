@@ -1,7 +1,7 @@
-//! Uploads a large file with the store's multipart upload. Its "parts" are slices of the file, not parts of a run.
+//! Uploads a large file in slices, with the store's multipart upload. The store's API calls the slices "parts".
 //!
-//! A store keeps and bills the parts of an unfinished upload. So the work folder has a record of each upload until the upload
-//! is complete or aborted.
+//! A store keeps and bills the slices of an unfinished upload. So the work folder has a record of each upload until the
+//! upload is complete or aborted.
 
 use std::{fs, io::ErrorKind, path::Path};
 
@@ -9,14 +9,14 @@ use object_store::{MultipartId, multipart::MultipartStore, path::Path as Key};
 use runtime::saved_state;
 use tokio::io::AsyncReadExt as _;
 
-/// The usual size of a part. Stores take parts of at least 5 MiB.
+/// The usual size of a slice. Stores take slices of at least 5 MiB.
 pub const PART_BYTES: u64 = 8 << 20;
-/// Stores take at most this many parts, so a very large file gets larger ones.
+/// Stores take at most this many slices, so a very large file gets larger ones.
 const MAX_PARTS: u64 = 10_000;
 /// This folder in the work folder has one file for each unfinished upload, with the upload's key and its id.
 const UNFINISHED_FOLDER: &str = ".multipart";
 
-/// Uploads `file` to `key`. If this fails or is dropped, [`abort_all`] removes the uploaded parts.
+/// Uploads `file` to `key`. If this fails or is dropped, [`abort_all`] removes the uploaded slices.
 pub async fn upload(
     store: &dyn MultipartStore,
     key: &Key,

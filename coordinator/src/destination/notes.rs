@@ -1,5 +1,5 @@
-//! *Notes* are small JSON files that must outlive a work folder, such as the plan and the usage of a run on a fleet. They are
-//! in `parts/` of the output. If the output is the work folder itself, they are among its state files.
+//! Notes are small JSON files that must outlive a work folder, such as the plan and the usage of a run on a fleet. They
+//! are in `parts/` of the output. If the output is the work folder itself, they are among its state files.
 
 use runtime::{
     error::Failure,

@@ -1,6 +1,5 @@
 //! Reads and writes the files of an output that is not the work folder: a place in a bucket, or the folder that the
-//! processes of a run with `--parts` share. The *work folder* is the local folder in which a process writes its files
-//! before it uploads them.
+//! processes of a run with `--parts` share.
 
 use std::{
     fmt::Display,

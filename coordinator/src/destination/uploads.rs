@@ -10,7 +10,7 @@ use super::names::shard_of;
 
 /// The list, in the work folder. Each line has the name and the size of an uploaded file.
 const FILE: &str = ".uploads.jsonl";
-/// A second list in the work folder. It names the tables in the output whose shards are *reopened*: written again.
+/// A second list in the work folder. It names the tables in the output whose shards are reopened.
 const REOPENED_FILE: &str = ".reopened.jsonl";
 /// An error message names at most this many lost files.
 const NAMED_FILES: usize = 5;

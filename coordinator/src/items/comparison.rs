@@ -1,12 +1,10 @@
 //! Finds the finished items among the collected ones, so that no item is lost or processed twice when a run continues
 //! with a changed collector.
 //!
-//! Items are compared by their *keys*, which have a hash of the id and a hash of the code. There may be a hundred
-//! million keys on each side. So the keys are stored on disk, and are compared in several passes. Each pass takes a
-//! share of the ids.
+//! Items are compared by their keys. There may be a hundred million keys on each side. So the keys are stored on disk,
+//! and are compared in several passes. Each pass takes a share of the ids.
 //!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. An item is
-//! *finished* if an earlier process of the run has saved its result.
+//! An item is finished if an earlier process of the run has saved its result.
 
 use std::{
     collections::{HashMap, HashSet},

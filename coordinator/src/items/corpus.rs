@@ -1,8 +1,6 @@
 //! The *corpus* is the input of a run, together with the settings for collecting it.
 //!
-//! A run may be divided into *parts*. A corpus gives only the items of its own part, and numbers them from 0.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection.
+//! A corpus gives only the items of its own part, and numbers them from 0.
 
 use std::{
     convert::Infallible,
@@ -115,8 +113,7 @@ impl Corpus {
         Ok(items)
     }
 
-    /// Collects the items of the part, starting at the last checkpoint at or before item number `index`. A *checkpoint*
-    /// is a saved position from which the collector can resume.
+    /// Collects the items of the part, starting at the collector's last checkpoint at or before item number `index`.
     ///
     /// Returns the number of the first item, and the items.
     pub fn items_near(&self, index: u64) -> Result<(u64, Items), Failure> {

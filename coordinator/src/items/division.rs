@@ -2,9 +2,6 @@
 //!
 //! Each part collects only its own files. To find duplicates, the parts then compare their functions through a shared
 //! folder, before any of them publishes an item.
-//!
-//! A *part* is one of the shares into which `--parts` divides a run. A run's *identity* is its input and all settings
-//! that change its output.
 
 use std::{path::Path, sync::Arc};
 

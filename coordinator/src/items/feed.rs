@@ -1,11 +1,7 @@
 //! Publishes collected items to the queues. Both `run` and `submit` use it.
 //!
-//! It also *closes* shards and the run: it tells the sink how many items they have, so that the sink knows when they are
+//! It also closes shards and the run: it tells the sink how many items they have, so that the sink knows when they are
 //! complete.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
-//! of consecutive input items whose results are written together. The *sink* is the task or process that writes those
-//! results.
 
 use std::ops::Range;
 
@@ -93,8 +89,7 @@ pub async fn publish_chunk<Q: Queue>(
 
 /// Returns the first message for a function. Its type tells the workers what the run wants from them.
 fn message_for_workers(mut function: Function, address: Address, run: &Identity) -> Message {
-    // With `--variants`, the model writes a new function with *switches*: options whose values select variants of its
-    // behaviour.
+    // With `--variants`, the model writes a new function with switches.
     if run.variants > 0 {
         let request = SwitchRequest {
             function,

@@ -1,7 +1,6 @@
 //! The items of a run, on their way from the collector to the queues.
 //!
-//! An *item* is a function of the input, or a row or file without one. Items are numbered in the order in which the
-//! collector finds them.
+//! Items are numbered in the order in which the collector finds them.
 //!
 //! - `corpus` collects the items, and [`division`] divides that work among the parts of a run.
 //! - [`resume`] finds the items that are left after a restart. For that, `comparison` compares their [`item_keys`].

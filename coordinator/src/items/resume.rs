@@ -1,17 +1,11 @@
 //! Finds the items that a resumed run must still process, and the numbers of those items.
 //!
 //! The saved numbers are valid only if the collector finds the same items, so a resumed run checks that first. If the
-//! collector finds other items, the sink *seals* its shards: it writes them with the outcomes that they have. The
-//! remaining items then get new numbers, from a shard that has never been used.
+//! collector finds other items, the sink seals its shards. The remaining items then get new numbers, from a shard that
+//! has never been used.
 //!
 //! The check collects the input again. It starts at a checkpoint if the same program made one, and else at the
-//! beginning. It compares the *key* of each item, which has hashes of its id and its code, with the key stored under
-//! its number.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
-//! of consecutive input items whose results are written together. An *outcome* is the result for one input item: a
-//! sample or a rejection. The *sink* is the task that saves outcomes and writes the output files. The *spool* is a file
-//! in which the collector's rejections wait for the sink.
+//! beginning. It compares the key of each item with the key stored under its number.
 
 use std::{
     fs::File,

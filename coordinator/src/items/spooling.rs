@@ -1,9 +1,5 @@
-//! Separates the collected items into functions and rejections. The collector's rejections go into the *spool*, a file
-//! from which the sink reads them when it writes their shard. Only the functions are passed on to the workers, in
-//! chunks.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
-//! of consecutive input items whose results are written together. The *sink* is the task that writes those results.
+//! Separates the collected items into functions and rejections. The collector's rejections go into the spool. Only the
+//! functions are passed on to the workers, in chunks.
 
 use std::{collections::BTreeMap, mem, time::Duration};
 

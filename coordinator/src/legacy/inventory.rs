@@ -1,13 +1,8 @@
 //! Tells `submit` which items the sink has finished.
 //!
 //! If the collector finds other items after a restart, the saved item numbers are no longer valid. `submit` then sends
-//! an [`InventoryRequest`]. The sink *seals* its shards, which means that it writes them with the outcomes that they
-//! have. It replies with an [`Inventory`], which lists the items in the sealed shards. `submit` publishes only the
-//! others.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. The *sink* is the
-//! process that receives the results and writes the output. A *shard* is a group of consecutive input items whose
-//! results are written together. An *outcome* is the result for one input item: a sample or a rejection.
+//! an [`InventoryRequest`]. The sink seals its shards, and replies with an [`Inventory`], which lists the items in the
+//! sealed shards. `submit` publishes only the others.
 
 use queue::{
     Consumer, Queue, QueueName,

@@ -1,5 +1,5 @@
 //! The old fleet, in which the commands `submit` and `sink` are the two halves of a coordinator. Its workers follow no
-//! plan, and have their own settings.
+//! plan, and have their own settings. All of them share a `--run` name on a broker.
 //!
 //! Both commands keep their released behaviour, and get no new features. `.ci/legacy.py` lists the files that may use this
 //! module.

@@ -2,10 +2,6 @@
 //!
 //! The seed and the shard size come with the run, which `submit` opens. The settings for assembling samples come
 //! from the sink's own command line.
-//!
-//! The *old fleet* is the way of running in which `submit`, the workers and `sink` are separate commands that share a
-//! `--run` name on a broker. An *outcome* is the result for one input item: a sample or a rejection. A *shard* is a
-//! group of consecutive input items whose results are written together.
 
 use std::path::{Path, PathBuf};
 

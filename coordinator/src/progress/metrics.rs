@@ -1,7 +1,4 @@
 //! Metrics of `submit`, `sink` and `run`. The help texts say what to do about unusual values.
-//!
-//! An *outcome* is the result for one input item: a sample or a rejection. A *shard* is a group of consecutive input
-//! items whose results are written together. The *sink* saves outcomes and writes shards.
 
 use std::path::Path;
 
@@ -239,7 +236,7 @@ impl CoordinatorMetrics {
         }
     }
 
-    /// Counts items that the collector has rejected. They are not published, but wait on disk in the *spool*.
+    /// Counts items that the collector has rejected. They are not published, but wait on disk in the spool.
     pub(crate) fn count_spooled(&self, reason: Reason, items: u64) {
         self.submitted.with_label_values(&[reason.as_str()]).inc_by(items);
     }

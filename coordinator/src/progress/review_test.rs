@@ -1,5 +1,4 @@
-//! Shows the progress of the *review test*, which checks a model before it reviews functions. This is needed where the test
-//! comes before the run has its own progress line.
+//! Shows the progress of the review test. This is needed where the test comes before the run has its own progress line.
 
 use std::time::Duration;
 

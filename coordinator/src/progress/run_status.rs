@@ -1,10 +1,6 @@
 //! How far a run is, as its sink sees it. The progress line, the metrics and `case2code status` show it.
 //!
-//! The *sink* saves outcomes and writes shards. It is a part of `case2code run`, or in the old fleet the command `sink`.
-//!
-//! An *outcome* is the result for one input item: a sample or a rejection. A *shard* is a group of consecutive input
-//! items whose results are written together. The *collector* reads the input, and rejects unsuitable items. In the *old
-//! fleet*, `submit`, the workers and `sink` are separate commands.
+//! The sink runs within `case2code run`, or in the old fleet as the command `sink`.
 
 use std::{fmt, time::SystemTime};
 

@@ -19,7 +19,7 @@ const PLACE_FLAGS: [&str; 3] = ["--out", "--work-dir", "--run"];
 /// Stands in a printed command for a value that may be secret.
 pub const HIDDEN_VALUE: &str = "AS_BEFORE";
 
-/// The settings that decide which functions of the input a run takes. Together they are called its *scope*.
+/// The settings that decide which functions of the input a run takes. Together they are called its scope.
 const SCOPE_SETTINGS: [&str; 5] = ["max_functions", "max_samples", "sample", "licenses", "imports"];
 
 /// Advises how to keep the work of the `saved` run, although the `current` command has other settings.

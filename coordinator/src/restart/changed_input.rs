@@ -1,6 +1,6 @@
 //! Says which input files have changed since a run began.
 //!
-//! For that, the run remembers a *digest* of each file: its name, its size and a hash.
+//! For that, the run remembers a digest of each file: its name, its size and a hash.
 
 use std::{
     fmt,

@@ -1,12 +1,10 @@
 //! Decides what a command does with the state that it finds. Nothing here reads or writes.
 //!
-//! A command writes into a *work folder*, and moves each shard from there to the output. A *claim* in the output names
-//! that work folder and a *start*, which is an id that the work folder stores too. A run may be divided into *parts*, each
-//! with its own work folder and claim.
+//! A command writes into a work folder, and moves each shard from there to the output. A claim in the output names that
+//! work folder and a start. Each part has its own work folder and claim.
 //!
-//! A *shard* is a group of consecutive input items whose results are written together. Its *records* are the files in
-//! `stages/` from which its samples can be made again without a model. A *sink* is the command `case2code sink`, which
-//! writes the results that it receives from a broker.
+//! The samples of a shard can be made again without a model from its records in `stages/`. Here, "a sink" means the
+//! command `case2code sink`.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -245,7 +243,7 @@ impl StoredState {
     }
 }
 
-/// What happens to a part's *share*, which is the items that the part has collected for `--shared-index`.
+/// What happens to a part's share, which is the items that the part has collected for `--shared-index`.
 #[derive(Debug, PartialEq, Eq)]
 pub enum ShareDecision {
     Keep,

@@ -1,10 +1,9 @@
 //! Opens the places in which a run keeps state, and makes sure that the run uses only its own state.
 //!
 //! The output determines which run is being continued. If the output is deleted, the state in all other places is
-//! ignored. A run's *identity* is its input and its settings. A *part* is one of the shares into which `--parts`
-//! divides a run.
+//! ignored.
 //!
-//! A run may write into a *work folder* first, and move each shard to the output later. It then puts a *claim* into the
+//! A run may write into a work folder first, and move each shard to the output later. It then puts a claim into the
 //! output, which names the work folder and a *start*. The start is an id that the work folder stores too.
 //!
 //! | place | how it names its run |

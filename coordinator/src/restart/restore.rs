@@ -1,12 +1,7 @@
 //! Restores the results that are in a run's output but missing from its work folder. That needs no model.
 //!
-//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
-//! one input item: a sample or a rejection. Until a shard is written, its outcomes are kept in a file called its
-//! *journal*. The *collector* reads the input, and rejects unsuitable items.
-//!
-//! In the output, a shard has *tables* with its samples and rejections, *records* with its outcomes, and a *manifest* that
-//! lists those files. If all listed files are there, the shard stays as it is. Any other shard is *reopened*: its records go
-//! back into its journal, the collector supplies its rejections again, and the shard is written anew.
+//! If the output has all files that a shard's manifest lists, the shard stays as it is. Any other shard is *reopened*:
+//! its records go back into its journal, the collector supplies its rejections again, and the shard is written anew.
 
 use std::{collections::BTreeMap, fs, path::Path};
 

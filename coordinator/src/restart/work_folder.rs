@@ -2,9 +2,6 @@
 //!
 //! The old folder may hold answers of the model that were paid for. So the folder is renamed, and is deleted only if it
 //! holds no answers and no other results.
-//!
-//! A run writes into a *work folder*, and moves finished files from there to the output. The *claim* is a file in the
-//! output that says which work folder belongs to it. A *part* is one of the shares into which `--parts` divides a run.
 
 use std::{
     fs, io,

@@ -1,6 +1,4 @@
 //! `case2code run --dry-run`: estimates what a run would cost, without a model.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection.
 
 use std::{collections::BTreeMap, path::PathBuf};
 

@@ -1,12 +1,11 @@
 //! Stops a run when the majority of its recent functions fail. The cause is then the run's settings or its servers, so
 //! the failed functions stay open: they get no outcome, and the next start tries them again.
 //!
-//! For that, the outcome of a failed function is *held* back from the sink until later functions have shown that the run
-//! works. The failure then becomes *final*, and goes to the sink. A held outcome is only in memory, so its function is also
-//! tried again after a stop or a crash.
+//! For that, the outcome of a failed function is held back from the sink until later functions have shown that the run
+//! works. The failure then becomes final, and goes to the sink. A held outcome is only in memory, so its function is
+//! also tried again after a stop or a crash.
 //!
-//! An *outcome* is the result for one input item: a sample or a rejection. The *sink* is the task that saves outcomes
-//! and writes the output files. A *result* is an outcome that is not a failure. The *guard* is `FailureGuard`.
+//! Here, a result is an outcome that is not a failure, and the guard is `FailureGuard`.
 
 use std::{
     collections::{BTreeSet, VecDeque},
@@ -27,8 +26,8 @@ use crate::sink::{monitor::RunMonitor, shards::Shards};
 /// The state file that stores how many failures were held when the guard last stopped the run.
 const HELD_COUNT_FILE: &str = "failures.json";
 
-/// A run stops if more than half of a *streak* of this many consecutive functions fail. The functions are ordered by their
-/// start and not by their outcome, because refusals come back sooner than answers, and timeouts later.
+/// A run stops if more than half of a streak of this many consecutive functions fail. The functions are ordered by
+/// their start and not by their outcome, because refusals come back sooner than answers, and timeouts later.
 const STREAK: usize = 40;
 /// At the start of a process, a streak may be this short.
 const MIN_STREAK: usize = 20;
@@ -222,7 +221,7 @@ struct FailureFields {
 
 /// Decides when failures become final, and when the run stops. `T` is the outcome of a failed function.
 ///
-/// The *position* of a function is the number of functions that this process had begun before it.
+/// The position of a function is the number of functions that this process had begun before it.
 struct FailureTally<T> {
     failed_positions: BTreeSet<usize>,
     /// How many functions of the run have got a result, also in earlier processes.

@@ -1,7 +1,4 @@
 //! Estimates the CPU time, the files and the disk that a run will need, apart from what the model's server needs.
-//!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A *shard* is a group
-//! of consecutive input items whose results are written together.
 
 use collect::{CollectSettings, Item};
 use dataset::output::{

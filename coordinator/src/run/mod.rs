@@ -1,8 +1,6 @@
-//! `case2code run`: the coordinator of a run. The stages work in this process, or with `--fleet` on *standing workers*,
-//! which are long-lived processes that serve any run on their broker. The *sink* is the last stage, which writes the
-//! results.
+//! `case2code run`: the coordinator of a run. The stages work in this process, or with `--fleet` on standing workers.
 //!
-//! A process makes one *part* of a run, which without `--parts` is the whole run. It takes these steps:
+//! A process makes one part of a run, which without `--parts` is the whole run. It takes these steps:
 //!
 //! 1. `args` completes the flags. With `--dry-run`, `dry_run` and `forecast` print an estimate, and the process ends.
 //! 2. `part_run` leads through all further steps. [`part_job`] keeps the other parts informed.

@@ -1,7 +1,6 @@
 //! The models of a run that works without a fleet, with their budget and their batches.
 //!
-//! To *derive* is to write a harder function from a collected one. Before a model reviews or derives functions, it
-//! takes the *review test*. The result of that test is its *grade*.
+//! Before a model reviews or derives functions, it takes the review test. The result of that test is its grade.
 
 use std::{
     path::{Path, PathBuf},

@@ -1,7 +1,4 @@
 //! `run --parts`: one job makes one part of a run. The jobs share only folders, so they need not run at the same time.
-//!
-//! A *part* is a share of the run's items, and a *job* is the process that works on it. A run's *identity* is its input
-//! and all settings that change its output.
 
 use std::{
     fs,

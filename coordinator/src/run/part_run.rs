@@ -1,7 +1,6 @@
 //! The steps of one part of a run, from listing its input to writing its `run.json`.
 //!
-//! A *part* is one of the shares into which `--parts` divides a run. A run without that flag has one part. A run's
-//! *identity* is its input and all settings that change its output.
+//! A run without `--parts` has one part.
 
 use std::{collections::BTreeMap, sync::atomic::Ordering};
 

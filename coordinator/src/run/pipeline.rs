@@ -1,7 +1,6 @@
 //! Connects the stages of a run with queues in memory, and passes its items through them.
 //!
-//! The stages ask the model for inputs, execute the functions, and save the results. The last stage is called the
-//! *sink*. A run's *identity* is its input and all settings that change its output.
+//! The stages ask the model for inputs, execute the functions, and save the results.
 
 use std::{convert::Infallible, path::Path, sync::Arc, time::Duration};
 

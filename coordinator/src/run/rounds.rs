@@ -3,9 +3,6 @@
 //! A record whose request has no answer yet is *deferred*: it waits in a temporary file. When all records are finished or
 //! deferred, the batches are sent. Once their answers have come, the deferred records are published again, and the next
 //! round begins. A killed run loses the temporary file, and makes the records again from the stored answers.
-//!
-//! The *writer* is the model that writes inputs for the functions. The *review test* checks whether the reviewing model
-//! judges samples well enough.
 
 use std::{
     convert::Infallible,

@@ -1,8 +1,4 @@
 //! Formats an executed function, a sample or a rejection as text for the terminal.
-//!
-//! The *writer* is the model that writes the inputs, and the *reviewer* is the model that checks the result. The *blind
-//! reader* tries to solve a sample without seeing its code. A *switch* turns one rule of a function on or off, and each
-//! choice of switches gives a *variant*.
 
 use dataset::output::{distributions::origin_name, funnel::FunnelStep, review_counts::ReviewCounts};
 use records::{ExecutedFunction, Execution, Measures, Mutant, Outcome, Rejection, Sample, derive::Lineage};
@@ -30,8 +26,7 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
     text + "\n"
 }
 
-/// Describes the parent of a derived function. With `--derive`, a model writes a new function that is based on a
-/// *parent* function.
+/// Describes the parent of a derived function.
 fn describe_parent(executed: &ExecutedFunction) -> String {
     let Some(Lineage { parent, level, seed, intent, .. }) = executed.function.lineage.as_deref() else {
         return String::new();
@@ -93,8 +88,7 @@ fn describe_call(execution: &Execution) -> String {
     text + "\n"
 }
 
-/// Lists the mutants that survive. A mutant is the function with a small change. A call *kills* it if the mutant has
-/// another outcome on that call.
+/// Lists the mutants that survive.
 fn describe_mutants(executed: &ExecutedFunction) -> String {
     let Some(mutants) = &executed.mutants else { return String::new() };
 

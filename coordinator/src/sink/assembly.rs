@@ -1,10 +1,6 @@
 //! An *assembly* writes the files of a complete shard: its tables, its records and its manifest.
 //!
 //! It borrows nothing from the sink, so it can run on another thread while the sink takes more outcomes.
-//!
-//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
-//! one input item: a sample or a rejection. The *sink* receives the outcomes, and keeps those of an unwritten shard in
-//! a *journal* file. A *screen* is a check that rejects functions that repeat earlier ones.
 
 use std::{collections::BTreeMap, iter, path::PathBuf};
 

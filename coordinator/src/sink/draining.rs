@@ -1,10 +1,9 @@
-//! The loop of the *sink*, which saves the results of a run. To *drain* the queue, the loop takes a batch of messages
-//! from the queue, saves them, and only then acknowledges them.
+//! The loop of the sink. To drain the queue, the loop takes a batch of messages from the queue, saves them, and only
+//! then acknowledges them.
 //!
-//! Complete shards are *assembled* meanwhile: a background thread writes their files, one shard at a time.
+//! Complete shards are assembled meanwhile by a background thread, one shard at a time.
 //!
-//! An *item* is one numbered entry of the run, and its *outcome* is an executed function or a rejection. A *shard* is a
-//! group of consecutive items. It is *complete* once each of its items has an outcome.
+//! A shard is complete once each of its items has an outcome.
 
 use std::{mem, path::Path, time::Duration};
 
@@ -124,8 +123,8 @@ struct ReadBatch {
 }
 
 impl SinkLoop<'_> {
-    /// Turns messages into unsaved changes. A message that does not belong to the run becomes a *dead letter*: it moves
-    /// to a separate queue for unusable messages.
+    /// Turns messages into unsaved changes. A message that does not belong to the run becomes a dead letter, and moves
+    /// to a separate queue.
     async fn read_batch(
         &mut self,
         deliveries: Vec<Delivery>,

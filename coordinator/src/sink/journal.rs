@@ -1,6 +1,5 @@
 //! The *journal* of a shard is a file that saves its outcomes as they arrive, until the shard is written.
 //!
-//! A *shard* is a group of consecutive items of a run. The *outcome* of an item is an executed function or a rejection.
 //! Each outcome is one line of JSON.
 
 use std::{

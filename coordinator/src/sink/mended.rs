@@ -1,8 +1,7 @@
 //! Rejects a mended function if it duplicates a function of a benchmark or of another sample.
 //!
-//! A function is *mended* if a model has fixed a bug in it during the review. The collector, which finds the functions
-//! in the input, has checked only the original for duplicates. Two functions count as the same if they have the same
-//! [`duplicate_key`].
+//! The collector has checked only the original of a mended function for duplicates. Two functions count as the same if
+//! they have the same [`duplicate_key`].
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -45,7 +44,7 @@ impl MendedScreen {
     }
 
     /// Returns the reason and the detail for rejecting a function of `shard`, if it overlaps with a benchmark or
-    /// duplicates an earlier function. A *shard* is a group of consecutive items of the run.
+    /// duplicates an earlier function.
     ///
     /// `kept` has the reviewed functions of the shard so far. An accepted and reviewed function that passes is added to it.
     pub fn objection(

@@ -1,7 +1,6 @@
 //! The sink writes the results of a run.
 //!
-//! An *outcome* is what the workers have made of an item: an executed function, or a rejection. Outcomes may arrive in
-//! any order and more than once, but the output has each item once. A *shard* is a range of consecutive items.
+//! Outcomes may arrive in any order and more than once, but the output has each item once.
 //!
 //! - [`draining`] is the loop that takes messages from the queue. It acknowledges them only after they are on disk.
 //! - [`change`] reads what a message changes.

@@ -1,7 +1,4 @@
 //! Shows how far a run is while its sink works: in the progress line, the metrics and `case2code status`.
-//!
-//! The *sink* saves the *outcome* of each item, which is an executed function or a rejection. It writes the outcomes in
-//! groups called *shards*. The *collector* finds the items in the input.
 
 use std::{
     convert::Infallible,

@@ -1,5 +1,5 @@
-//! A *screen* compares the functions that a model has written or mended with the benchmarks and with earlier shards.
-//! The collector cannot do that, because it sees only the input.
+//! The sink's screens compare the functions that a model has written or mended with the benchmarks and with earlier
+//! shards. The collector cannot do that, because it sees only the input.
 
 use std::path::Path;
 

@@ -1,5 +1,4 @@
-//! The *spool* holds the collector's rejections until their shard is written. The *collector* finds the items in the
-//! input and rejects the unsuitable ones. A *shard* is a group of consecutive items.
+//! The *spool* holds the collector's rejections on disk until their shard is written.
 //!
 //! Collecting the input again gives the same rejections at no cost. So the rejections do not go through a queue, their
 //! files are not synced to disk, and the files are deleted each time the run starts. A shard has one file, with a zstd

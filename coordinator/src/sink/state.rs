@@ -1,9 +1,8 @@
 //! The state of a run, and the events in `.state/run.jsonl` from which it is built.
 //!
-//! A *shard* is a group of consecutive items, and an *outcome* is the result of one item. The *collector* finds the
-//! items in the input. A shard is *closed* once the number of its items is known, and *written* once its files exist.
-//! If the collector finds other items after a restart, the shards so far are *sealed*: they take no more outcomes, and
-//! are written with those that they have. The remaining items are then numbered from a later shard.
+//! A shard is *closed* once the number of its items is known, and written once its files exist. If the collector finds
+//! other items after a restart, the shards so far are *sealed*: they take no more outcomes, and are written with those
+//! that they have. The remaining items are then numbered from a later shard.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -79,7 +79,7 @@ fn commonest_reasons(counts: &RunCounts) -> Vec<String> {
     lines
 }
 
-/// Returns a line about the functions that have *failed*: a service could not handle them, so they got no verdict.
+/// Returns a line about the functions that have failed: a service could not handle them, so they got no verdict.
 fn failures(counts: &RunCounts) -> Option<String> {
     if counts.failed() == 0 {
         return None;
@@ -99,8 +99,7 @@ fn failures(counts: &RunCounts) -> Option<String> {
 fn next_steps(run: &RunManifest, destination: &Path) -> Vec<String> {
     let has_no_items = run.counts.items == 0;
 
-    // A run can be divided into *parts*, each with its own process. A part prints no paths of results, because only the
-    // last part to finish writes the report.
+    // A part prints no paths of results, because only the last part to finish writes the report.
     if run.identity.parts > 1 {
         if has_no_items && !run.identity.shared_index {
             let advice = "the parts take shards in turn, so a lower --shard-size would give this one work too";

@@ -1,10 +1,8 @@
-//! Builds the snapshot of an unfinished run, from all places that may hold its outcomes. A *snapshot* is a temporary
-//! dataset of what is finished so far. An *outcome* is the result of one item, and a *shard* is a group of consecutive
-//! items. An *open* shard is not written yet, and keeps its outcomes in a *journal* file. A run may be divided into
-//! *parts*, each with its own work folder.
+//! Builds the snapshot of an unfinished run, from all places that may hold its outcomes. An open shard keeps its
+//! outcomes in its journal, and each part has its own work folder.
 //!
-//! A run may write into a *work folder* first, and move each shard to the output later. The output then has a *claim* that
-//! names the work folder, and a *backup* of the outcomes whose shards are not written yet.
+//! A run may write into a work folder first, and move each shard to the output later. The output then has a claim that
+//! names the work folder, and a backup of the outcomes whose shards are not written yet.
 
 use std::{
     collections::BTreeSet,

@@ -2,9 +2,6 @@
 //!
 //! A *snapshot* is a dataset in a temporary folder, with the functions that the run has finished so far. Taking one neither
 //! locks nor changes the run. `building` makes a snapshot, and this file decides when a command needs one.
-//!
-//! A *shard* is a group of consecutive items that are written to the same files. The *collector* finds the items in the
-//! input. Its rejections are *spooled*, that is, kept in a separate file, until their shard is written.
 
 mod building;
 mod open_shards;

@@ -1,8 +1,7 @@
 //! Makes samples for a snapshot from the shards that a run has not written yet.
 //!
-//! A *snapshot* is a temporary dataset of what a run has finished so far. A *shard* is a group of consecutive items,
-//! and is *open* until it is written. An open shard keeps the results of its items in a *journal* file, and the
-//! collector's rejections in a *spool* file.
+//! A shard is open until it is written. It keeps the results of its items in its journal, and the collector's
+//! rejections in the spool.
 
 use std::{
     collections::BTreeSet,

@@ -1,7 +1,7 @@
 //! Says what limits a running `run --fleet`, and what would help.
 //!
-//! Each function passes three *stages*: a model writes its inputs (`llm`), a sandbox executes it (`exec`), and the
-//! coordinator saves the result (`sink`). The *backlog* of a stage is the number of functions that are waiting or in
+//! Each function passes three stages: a model writes its inputs (`llm`), a sandbox executes it (`exec`), and the
+//! coordinator saves the result (`sink`). The backlog of a stage is the number of functions that are waiting or in
 //! progress there.
 
 use queue::rabbitmq::processes::ProcessStatus;

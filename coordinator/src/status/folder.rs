@@ -1,5 +1,5 @@
-//! `case2code status OUT`: shows the progress of a run that `--parts` has divided into *parts*, each with its own
-//! process. Each part keeps a status file in the output, and nothing else is read.
+//! `case2code status OUT`: shows the progress of a run with `--parts`. Each part keeps a status file in the output, and
+//! nothing else is read.
 
 use std::{fmt, path::Path};
 

@@ -5,9 +5,6 @@
 //! - `folder`: a run in parts, from its output
 //!
 //! `queues` has the commands `dead` and `purge`.
-//!
-//! A *part* is a share of a run that has its own coordinator. The *sink* is the process that saves the results. The
-//! *old fleet* uses the commands `submit` and `sink` instead of `run --fleet`.
 
 mod bottleneck;
 mod fleet;
@@ -242,7 +239,7 @@ fn total_usage<'a>(parts: impl ExactSizeIterator<Item = &'a FleetStatus>) -> Opt
 }
 
 /// Describes the processes of the old fleet whose settings differ from those of their run. Each such process publishes
-/// its settings as a *statement*. `status` itself is reported too, if its `--parts` differs from the run's.
+/// its settings as a statement. `status` itself is reported too, if its `--parts` differs from the run's.
 async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
     // A run of an older release has no statements.
     let statements = statements(queue).await.unwrap_or_default();

@@ -1,7 +1,7 @@
-//! The commands that work on the queues of a run. `case2code dead` lists the *dead letters*, which are messages that
-//! belong to no item of the run. `case2code purge` deletes the queues.
+//! The commands that work on the queues of a run. `case2code dead` lists the dead letters, which belong to no item of
+//! the run. `case2code purge` deletes the queues.
 //!
-//! A run may be divided into *parts*, each of which has its own queues.
+//! Each part of a run has its own queues.
 
 use clap::Args;
 use futures_util::future::try_join_all;

@@ -1,7 +1,7 @@
 //! Backs up the state of a run's work folder in the output, so that few model requests must be paid for again if the
 //! work folder is lost.
 //!
-//! A *journal* is the state file with the outcomes of an unwritten shard. The backup has two kinds of files:
+//! The backup has two kinds of files:
 //!
 //! - The new lines of a journal become a small file, called a [piece](pieces). The pieces of a shard are deleted once the shard
 //!   is in the output.
@@ -9,9 +9,7 @@
 //!
 //! All of it is in `parts/K.backup/`, which is deleted when the part is finished.
 //!
-//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
-//! one input item: a sample or a rejection. A *part* is one of the shares into which `--parts` divides a run. K is the
-//! part's number. The *cursor* records how many functions `run --fleet` has sent to the broker.
+//! K is the part's number.
 
 mod pieces;
 

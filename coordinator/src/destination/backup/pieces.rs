@@ -1,7 +1,6 @@
 //! Cuts journals into pieces, and puts journals together again.
 //!
-//! A *journal* is the state file with the outcomes of an unwritten shard, one on each line. A *piece* is a compressed file with
-//! some of its lines.
+//! A piece is a compressed file with some of the lines of a journal. Each line is one outcome.
 
 use std::{
     fs::{self, File},

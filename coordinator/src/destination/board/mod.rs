@@ -1,6 +1,6 @@
-//! `--parts` divides a run into *parts*, and a *job* is the process that works on one part. The *board* is the set of
-//! status files through which the jobs learn about each other. Each job keeps its status in `parts/K.status.json` of
-//! the output, and checks there that it has the same input and settings as the others. [`status`] reads these files.
+//! The *board* is the set of status files through which the jobs of a run learn about each other. Each job keeps its
+//! status in `parts/K.status.json` of the output, and checks there that it has the same input and settings as the
+//! others. [`status`] reads these files.
 
 mod status;
 

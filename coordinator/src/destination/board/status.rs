@@ -1,6 +1,4 @@
 //! The content of the parts' status files, and how other jobs and `case2code status` read them.
-//!
-//! A *part* is one of the shares into which `--parts` divides a run. A *job* is the process that works on one part.
 
 use std::{collections::BTreeMap, path::Path};
 

@@ -1,9 +1,7 @@
-//! The *cursor* records how many items `submit` has published. It also shows whether the collector still finds the
+//! The cursor of `submit` records how many items it has published. It also shows whether the collector still finds the
 //! published items.
 //!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. Items are numbered
-//! in order, and then published to the broker. The *sink* is the process that receives the results and writes the
-//! output.
+//! Items are numbered in order, and then published to the broker.
 
 use std::path::Path;
 
@@ -72,8 +70,7 @@ impl SubmitCursor {
 /// Describes the items that have got a number. An item is added here before it is published.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct NumberedItems {
-    /// The number of the first item. The shards before it are *sealed*: they hold the items of an earlier collector, and
-    /// take no more outcomes.
+    /// The number of the first item. The shards before it are sealed, and hold the items of an earlier collector.
     pub start: u64,
     /// The number after the last item.
     pub end: u64,

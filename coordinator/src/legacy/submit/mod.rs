@@ -5,10 +5,6 @@
 //! - `registration` makes the run known on the broker.
 //! - `remaining` finds the items that are left, and `publisher` publishes them.
 //! - `sink_progress` reads how far the sink is.
-//!
-//! The *old fleet* is the way of running in which `submit`, the workers and `sink` are separate commands that share a
-//! `--run` name on a broker. An *item* is a function from the input, or a rejection. The *sink* is the process that
-//! receives the results and writes the output.
 
 mod cursor;
 mod preparation;

@@ -1,8 +1,5 @@
 //! The steps of `submit` before it takes its lock on the broker: it lists the input, and compares the command with the
 //! submission that is saved in the state folder.
-//!
-//! A run's *identity* is its input and all settings that change its output. A *part* is one of the shares into which
-//! `--parts` divides a run. The *cursor* is the saved record of how many items `submit` has published.
 
 use collect::{CollectSettings, Division, Listing, content_identity};
 use records::message::RunId;
@@ -42,8 +39,8 @@ impl Submission<'_> {
         Ok((listing, part_identity))
     }
 
-    /// Checks on the broker whether the *sink*, the process that writes the output, has lost the output of the saved
-    /// run. If so, this turns on `--again` or restarts the process.
+    /// Checks on the broker whether the sink has lost the output of the saved run. If so, this turns on `--again` or
+    /// restarts the process.
     pub(super) async fn handle_lost_output(&mut self, run_id: &RunId) -> Result<(), Failure> {
         match unless_stopped(&self.context.stop, lost_output::decide(&self.broker, run_id)).await? {
             SubmitDecision::Continue => {}

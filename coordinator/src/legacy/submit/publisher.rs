@@ -1,8 +1,4 @@
 //! Publishes the items of a run after the run has claimed its name on the broker. The cursor is saved after each step.
-//!
-//! The *cursor* is the saved record of how many items `submit` has published. The *sink* is the process that receives
-//! the results and writes the output. The *corpus* is the run's input. A *part* is one of the shares into which
-//! `--parts` divides a run.
 
 use collect::{Division, Item};
 use queue::{

@@ -1,8 +1,5 @@
 //! The steps of `submit` between connecting to the broker and publishing items: it compares its settings with those of
 //! the other processes, and claims the `--run` name for its run.
-//!
-//! The *sink* is the process that receives the results and writes the output. The *cursor* is the saved record of how
-//! many items `submit` has published.
 
 use queue::{
     QueueError,

@@ -3,11 +3,6 @@
 //! Usually these are the items after the cursor. But if the collector now finds other items, only the sink knows which
 //! are finished. `submit` then asks the sink to seal its shards and list their items (see [`inventory`]). The other
 //! items get new numbers, from a shard that has never been used.
-//!
-//! The *cursor* is the saved record of how many items `submit` has published. The *collector* reads the input. Each
-//! *item* that it finds is either a function or a rejection. The *sink* is the process that receives the results and
-//! writes the output. A *shard* is a group of consecutive input items whose results are written together. To *seal* a
-//! shard is to write it with the results that it has so far.
 
 use std::path::Path;
 

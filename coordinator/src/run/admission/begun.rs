@@ -1,22 +1,22 @@
 //! The functions that this process has begun, and the window that limits how many of them are under way.
 //!
 //! The *window* is the number of functions that the workers of a fleet can use at once. A function that is stuck stops
-//! counting against the window once many later functions have *overtaken* it, which means that they have finished first.
+//! counting against the window once many later functions have overtaken it, which means that they have finished first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A function leaves the window once `OVERTAKING_WINDOWS * window` later functions have finished. Without this, stuck
 /// functions would fill the window.
 pub const OVERTAKING_WINDOWS: usize = 4;
-/// The *backlog* is all functions under way, the overtaken ones included. It may be this many windows large.
+/// The backlog of all functions under way, the overtaken ones included, may be this many windows large.
 const BACKLOG_WINDOWS: usize = 5;
 /// The backlog may always be this large, however small the window is.
 const MIN_BACKLOG: usize = 1_000;
 
 #[derive(Default)]
 pub struct BegunFunctions {
-    /// The begun functions without an outcome. The key is the item's number. The value is the function's *position*: how many
-    /// functions had begun before it.
+    /// The begun functions without an outcome. The key is the item's number. The value is the function's position: how
+    /// many functions had begun before it.
     pub under_way: BTreeMap<u64, usize>,
     /// How many functions have begun, the finished ones included.
     pub count: usize,

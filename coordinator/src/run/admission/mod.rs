@@ -1,10 +1,9 @@
 //! Decides when a function may begin. Near a limit of the budget, no new function begins, so that the rest of the
 //! budget can pay for the functions that have begun already. On a fleet, the window in [`begun`] is a second limit.
 //!
-//! Amounts of the budget are measured as a *share* of the limit: 0 is nothing, and 1 is the limit itself.
+//! Amounts of the budget are measured as a share of the limit: 0 is nothing, and 1 is the limit itself.
 //!
-//! The *budget* is the run's limits on tokens and cost. The *window* is the number of functions that the workers of a
-//! fleet should have at once. An *outcome* is the result for one input item: a sample or a rejection.
+//! The budget is the run's limits on tokens and cost.
 
 mod begun;
 

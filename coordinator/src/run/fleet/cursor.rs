@@ -1,13 +1,9 @@
 //! Remembers how far the functions are published, so that a restarted coordinator does not publish again what the queues
 //! still hold.
 //!
-//! Messages name their items by number. So queued messages are of use only if the collector still finds the same functions
-//! under those numbers. To check this, the cursor keeps a *digest* for each unwritten shard: the sum of the hashes of its
-//! published functions. The version of the program may change between the two processes.
-//!
-//! A *shard* is a group of consecutive input items whose results are written together. An *outcome* is the result for
-//! one input item: a sample or a rejection. The *collector* reads the input and finds the items. To *publish* a
-//! function is to put it into the broker's queue.
+//! Messages name their items by number. So queued messages are of use only if the collector still finds the same
+//! functions under those numbers. To check this, the cursor keeps a digest for each unwritten shard: the sum of the
+//! hashes of its published functions. The version of the program may change between the two processes.
 
 use std::{
     collections::BTreeMap,
@@ -43,8 +39,8 @@ pub struct Cursor {
     /// The first shard that is not sealed. Sealing gives all remaining items new numbers, so it makes a cursor useless.
     #[serde(default)]
     first_shard: u64,
-    /// `None` in a cursor of 0.8.0, which is trusted without a check. Later releases collect such a run by the rules of
-    /// 0.8.0, so they find the same items.
+    /// `None` in a cursor of 0.8.0, which is trusted without a check. Later releases collect such a run as 0.8.0 did,
+    /// so they find the same items.
     #[serde(default)]
     digests: Option<ShardDigests>,
     /// The first shard that needs a digest. The functions of earlier shards all have outcomes.

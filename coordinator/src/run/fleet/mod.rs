@@ -1,11 +1,10 @@
-//! `case2code run --fleet`: *standing workers*, which are long-lived processes that serve any run on their broker,
-//! process the functions. This process coordinates the run and writes its output. A function's *outcome* is its sample
-//! or its rejection.
+//! `case2code run --fleet`: standing workers process the functions. This process coordinates the run and writes its
+//! output.
 //!
 //! - [`args`] has the flags, [`name`] the run's id and name, and `command_line` the command that `status` shows.
 //! - `owner` makes this process the run's only coordinator.
 //! - `link` announces the run to the workers and reads their reports. `roster` lists the workers, and [`ledger`] their usage.
-//! - `planning` fixes the *plan*, which is all that a worker must know to give the results that the run wants.
+//! - `planning` fixes the plan, with all that a worker must know to give the results that the run wants.
 //! - `transport` carries functions and outcomes, and `cursor` remembers which functions are published.
 //! - `window` keeps as many functions under way as the workers can use.
 //!

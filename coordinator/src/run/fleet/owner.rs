@@ -1,5 +1,5 @@
-//! Makes this coordinator the only one of its run. That coordinator is called the run's *owner*. Only the owner
-//! announces the run to the workers, and publishes the run's progress.
+//! Makes this coordinator the only one of its run. That coordinator is called the run's owner. Only the owner announces
+//! the run to the workers, and publishes the run's progress.
 
 use std::{
     convert::Infallible,
@@ -95,8 +95,7 @@ impl RunOwner {
     }
 }
 
-/// Waits until this process has the ownership, and no other process has the lock of the run's *sink*, which is the
-/// process that writes the results.
+/// Waits until this process has the ownership, and no other process has the lock of the run's sink.
 ///
 /// It fails only if another process is still in the way after `patience`. While the broker is down or blocked, it waits.
 async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Duration) -> Result<(), Failure> {

@@ -1,8 +1,6 @@
-//! Finalizes ("fixes") the *plan* of a run, which is the models and settings that all its workers must use. The flags
-//! give a draft with gaps. The workers fill in what only they know: the names of the models, the version of Python, and
-//! the *grade*, which is the reviewer's result in the review test. The *reviewer* is the model that judges samples, and
-//! the *review test* checks how well it does so. An *offer* is a worker's reply to a draft, and says which models or
-//! which Python the worker has.
+//! Finalizes ("fixes") the plan of a run, which all its workers must follow. The flags give a draft with gaps. The
+//! workers fill in what only they know: the names of the models, the version of Python, and the reviewer's grade. A
+//! worker replies to a draft with an offer, which says which models or which Python it has.
 //!
 //! If `--parts` divides the run, all parts use the first complete plan that one of them stores. Messages carry the
 //! plan's id, so no result of another plan counts.

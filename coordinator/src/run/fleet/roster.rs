@@ -1,10 +1,6 @@
 //! The workers that have answered the current announcement, and their LLM servers.
 //!
 //! A *server group* is the servers that one worker-llm has for one role, such as the writer or the reviewer.
-//!
-//! An *announcement* is the coordinator's message that tells the workers the run's *plan*: its models and settings. An
-//! *assignment* is the id of one worker's work on an announcement. A *worker-llm* sends requests to the models, and a
-//! *worker-exec* executes Python code.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -2,10 +2,6 @@
 //!
 //! Only functions and their outcomes pass through the broker. The coordinator keeps a copy of each function until its outcome
 //! is on disk, and publishes the copy if the function is lost.
-//!
-//! A function's *outcome* is its sample or its rejection, and the *sink* is the task that writes outcomes to disk. The
-//! *plan* is the models and settings that all workers of a run must use. A function is *under way* from its admission
-//! until its outcome is saved.
 
 use std::{
     collections::BTreeMap,
@@ -36,8 +32,7 @@ const STRAGGLER_BACKLOGS: usize = 3;
 pub struct FleetTransport {
     broker: RabbitQueue,
     ownership: Arc<Ownership>,
-    /// The in-memory queue for the coordinator's messages to its own sink. Those messages close *shards*, the groups of
-    /// items that are written together.
+    /// The in-memory queue for the coordinator's messages to its own sink. Those messages close shards.
     local_queue: MemoryQueue,
     run_id: RunId,
     /// On the broker, messages have this id in place of `run_id`.

@@ -1,4 +1,4 @@
-//! Sizes the *window*, which keeps as many functions under way as the workers can use, and no more.
+//! Sizes the window, which keeps as many functions under way as the workers can use, and no more.
 //!
 //! The queues are first in, first out. With more functions under way, each step of a begun function would wait behind all
 //! new functions, and no sample would be finished until nearly all are paid for.

@@ -1,9 +1,7 @@
 //! Publishes the items of a run as they are admitted, and saves their outcomes. The queues lead to the stages of this
 //! process, or to a fleet.
 //!
-//! The *collector* reads the input. Each *item* that it finds is either a function or a rejection. A function is
-//! *admitted* when the budget and the workers allow it to begin. Its *outcome* is a sample or a rejection. A *shard* is
-//! a group of consecutive input items whose results are written together.
+//! A function is admitted when the budget and the workers allow it to begin.
 
 mod until_filled;
 
@@ -52,7 +50,7 @@ pub async fn remaining(
 /// A callback that gets the numbers and keys of the items that were just published.
 pub type OnPublished<'a> = &'a dyn Fn(&[(u64, ItemKey)]);
 
-/// Both ends of the stages: the *feed*, which publishes functions, and the *sink*, which saves their outcomes.
+/// Both ends of the stages: the feed, which publishes functions, and the sink, which saves their outcomes.
 pub struct ItemFlow<'a, Q> {
     pub queue: &'a Q,
     pub run: &'a RunOpen,
@@ -136,8 +134,8 @@ impl<Q: Queue> ItemFlow<'_, Q> {
             tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
         })?;
 
-        // The collector's rejections are only counted here, not published. They are already in the *spool*, a file
-        // that the sink reads.
+        // The collector's rejections are only counted here, not published. They are already in the spool, which the
+        // sink reads.
         for (reason, count) in chunk.iter().flat_map(|chunk| &chunk.spooled) {
             self.monitor.metrics.count_spooled(*reason, *count);
         }

@@ -1,7 +1,5 @@
-//! Tracks the shards of a run on disk, and writes each one once it has all its outcomes. A *shard* is a group of
-//! consecutive items. The *outcome* of an item is an executed function or a rejection. Until the shard is written, its
-//! outcomes wait in a file, its *journal*. The rejections of the collector, which finds the items in the input, wait in
-//! the *spool* instead.
+//! Tracks the shards of a run on disk, and writes each one once it has all its outcomes. Until then, its outcomes wait
+//! in its journal, and the collector's rejections wait in the spool.
 //!
 //! This file has the type [`Shards`], and the methods that only look at it. The other methods are in these files:
 //!

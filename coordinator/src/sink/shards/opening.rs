@@ -1,8 +1,4 @@
 //! Restores [`Shards`] from the state in an output folder, and opens or takes over the run.
-//!
-//! A *shard* is a group of consecutive items. Until it is written, the results of its items wait in its *journal*, and
-//! the collector's rejections wait in the *spool*. A *sealed* shard accepts no more results. The *identity* of a run is
-//! the saved record of its settings.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -127,8 +123,7 @@ impl Shards {
         self.counters.added = 0;
     }
 
-    /// Creates the *screens*, which check the functions that a model has written for duplicates, as soon as the run is
-    /// open. No shard can be written before that.
+    /// Creates the screens as soon as the run is open. No shard can be written before that.
     pub(super) fn open_screens(&mut self) -> anyhow::Result<()> {
         if self.screens.is_some() || self.run().is_none() {
             return Ok(());

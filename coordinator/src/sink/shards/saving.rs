@@ -1,7 +1,4 @@
 //! Saves changes to [`Shards`]. An outcome goes into the journal of its shard, and an event into the state of the run.
-//!
-//! A *shard* is a group of consecutive items. An *outcome* is the result of one item. A *journal* is the file in which
-//! a shard's outcomes wait until the shard is written.
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},

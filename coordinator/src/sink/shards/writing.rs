@@ -1,8 +1,4 @@
-//! Finds the [`Shards`] that have all their outcomes, and writes their files. Writing the files of one shard is called
-//! an *assembly*.
-//!
-//! A *shard* is a group of consecutive items, and an *outcome* is the result of one item. Until the assembly, the
-//! outcomes wait in the shard's *journal*, and the collector's rejections wait in the *spool*.
+//! Finds the [`Shards`] that have all their outcomes, and writes their files.
 
 use assemble::Assembler;
 use dataset::{output::Layout, shard::ShardSummary};

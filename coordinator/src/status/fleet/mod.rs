@@ -1,10 +1,8 @@
 //! Reads the status of a run, or of one of its parts, from the broker. `problems` finds what keeps the run from going
-//! on, and `text` formats the status for the terminal. A *part* is a share of a run that has its own coordinator and
-//! queues.
+//! on, and `text` formats the status for the terminal. Each part has its own coordinator and queues.
 //!
-//! The *sink* is the process that saves the results of a run and publishes its progress. That is the coordinator of
-//! `run --fleet`, or `case2code sink` in the old fleet, where `case2code submit` sends the functions. A *guest* is an
-//! `eval`, `solve` or `serve` command, which uses the workers only to execute its programs.
+//! The sink publishes the progress of a run. It runs in the coordinator of `run --fleet`, or as `case2code sink` in the
+//! old fleet. A *guest* is an `eval`, `solve` or `serve` command, which uses the workers only to execute its programs.
 
 mod problems;
 mod text;

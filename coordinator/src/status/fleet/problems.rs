@@ -1,7 +1,6 @@
 //! Finds what keeps a run on a fleet from going on, and describes each problem in a sentence.
 //!
-//! The *sink* is the process that saves the results. With `run --fleet`, that is the coordinator. The *old fleet* uses
-//! the separate commands `submit` and `sink` instead. A *role* is a use of a model: writer, reviewer or reader.
+//! With `run --fleet`, the sink runs in the coordinator.
 
 use std::collections::{BTreeMap, BTreeSet};
 

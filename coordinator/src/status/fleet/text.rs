@@ -1,5 +1,4 @@
-//! Formats the status of a run on a fleet for the terminal. The progress comes from the *sink*, the process that saves
-//! the *outcome* (the result) of each item, and writes the outcomes in groups called *shards*.
+//! Formats the status of a run on a fleet for the terminal. The progress comes from the sink.
 
 use std::fmt::{self, Display, Formatter};
 

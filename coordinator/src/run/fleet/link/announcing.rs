@@ -1,9 +1,5 @@
-//! Announces the run to the workers: its plan, the servers that may answer its requests, and each worker's *allowance*, which
-//! is the total of tokens at which the worker stops sending requests.
-//!
-//! The *plan* is the models and settings that all workers of a run must use. The *roster* lists the workers that have
-//! answered the announcement. A *worker-llm* is a worker that sends requests to the models, and its *assignment* is the
-//! id under which its usage is counted.
+//! Announces the run to the workers: its plan, the servers that may answer its requests, and each worker's allowance,
+//! which is the total of tokens at which the worker stops sending requests.
 
 use std::{collections::BTreeMap, convert::Infallible, time::Instant};
 

@@ -1,5 +1,5 @@
-//! The coordinator's link to the workers. The *plan* is the models and settings that all workers of a run must use. An
-//! *announcement* sends the plan to the workers, and the *ledger* records how many tokens they have used.
+//! The coordinator's link to the workers. An announcement sends the plan to the workers, and the ledger records how
+//! many tokens they have used.
 //!
 //! The link has four duties, each in its own file:
 //!

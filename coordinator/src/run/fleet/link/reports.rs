@@ -1,5 +1,5 @@
-//! Reads the workers' reports, and saves the token usage that they report. The *ledger* adds up that usage, and the
-//! *roster* keeps each worker's latest state.
+//! Reads the workers' reports, and saves the token usage that they report. The ledger adds up that usage, and the
+//! roster keeps each worker's latest state.
 //!
 //! A report is acknowledged only once its usage is saved in the output, so a crash loses no usage.
 
@@ -52,8 +52,8 @@ impl FleetLink<'_> {
         self.roster.borrow_mut().enter(record_type, report);
     }
 
-    /// Waits until this process has read every report that is now on the broker. For that, it puts a *marker* at the
-    /// end of their queue, and waits until the marker comes back.
+    /// Waits until this process has read every report that is now on the broker. For that, it puts a marker at the end
+    /// of their queue, and waits until the marker comes back.
     pub async fn catch_up(&self) {
         let marker = Report { assignment: unique_id(), ..Report::default() };
         let mut returned_markers = self.last_marker.subscribe();

@@ -55,7 +55,7 @@ impl FleetLink<'_> {
     }
 
     /// Watches the workers, and returns only when the run must end. That happens if workers are missing at the start,
-    /// or have *halted*, which means that they have given up on their LLM servers. If workers go missing after the run
+    /// or have halted, which means that they have given up on their LLM servers. If workers go missing after the run
     /// has had all that it needs, the run waits for them without a time limit.
     pub(super) async fn watch_workers(&self) -> Failure {
         let log_throttle = LogThrottle::default();
