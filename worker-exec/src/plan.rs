@@ -1,5 +1,5 @@
-//! The part of a run's *plan* that is for worker-exec. A plan has all settings that change the output of a run. The
-//! coordinator announces it, and the standing workers follow it.
+//! The settings in a run's plan that are for worker-exec. The coordinator announces the plan, and the standing workers
+//! follow it.
 
 use assemble::AssembleSettings;
 use runtime::{error::Failure, manifest::minor_version};

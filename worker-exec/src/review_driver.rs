@@ -2,9 +2,6 @@
 //!
 //! The state machine of crate `review` decides each step, but does nothing itself. The driver carries out the steps
 //! that run code and gives their results back to the machine, until the function needs a model or has its outcome.
-//!
-//! In a *review*, a model judges a function and its calls. A *derived* function is one that a model wrote, starting
-//! from existing code. The *sink* receives the final outcome of each function.
 
 use std::sync::Arc;
 
@@ -89,8 +86,8 @@ impl ReviewDriver {
         step
     }
 
-    /// Like [`Self::drive`], for a function with *switches*, whose settings give the variants of that function. The
-    /// crate `variants` has the steps of such a review, and runs their code itself.
+    /// Like [`Self::drive`], for a function with switches. The crate `variants` has the steps of such a review, and
+    /// runs their code itself.
     pub async fn drive_switches(
         &self,
         reply: &SwitchReply,

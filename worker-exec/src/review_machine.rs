@@ -1,4 +1,4 @@
-//! Builds the *machine* that decides the steps of a review.
+//! Builds the machine that decides the steps of a review.
 //!
 //! A review is about the samples that the run will make of a function. So the machine needs the settings of these
 //! samples.

@@ -1,8 +1,4 @@
 //! Carries out one step of a review in the sandboxes, and returns its result as the event for the review's machine.
-//!
-//! A *review* checks a function before it becomes a *sample*, a row of the dataset. Its *machine* is the state machine
-//! that chooses each step. A *generator* is Python code that produces calls, and *fresh* calls are new ones beyond the
-//! sample's examples.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Makes worker-exec a *standing* worker, which serves every run on its broker. For each run, it checks that its
-//! sandboxes can follow the run's plan, and builds the fleet's stage with the settings of that plan.
+//! Makes worker-exec a standing worker. For each run, it checks that its sandboxes can follow the run's plan, and
+//! builds the fleet's stage with the settings of that plan.
 
 use std::sync::Arc;
 

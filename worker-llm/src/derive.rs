@@ -1,7 +1,6 @@
 //! Asks the model to derive a new function from existing code (`--derive`). `worker-exec` checks the answer.
 //!
-//! The existing code is called the *seed* of the new function. It has nothing to do with the random seeds of the run
-//! and of its requests.
+//! That code is the function's seed, which has nothing to do with the random seeds of the run and of its requests.
 
 use llm::{Request, request_seed};
 use queue::stage::StageError;

@@ -1,5 +1,5 @@
-//! The *easy task*: a question for inputs that tests a server when its answers turn unusable. No setting of a run can
-//! change its prompt.
+//! The easy task of this crate is a question for inputs. It tests a server when its answers turn unusable. No setting
+//! of a run can change its prompt.
 
 use llm::{EasyTask, Reply, settings::Api};
 use markup::without_reasoning;

@@ -1,9 +1,4 @@
 //! Estimates how many calls and tokens a model would need, and what they would cost, without sending a request.
-//!
-//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
-//! (or blind reader) tries to solve the finished prompt without seeing the code. *Rules* are the built-in heuristics
-//! that write inputs without a model. A function is either *collected* from existing code, or *derived* from such code
-//! by the model. A derived function can have *switches*, flags that turn parts of it on or off.
 
 use std::collections::BTreeSet;
 
@@ -229,7 +224,7 @@ impl Estimate {
         })
     }
 
-    /// Adds a function. Returns the first prompt about it, or `None` if rules write its inputs.
+    /// Adds a function. Returns the first prompt about it, or `None` if the heuristics write its inputs.
     ///
     /// # Errors
     /// [`Failure::Usage`] if the template fails on this function.
@@ -241,7 +236,6 @@ impl Estimate {
         let mut function = function.clone();
         known_calls::prepare(&mut function, self.settings.output.ignores_calls);
 
-        // A *seed* is code from which the model derives a new function.
         let is_seed = function.lineage.is_some();
         if !is_seed && self.settings.rules().spare_model(&function, self.settings.output.asks_questions) {
             return Ok(None);
@@ -297,7 +291,7 @@ impl Estimate {
         Ok(FirstPrompt::new(text, fixed_tokens))
     }
 
-    /// Returns the prompt that asks for the function's inputs, or `None` if rules write them.
+    /// Returns the prompt that asks for the function's inputs, or `None` if the heuristics write them.
     fn prompt_for_inputs(&self, prompts: &Prompts, function: &Function) -> Result<Option<FirstPrompt>, Failure> {
         let output = &self.settings.output;
         // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.

@@ -4,7 +4,7 @@
 //!
 //! - [`task`]: the pipeline stage. It receives a task, and passes it to one of the modules below
 //! - `derive`, `switches`: with `--derive` or `--variants`, ask the model to write the function itself
-//! - [`writer`]: gets inputs for a function from rules or from a model, as [`review::writing`] decides
+//! - [`writer`]: gets inputs for a function from the heuristics or from a model, as [`review::writing`] decides
 //! - [`model`]: asks a model for inputs, and asks again when an answer is unusable
 //! - [`prompt`]: renders a question from a template. `prompts` holds all templates of a run
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
@@ -30,6 +30,15 @@
 //! - [`metrics`]: Prometheus metrics of the writer and its client
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
 //! - [`trial`]: tries a server with one small function
+//!
+//! `docs/glossary.md` defines the words that users know. These comments also use the following words:
+//!
+//! - *Inputs* are example arguments for a function. A *round* is one question for them (`--rounds`).
+//! - To *decline* a function is to answer that it is of no use, in place of giving inputs.
+//! - A *repair* asks the model again after its answer or its inputs failed.
+//! - To *derive* is to let the model write a new function from existing code.
+//! - A *wording* is one version of a prompt's text. Older releases had other wordings.
+//! - The *reference profile* reproduces how the published data was made.
 
 mod compat;
 mod derive;

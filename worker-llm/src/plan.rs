@@ -1,11 +1,7 @@
-//! The part of a run's plan that worker-llm follows.
+//! The settings in a run's plan that worker-llm follows.
 //!
-//! A *plan* has all settings that change the results of a run. The coordinator announces a draft, and fills in what
-//! only the workers know from their [`Offer`]s: the names of the models, and the result of the test of `--review auto`.
-//!
-//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
-//! (or blind reader) tries to solve the finished prompt without seeing the code. The *test* of `--review auto` checks
-//! whether a model can review, on functions with known faults.
+//! The coordinator announces a draft of the plan, and fills in what only the workers know from their [`Offer`]s: the
+//! names of the models, and the result of the review test.
 
 use std::collections::BTreeMap;
 

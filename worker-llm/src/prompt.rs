@@ -1,7 +1,4 @@
 //! Renders the question to the model from a template that users can read and replace.
-//!
-//! A *repair* asks the model again after its answer or its inputs failed. In a *review*, a model judges a function, and
-//! may *mend* it, that is, fix a bug in its code. A *release* is a version of this program.
 
 use std::{fmt::Display, path::Path};
 

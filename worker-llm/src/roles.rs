@@ -5,10 +5,6 @@
 //!
 //! In a fleet, all tasks reach the writers' queues. A worker that does not serve a task's role passes the task on to
 //! the queue `.reviews` or `.attempts`.
-//!
-//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
-//! (or blind reader) tries to solve the finished prompt without seeing the code. A *fleet* is a set of worker processes
-//! connected by queues.
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
 use llm::{

@@ -1,9 +1,4 @@
 //! The flags and settings that control how inputs are written.
-//!
-//! *Rules* are the built-in heuristics that write inputs without a model. A *role* is a use of a model: the *writer*
-//! writes inputs or functions, the *reviewer* judges them, and the *reader* (or blind reader) tries to solve the
-//! finished prompt without seeing the code. A run's *identity* is the set of settings that determine its results. The
-//! *reference profile* reproduces how the published data was made.
 
 use std::{
     collections::BTreeMap,
@@ -238,7 +233,7 @@ impl WriterSettings {
         self
     }
 
-    /// For which functions the builtin rules write the inputs.
+    /// For which functions the heuristics write the inputs.
     pub(crate) fn rules(&self) -> Heuristics {
         match self.output.writer {
             WriterKind::Builtin => Heuristics::Always,

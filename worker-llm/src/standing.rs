@@ -1,9 +1,7 @@
-//! A *standing* worker-llm, which keeps running and serves any run that announces itself.
+//! Makes worker-llm a standing worker.
 //!
-//! The run's *plan* has all settings that change the results. The worker brings only its servers, and tells the run in
-//! an *offer* which models they have.
-//!
-//! A *role* is a use of a model: writer, reviewer or reader. The *examiner* is the worker that tests whether the model can review.
+//! The worker follows the run's plan. It brings only its servers, and tells the run in an `Offer` which models they
+//! have.
 
 use std::sync::{Arc, OnceLock};
 

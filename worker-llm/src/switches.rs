@@ -1,11 +1,9 @@
 //! Asks the model about a function with switches (`--variants`). `worker-exec` says what to ask, and checks the
 //! answers.
 //!
-//! The model derives such a function from existing code, its *seed*. Each *switch* turns a part of the function on or
-//! off, and has a sentence that describes it.
+//! The model derives such a function from a seed. Each switch has a sentence that describes it.
 //!
-//! In a *blind attempt*, a model called the *reader* tries to write the function from its prompt alone. `run_seed` and
-//! `random_seed` are seeds of random numbers, unrelated to the seed code.
+//! `run_seed` and `random_seed` are seeds of random numbers, unrelated to the seed code.
 
 use llm::request_seed;
 use queue::stage::StageError;

@@ -1,7 +1,6 @@
-//! Tries a server with one small function and with the test for reviews, for `case2code doctor`.
+//! Tries a server with one small function and with the review test, for `case2code doctor`.
 //!
-//! That check is called a *trial*. The test for reviews shows whether the model can judge functions with known faults.
-//! *Thoughts* are the reasoning tokens that a model produces before its answer.
+//! That check is called a *trial*.
 
 use llm::{
     budget::{Budget, Usage},

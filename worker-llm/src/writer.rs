@@ -1,11 +1,7 @@
-//! Gets example inputs for a function, from rules or from a model, and adds known calls and changed copies.
+//! Gets example inputs for a function, from the heuristics or from a model, and adds known calls and changed copies.
 //!
 //! [`Writer`] owns the models of a process. It is also the whole pipeline stage of the command `write-inputs`, which
 //! has no reviews.
-//!
-//! *Rules* are the built-in heuristics that write inputs without a model. *Known calls* are calls of the function that
-//! people wrote. To *decline* a function is to answer that it is of no use, in place of giving inputs. A *role* is a
-//! use of a model: writer, reviewer or reader.
 
 use std::sync::Arc;
 
@@ -114,7 +110,8 @@ impl Writer {
         self.settings.output.asks_questions && written.generation.method.write != WriteMethod::Builtin
     }
 
-    /// Lets [`review::writing`] decide what the task needs. If rules write the inputs, the step already has them.
+    /// Lets [`review::writing`] decide what the task needs. If the heuristics write the inputs, the step already has
+    /// them.
     fn choose_step(&self, task: WriteTask, run_seed: u64) -> WriteStep {
         let ignores_calls = self.settings.output.ignores_calls;
         match task {

@@ -14,7 +14,8 @@ use crate::{
 /// earlier in this list.
 pub(crate) const OPTIONAL_FIELDS: [&str; 6] = ["temperature", "top_p", "seed", "stop", "n", breakpoints::FIELD];
 
-/// How the requests to one server differ from the usual ones.
+/// How the requests to one server differ from the usual ones. This *dialect* says which optional fields the server
+/// accepts, and what it calls the field for the token limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RequestDialect {
     /// The optional fields that are left out.

@@ -16,6 +16,13 @@
 //!
 //! [`store`] keeps the answers of `eval` and `solve` in their output folders. [`salvage`] rescues paid answers from the
 //! work folder of a run, and `compat` reads what older releases have stored.
+//!
+//! `docs/glossary.md` defines the words that users know. These comments also use the following words:
+//!
+//! - The *step* of a request names its kind of work, such as writing inputs or reviewing.
+//! - The *canary* is a request with the run's settings and a very short, harmless prompt. It shows whether a server
+//!   works with these settings.
+//! - A function is the Python function that some requests are about.
 
 mod answer;
 pub mod batch;

@@ -1,7 +1,4 @@
 //! Prometheus metrics of the LLM client. Their help texts also make up `docs/metrics.md`.
-//!
-//! A server is *resting* while it gets no requests because it has failed. A *step* is a kind of request, such as
-//! writing inputs or reviewing.
 
 use prometheus::{CounterVec, GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts};
 use runtime::telemetry::Collectors;

@@ -1,6 +1,6 @@
 //! What tokens cost.
 //!
-//! A *role* is a use of a model, such as writing inputs or reviewing. A role can have its own model and prices.
+//! A role can have its own model and prices.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 

@@ -1,5 +1,4 @@
-//! Rescues the paid answers from the *state* of a run, which is its work folder, if the run cannot go on in that
-//! folder.
+//! Rescues the paid answers from the work folder of a run, if the run cannot go on in that folder.
 
 use std::{fs, io, path::Path};
 

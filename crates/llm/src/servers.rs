@@ -1,10 +1,6 @@
 //! What all clients of the same servers share: the slots of each server, and the circuits of its models.
 //!
-//! A request needs one of the server's *slots* while it is in flight. A [`Circuit`] watches the health of one model on
-//! one server.
-//!
-//! A *standing worker*, a process that stays up to serve many runs, has one [`Servers`] for all of them. In any other
-//! process, each client has its own.
+//! A standing worker has one [`Servers`] for all its runs. In any other process, each client has its own.
 
 use std::{
     collections::BTreeSet,
@@ -157,7 +153,7 @@ pub(crate) struct SharedServer {
     slots: Mutex<ServerSlots>,
     /// The number of requests that have a slot, but still wait for the rate limiter.
     pub throttled: AtomicUsize,
-    /// One claim for each client.
+    /// One `SlotDemand` for each client.
     demands: Mutex<Vec<Weak<SlotDemand>>>,
     /// One circuit for each model that a client has asked for.
     circuits: Mutex<Vec<ProbedCircuit>>,

@@ -1,7 +1,4 @@
 //! The flags that say which model is asked, and how.
-//!
-//! A *role* is a use of a model other than the main one, such as reviewing. A *fleet* is a coordinator with workers
-//! that can serve several runs.
 
 use std::{fmt::Display, ops::RangeInclusive, path::PathBuf, time::Duration};
 

@@ -8,8 +8,8 @@
 //! | all requests, for minutes | the account is used up | a run in one process ends |
 //!
 //! A request's *streak* is the series of rate-limit errors that it gets in a row. The request is *overtaken* if the
-//! server answers another request between two of these errors. If there is no other request, the client sends a
-//! harmless one, the *canary*.
+//! server answers another request between two of these errors. If there is no other request, the client sends the
+//! canary.
 
 use std::{
     collections::HashMap,

@@ -1,4 +1,4 @@
-//! Runs one stage of the pipeline as a filter over JSON Lines, without queues. Each line is a *record*, which the stage
+//! Runs one stage of the pipeline as a filter over JSON Lines, without queues. Each line is a record, which the stage
 //! either passes or rejects. The output is in the order of the input.
 
 use std::{io::Write, path::Path, pin::pin, sync::Arc, time::Duration};
@@ -60,7 +60,7 @@ pub struct Reading<'a, T> {
     pub stop: CancellationToken,
 }
 
-/// A line of the input that has got a *slot*: one of the `concurrency` permits to process a record.
+/// A line of the input that has got one of the `concurrency` permits to process a record.
 struct InputLine {
     /// The number of the line, from 1.
     number: u64,

@@ -5,9 +5,12 @@
 //! - [`memory`], [`rabbitmq`]: queues within one process and between machines
 //! - [`stage`]: what a stage is
 //! - [`consume`], [`filter`]: run a stage on the messages of a queue or on the lines of a file
-//! - [`standing`]: the *standing* workers, which serve every run on their broker
+//! - [`standing`]: the standing workers, which serve every run on their broker
 //! - [`worker_process`]: what the worker programs of a fleet have in common
 //! - [`legacy`]: the old fleet, which consists of `submit`, `sink` and workers with `--run`
+//!
+//! `docs/glossary.md` defines the words that users know. In this crate, a *record* is a message or a line about one
+//! Python function. A *loop* processes the records of one run, or of one part of a run, in a worker.
 
 pub mod consume;
 pub mod filter;

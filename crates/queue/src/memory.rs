@@ -1,8 +1,6 @@
 //! The queues of `case2code run`, within one process.
 //!
 //! Their messages are lost if the process dies. The next run then collects all unfinished items again.
-//!
-//! The *sink* is the last step of the pipeline, which reads the queue of outcomes and writes the output.
 
 use std::{
     collections::{HashMap, VecDeque},

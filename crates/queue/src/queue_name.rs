@@ -1,8 +1,4 @@
 //! The names of the queues that each run has, and what each queue holds.
-//!
-//! A *role* is a use of a model: writing inputs, reviewing, or solving a sample as the blind reader. The *sink* writes
-//! the output. A *coordinator* is the process that drives a run, and *standing* workers serve every run on their
-//! broker.
 
 use std::fmt;
 

@@ -141,8 +141,7 @@ pub trait Stage: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// The names of the roles for which the worker has a model. A *role* is a use of a model: writer, reviewer or
-    /// reader.
+    /// The names of the roles for which the worker has a model.
     fn roles(&self) -> Vec<String> {
         Vec::new()
     }

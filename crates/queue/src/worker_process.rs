@@ -1,7 +1,6 @@
 //! The start-up code that the programs worker-llm and worker-exec have in common: logs, flags, metrics and signals.
 //!
-//! Without `--run`, a worker is a *standing* worker, which serves every run on its broker. With `--run`, it is part of
-//! the old fleet and serves only that run.
+//! Without `--run`, a worker is a standing worker. With `--run`, it belongs to the old fleet and serves only that run.
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
 
@@ -107,8 +106,8 @@ impl WorkerProcess {
 
     /// Serves every run on the broker until the process is stopped.
     ///
-    /// `planned_flags` lists the flags whose values come from each run's *plan*, the settings that the run announces.
-    /// If the user has given one of them to the worker, it is ignored with a warning.
+    /// `planned_flags` lists the flags whose values come from each run's plan. If the user has given one of them to the
+    /// worker, it is ignored with a warning.
     pub async fn serve_all_runs(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
         let ignored_flags = planned_flags.iter().map(String::as_str).chain(["profile", "parts", "part"]);
         settings::warn_of(ignored_flags, "without --run; give it to `case2code run --fleet`");

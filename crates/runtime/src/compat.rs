@@ -81,8 +81,8 @@ impl IdentityFormat {
             return;
         }
 
-        // A *screen* is a check that can reject a function. Format 1 listed the screen `context_too_long` under
-        // `skip_filters`, so its `without_screens` never contains that name.
+        // Format 1 listed the screen `context_too_long` under `skip_filters`, so its `without_screens` never contains
+        // that name.
         if let Some(Value::Array(screens)) = now.get_mut("without_screens") {
             screens.retain(|screen| screen != "context_too_long");
         }

@@ -1,8 +1,6 @@
 //! Extracts the inputs from a model's answer, and adds them to the function's record.
 //!
-//! A *reply* is the server's response, and an *answer* is one completion in it. To *decline* a function is to answer
-//! that it is of no use, in place of giving inputs. Inputs are *salvaged* if only the complete part of a cut-off answer
-//! is used.
+//! Inputs are *salvaged* if only the complete part of a cut-off answer is used.
 
 use llm::Reply;
 use markup::without_reasoning;

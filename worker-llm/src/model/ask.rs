@@ -1,7 +1,4 @@
 //! Sends one question for inputs, and repeats it while the answers are cut short or unusable.
-//!
-//! To *decline* a function is to answer that it is of no use, in place of giving inputs. A *wording* is one version of
-//! the prompt's text; older versions of this program had other wordings.
 
 use std::time::Instant;
 

@@ -9,9 +9,6 @@
 //! - `answer`: extracts the inputs from an answer, and adds them to the record
 //!
 //! `long_answers` sends the questions of a review and of `--derive`, whose answers need more tokens.
-//!
-//! *Inputs* are example arguments for a function. A *round* is one question for them. A *role* is a use of a model:
-//! writer of inputs, reviewer, or reader of the finished prompt.
 
 mod answer;
 mod ask;

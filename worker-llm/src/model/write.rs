@@ -1,7 +1,7 @@
 //! Lets the model write the inputs of one function.
 //!
-//! The model is asked once in each *round* (`--rounds`). A later round shows the inputs so far, and asks for new ones.
-//! If no round gives inputs, the model is shown its answer and asked to repair it.
+//! The model is asked once in each round (`--rounds`). A later round shows the inputs so far, and asks for new ones. If
+//! no round gives inputs, the model is shown its answer and asked to repair it.
 
 use std::time::Instant;
 

@@ -12,8 +12,7 @@
 //! `fields` splits the answer at its labels. `verdict` reads the verdict and its reason. `calls` reads the lists of
 //! calls, with the help of `numbers` and `tokens`.
 //!
-//! The *reviewer* is a model that judges a function. The *listing* is the function and the numbered calls that the
-//! reviewer was shown. `drop` and `invalid` refer to those numbers.
+//! `drop` and `invalid` refer to the numbers of the calls in the `Listing` that the reviewer was shown.
 
 mod calls;
 mod fields;

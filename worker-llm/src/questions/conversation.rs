@@ -1,7 +1,6 @@
 //! Asks a model about one function, and asks once more if its decision is unclear.
 //!
-//! A *listing* is a function's code with the numbered calls that the model is shown. A *decision* is what is parsed
-//! from an answer, such as a verdict or a list of calls to drop.
+//! A *decision* is what is parsed from an answer, such as a verdict or a list of calls to drop.
 
 use llm::Request;
 use markup::without_reasoning;

@@ -1,7 +1,7 @@
 //! The model's side of a review. `worker-exec` says what to ask, and checks the answers.
 //!
-//! Most questions go to the *reviewer*, which sees the function and its calls. [`Question::Attempt`] goes to the *blind
-//! reader*, which sees only the finished prompt, and tries to write the function.
+//! Most questions go to the reviewer, which sees the function and its calls. [`Question::Attempt`] goes to the blind
+//! reader.
 
 mod conversation;
 pub mod exam;

@@ -1,8 +1,4 @@
 //! The kinds of tasks that worker-llm receives, and the results that it sends on.
-//!
-//! A *role* is a use of a model: the *writer* writes inputs or functions, the *reviewer* judges them, and the *reader*
-//! (or blind reader) tries to solve the finished prompt without seeing the code. *Switches* are flags in a function
-//! that turn parts of it on or off.
 
 use queue::stage::{Input, Output};
 use records::{

@@ -2,10 +2,6 @@
 //!
 //! The work on a function begins in [`LlmWorker::process`]. `kinds` lists the tasks and their results, and
 //! `review_test` decides whether functions are reviewed.
-//!
-//! The *test* of `--review auto` checks whether a model can review, on functions with known faults. Its result is the
-//! *grade*. A *role* is a use of a model: writer, reviewer or reader. To *derive* is to write a new function from
-//! existing code. A *standing* worker keeps running and serves one run after another, as part of a *fleet* of workers.
 
 mod kinds;
 mod review_test;

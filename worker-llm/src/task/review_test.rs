@@ -1,10 +1,7 @@
 //! Decides whether a worker reviews functions, and whether it may derive new ones.
 //!
-//! With `--review auto`, both depend on the *review test*, in which the model judges functions with known faults.
-//! The worker takes the test when its first function arrives. The result is the model's [`Grade`].
-//!
-//! To *derive* is to let the model write a new function from existing code. A *role* is a use of a model: writer,
-//! reviewer or reader. A *batch* is a set of requests sent to a provider's batch API, whose answers come later.
+//! With `--review auto`, both depend on the review test. The worker takes the test when its first function arrives. The
+//! result is the model's [`Grade`].
 
 use std::sync::atomic::Ordering;
 

@@ -1,6 +1,5 @@
-//! Keeps the requests for the next batches, and divides them into batches. These *deferred* requests wait in a
-//! temporary file, because there may be millions of them. A request's *step* names the part of the pipeline that sends
-//! it.
+//! Keeps the requests for the next batches, and divides them into batches. These requests wait in a temporary file,
+//! because there may be millions of them.
 
 use std::{
     collections::HashSet,

@@ -104,7 +104,6 @@ impl ResultWatch {
         let has_changed = bytes != self.own_bytes;
         self.own_bytes = bytes;
 
-        // A file is *quiet* if it has not changed for `QUIET_TIME`.
         if results.is_quiet() {
             return true;
         }

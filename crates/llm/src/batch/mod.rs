@@ -46,10 +46,10 @@ use crate::{
 };
 
 /// In a run's state, each model has a folder for its batches. The folder's name is this prefix followed by the model's
-/// *role*, which is what the run uses the model for, such as reviewing.
+/// role.
 pub(crate) const FOLDER_PREFIX: &str = "batches-";
 
-/// A request's *step* names the part of the pipeline that sends it. Requests that test a model have this step.
+/// The step of the requests that test a model.
 pub const TEST_STEP: &str = "exam";
 
 /// A request is given up after it was refused in this many batches. A batch counts only if some other request in it was
@@ -88,8 +88,8 @@ struct BatchLedger {
     unsupported_fields: BTreeSet<String>,
     /// The files of earlier batches that lacked some results when they were read.
     unfinished_files: Vec<ResultFile>,
-    /// Set once a request has gone without an answer. Each later batch then has a *canary*, a harmless request whose
-    /// answer shows that the provider is not at fault.
+    /// Set once a request has gone without an answer. Each later batch then has a canary, whose answer shows that the
+    /// provider is not at fault.
     needs_canary: bool,
 
     /// How many rounds in a row have brought no progress.

@@ -2,8 +2,8 @@
 //!
 //! A *result* is one line of JSON. Its `custom_id` is the hash of a request, and it has a `response` or an `error`.
 //!
-//! A request is *open* until an answer to it has been stored. Its *step* names the part of the pipeline that sends it.
-//! The *exchange folder* is the `--batch-dir`, in which the user puts the files of results.
+//! A request is *open* until an answer to it has been stored. The *exchange folder* is the `--batch-dir`, in which the
+//! user puts the files of results.
 
 use std::{
     fs::{self, File},

@@ -1,8 +1,7 @@
-//! One *round*: writes the deferred requests into batches, waits for their results, and decides whether another round
-//! is worthwhile.
+//! Carries out one round. It writes the deferred requests into batches, waits for their results, and decides whether
+//! another round is worthwhile.
 //!
-//! A request is *deferred* if it has no answer yet and waits to be sent in a batch. A round is *empty* if it brings no
-//! progress.
+//! A round is *empty* if it brings no progress.
 
 use std::path::PathBuf;
 
@@ -27,7 +26,7 @@ use crate::{
 /// The run stops after this many rounds in a row without any progress.
 const MAX_EMPTY_ROUNDS: u32 = 3;
 
-/// The room that each batch leaves for a *canary*, the harmless request that shows whether the provider works.
+/// The room that each batch leaves for a canary.
 const CANARY_BYTES: u64 = 64 << 10;
 
 /// The files that have results for the requests of a batch.

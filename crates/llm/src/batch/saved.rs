@@ -1,5 +1,5 @@
-//! The files in which a run saves a batch, so that a later process can resume it. A batch gets its *outcome* once its
-//! results have been read. A request's *step* names the part of the pipeline that sends it.
+//! The files in which a run saves a batch, so that a later process can resume it. A batch gets its `BatchOutcome` once
+//! its results have been read.
 //!
 //! | file | content |
 //! | --- | --- |

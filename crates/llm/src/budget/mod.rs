@@ -49,8 +49,8 @@ pub struct Budget {
     exhausted: CancellationToken,
     /// The reason that was given to [`Self::halt`].
     halt_reason: Arc<OnceLock<String>>,
-    /// When a run is spread over a *fleet* of worker processes, the process that owns the run permits each worker to
-    /// spend tokens for a limited time. A request waits while it has no permission.
+    /// In a fleet, the process that owns the run permits each worker to spend tokens for a limited time. A request
+    /// waits while it has no permission.
     permit: Permit,
     requests_under_way: Arc<AtomicUsize>,
 }

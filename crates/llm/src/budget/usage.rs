@@ -1,7 +1,4 @@
 //! The counts of what a run has used, and their cost.
-//!
-//! A *step* is a part of the pipeline that sends requests. A *role* is what a run uses a model for, such as reviewing.
-//! An *account* holds tokens that have a price of their own.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -35,10 +32,10 @@ pub struct Usage {
     pub cache_write_tokens: u64,
     /// Total time that requests waited for a free server or a retry.
     pub waiting_ms: u64,
-    /// The part of the tokens that each step of the work has used. Requests that test a server belong to no step.
+    /// The tokens that each step of the work has used. Requests that test a server belong to no step.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub steps: BTreeMap<String, StepUsage>,
-    /// The parts of the tokens that have their own price: one for each role with its own model, and one for each batch.
+    /// The accounts: one for each role with its own model, and one for each batch.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub accounts: BTreeMap<String, Account>,
     /// The names of the models that have answered. Requests that only test a server are not included.
@@ -46,7 +43,7 @@ pub struct Usage {
     pub answered_by: AnsweringModels,
 }
 
-/// A part of the tokens that has its own price.
+/// Tokens that have their own price.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
     /// The role, if it has its own model.

@@ -1,7 +1,7 @@
 //! The first step of a request: reuses a reply from the cache or from memory, or else gets a new reply and stores it.
 //!
-//! *Thoughts* are the reasoning that a model writes before its answer. If they use up the token limit, the reply has no
-//! answer. A client may be set up to raise the limit in that case.
+//! If a model's thoughts use up the token limit, the reply has no answer. A client may be set up to raise the limit in
+//! that case.
 
 use std::time::Instant;
 

@@ -1,8 +1,7 @@
-//! The client's part in a run with batches.
+//! What the client does in a run with batches.
 //!
-//! In such a run, a request without an answer is not sent but *deferred*: it is kept for the next batch. The caller
-//! then calls `write_batches` and `wait_for_batches`, and repeats the request. A request's *step* names the part of the
-//! pipeline that sends it.
+//! In such a run, a request without an answer is not sent but deferred. The caller then calls `write_batches` and
+//! `wait_for_batches`, and repeats the request.
 
 use std::sync::atomic::Ordering;
 

@@ -1,8 +1,7 @@
 //! Finds out who is to blame for a failed request. [`decide_blame`] decides, and the rest of this module gathers its
 //! evidence.
 //!
-//! Two harmless requests give the evidence. The *canary* is a very short prompt with the same settings as the run's
-//! real requests. The *ping* is sent without these settings.
+//! Two harmless requests give the evidence. The canary has the run's settings, and the ping does not.
 //!
 //! | the canary | the ping | to blame | what follows |
 //! | --- | --- | --- | --- |

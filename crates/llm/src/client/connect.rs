@@ -1,7 +1,4 @@
 //! Makes a [`Client`]: finds the model, and tests the servers with a short request.
-//!
-//! The *canary* is a request with the run's settings and a harmless prompt. A *role* is what a run uses a model for,
-//! such as reviewing.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,8 +1,6 @@
 //! Finds out that a request does not fit into the model's context.
 //!
 //! Most servers refuse such a request. Ollama answers it, but the model has then seen only a part of the prompt.
-//!
-//! The *canary* is a test request with a very short prompt and the run's usual settings.
 
 use std::{
     hash::{BuildHasher as _, RandomState},

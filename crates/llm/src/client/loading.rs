@@ -72,8 +72,8 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
     }
 
     let server_refuses_connections = error.is_port_closed && !has_proxy;
-    // A worker of a *fleet*, the group of processes that share a run, does not wait. It exits and is restarted. Until
-    // then, the command `status` shows why the worker cannot work.
+    // A worker of a fleet does not wait. It exits and is restarted. Until then, the command `status` shows why the
+    // worker cannot work.
     if !server_refuses_connections || settings.is_in_fleet {
         return None;
     }

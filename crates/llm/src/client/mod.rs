@@ -1,6 +1,5 @@
 //! The [`Client`], which asks one model on one or more servers. This file defines its fields and the methods that
-//! report its state. A *fleet* is a group of worker processes that share one run. A *function* in these comments is the
-//! Python function that some requests are about.
+//! report its state.
 //!
 //! `connect` makes a client, after `loading` has waited for servers that are still starting.
 //!
@@ -80,8 +79,7 @@ fn pauses() -> ExponentialBuilder {
 pub struct Client {
     /// Name of the model.
     pub model: String,
-    /// The *canary* is a request with the run's settings and a harmless prompt. It shows whether a server works with
-    /// these settings. All other requests are copies of it with another prompt.
+    /// All other requests are copies of the canary with another prompt.
     canary: Request,
     /// The canary with all optional fields. It shows which of these fields a server accepts.
     full_canary: Request,
@@ -187,8 +185,7 @@ impl Client {
         self.pool.has_working_server()
     }
 
-    /// Whether the servers have lately timed out or failed on all requests of this *step*, the part of the pipeline
-    /// that sends them.
+    /// Whether the servers have lately timed out or failed on all requests of this step.
     pub fn is_too_slow_for(&self, step: &str) -> bool {
         self.pool.is_too_slow_for(step)
     }

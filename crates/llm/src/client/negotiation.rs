@@ -1,7 +1,7 @@
 //! Finds out by trial which optional fields a server accepts. The result is the server's [`RequestDialect`], and takes
 //! about ten short requests.
 //!
-//! Each *trial* sends the *canary*, a test request with a very short prompt, in one dialect.
+//! Each trial sends the canary in one dialect.
 
 use std::time::{Duration, Instant};
 

@@ -1,10 +1,6 @@
 //! Sends a request until it is answered, or until every server has failed on it.
 //!
-//! Each *try* waits for its turn on a server, sends the request, and examines the reply or the error.
-//!
-//! A *run* is one execution of the pipeline, and a *fleet* is a group of worker processes that share a run. The *step*
-//! of a request names the part of the pipeline that sends it. A *dialect* says which optional fields of a request a
-//! server accepts. A *probe* is a short request that only tests a server.
+//! Each try waits for its turn on a server, sends the request, and examines the reply or the error.
 
 use std::time::{Duration, Instant};
 
@@ -83,8 +79,8 @@ impl Client {
         let check = if self.sends_batches() { None } else { check };
         let is_running = || self.budget.why().is_none() && !self.budget.permit().is_revoked();
         if check.is_some() && is_running() {
-            // An unusable answer can be blamed on its server only if the model is known to solve the *easy task*, with
-            // which servers are tested. So that is established first.
+            // An unusable answer can be blamed on its server only if the model is known to solve the easy task. So that
+            // is established first.
             let _ = timeout_at(deadline.into(), self.take_baseline()).await;
         }
 

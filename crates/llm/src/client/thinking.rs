@@ -2,9 +2,7 @@
 //!
 //! A *factor* in this module is a multiple of `--max-tokens`.
 //!
-//! *Thoughts* are the reasoning that a model writes before its answer. The *easy request* is a prompt that every usable
-//! model can answer. The *canary* is a short test request with the run's usual settings, so its token limit is
-//! `--max-tokens`.
+//! The *easy request* is a prompt that every usable model can answer. The canary's token limit is `--max-tokens`.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},

@@ -1,4 +1,4 @@
-//! Recognises *thoughts*, the reasoning that a model writes before its answer, when their opening tag is missing.
+//! Recognises thoughts whose opening tag is missing.
 //!
 //! Some chat templates end the prompt with `<think>`. A server without a reasoning parser then returns the thoughts
 //! with no tag until `</think>`. If they are cut off before that, they look like an answer. Only a complete reply of

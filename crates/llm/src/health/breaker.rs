@@ -1,10 +1,5 @@
 //! The circuit breaker of one model on one server. Its callers report the results of requests, and ask whether a probe
-//! is due. A *probe* is a small request that checks the server.
-//!
-//! There are two probes:
-//!
-//! - A *ping* asks for a few tokens, and shows whether the server answers.
-//! - A *test* asks the model to solve an easy task. It finds a server that answers, but with nonsense.
+//! is due.
 //!
 //! A server that fails a probe is *ejected*: its circuit is open, and it gets only probes.
 //!

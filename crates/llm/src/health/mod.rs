@@ -1,10 +1,5 @@
 //! Watches the health of one model on one server.
 //!
-//! When ordinary requests fail, a *probe* checks whether the server is at fault. A probe is a small request that
-//! contains nothing of any run. If it fails too, the *circuit opens*: the server gets only probes until it passes one.
-//! A probe is either a *ping*, which shows whether the server answers, or a *test*, which asks the model to solve an
-//! easy task and so shows whether the answers make sense.
-//!
 //! - `breaker` is the circuit breaker, a state machine without I/O.
 //! - `probes` sends the probes.
 //! - `listing` checks that the server still lists the model.
@@ -68,6 +63,13 @@ impl ServedModel {
 }
 
 /// The circuit breaker of one model on one server, and its probes.
+///
+/// When ordinary requests fail, a *probe* checks whether the server is at fault. A probe is a small request that
+/// contains nothing of any run. If it fails too, the *circuit opens*: the server gets only probes until it passes one.
+/// There are two probes:
+///
+/// - A *ping* asks for a few tokens, and shows whether the server answers.
+/// - A *test* asks the model to solve the `EasyTask`. It finds a server that answers, but with nonsense.
 #[derive(Debug)]
 pub(crate) struct Circuit {
     pub model: Arc<ServedModel>,

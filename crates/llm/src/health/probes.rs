@@ -1,7 +1,6 @@
-//! Sends the *probes*, the requests that show whether a server works.
+//! Sends the probes of a circuit.
 //!
-//! A *ping* asks for a few tokens. A *test* asks for the solution of the [`EasyTask`]. Both have only a model, a prompt
-//! and a token limit, so the settings of a run cannot make them fail.
+//! Pings and tests have only a model, a prompt and a token limit, so the settings of a run cannot make them fail.
 
 use std::{
     hash::{BuildHasher as _, RandomState},
@@ -168,8 +167,7 @@ impl Prober {
     }
 
     /// Sends a probe. If the server refuses it, sends it again with the token limit in a field of another name. The API
-    /// has two names for that field, and some servers accept only one. The form of request that a server accepts is its
-    /// *dialect*.
+    /// has two names for that field, and some servers accept only one.
     async fn send(
         &self,
         model: &ServedModel,

@@ -5,8 +5,7 @@
 //! - `secrets` keeps keys and passwords out of the messages of errors.
 //! - `info` asks a server about its models and its load.
 //!
-//! Several LLM clients in one process can use the same server, and each has its own `Endpoint` for it. A server's
-//! *dialect* is the form in which it accepts requests, such as the name of the field for the token limit.
+//! Several LLM clients in one process can use the same server, and each has its own `Endpoint` for it.
 
 mod info;
 mod response;
@@ -41,7 +40,7 @@ struct Timeouts {
     answer: Duration,
 }
 
-/// One OpenAI-compatible server.
+/// One OpenAI-compatible server, as one client sees it.
 pub(crate) struct Endpoint {
     /// The base URL, which includes `/v1`. It has no secrets, and appears in logs and metrics.
     pub url: String,

@@ -1,6 +1,6 @@
 //! Makes endpoints from the settings: reads their URLs and keys, and builds their HTTP clients.
 //!
-//! An *endpoint* is one LLM server as one client sees it. A *login* is the `user:password@` part of a URL.
+//! A *login* is the `user:password@` part of a URL.
 
 use std::{
     sync::Arc,

@@ -2,14 +2,14 @@
 //!
 //! A server gets no requests of the client in three cases:
 //!
-//! - Its *circuit is open*: it has failed a *probe*, a small request that checks its health, so all clients avoid it.
+//! - Its circuit is open, so all clients avoid it.
 //! - The client is *set back*: the server answers, but refuses its requests or gives nothing usable. The client pauses,
 //!   and then tries one request.
 //! - It is *excluded*: its context has no room for this client's `--max-tokens`.
 //!
 //! A server is *resting* while one of these cases keeps requests away from it. It is *paused* while the client waits
-//! because the server itself has asked for that. A *slot* is room for one concurrent request. All clients share the
-//! server's slots. A client's *claim* says how many slots that client holds, and whether it could use one more.
+//! because the server itself has asked for that. All clients share the server's slots. Each client has a `SlotDemand`
+//! for them.
 
 use std::{
     collections::HashMap,
@@ -34,7 +34,7 @@ use crate::{
 /// Settings count as wrong once a working server has refused them this many times in a row.
 const MAX_REFUSALS: u32 = 3;
 
-/// A server is too slow for a *step*, which is a kind of request, once it has failed on this many of them in a row.
+/// A server is too slow for a step once it has failed on this many of its requests in a row.
 const MAX_STEP_FAILURES: u32 = 2;
 
 const RATE_LIMITED: &str = "it limits the rate of requests (HTTP 429)";
@@ -49,7 +49,7 @@ pub(crate) struct PooledServer {
     shared: Arc<SharedServer>,
     demand: Arc<SlotDemand>,
     history: Mutex<RequestHistory>,
-    /// After a request was too long, the client tries a very short one, the *canary*. The cell is empty until the
+    /// After a request was too long, the client tries the canary, which is very short. The cell is empty until the
     /// canary has been tried. Then it holds `Some(error)` if the server refused the canary as too long too, and `None`
     /// otherwise.
     pub canary_too_long: OnceCell<Option<String>>,
@@ -141,7 +141,7 @@ impl PooledServer {
     }
 
     /// Returns the share of the server's slots that is in use, or `None` if the server can take no request now. Also
-    /// notes in the claim whether this client could use a slot that becomes free.
+    /// notes in the `SlotDemand` whether this client could use a slot that becomes free.
     pub(super) fn poll_load(&self) -> Option<f64> {
         // A client that is set back sends only one request at a time.
         let awaits_trial = self.own_requests() > 0 && self.history.lock().setback.is_some();

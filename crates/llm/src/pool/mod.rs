@@ -1,8 +1,7 @@
 //! Chooses the server for each request of one client: the least loaded one that works for that client.
 //!
-//! `member` keeps track of whether one server works for the client. A *step* is a kind of request, such as writing
-//! inputs. If a server keeps timing out on the requests of one step, it gets that step's requests only when no other
-//! server is left. A *slot* is room for one concurrent request on a server.
+//! `member` keeps track of whether one server works for the client. If a server keeps timing out on the requests of one
+//! step, it gets that step's requests only when no other server is left.
 
 mod member;
 
@@ -27,8 +26,7 @@ pub(crate) struct ServerPool {
 }
 
 impl ServerPool {
-    /// `endpoints` and `circuits` have one entry for each of the `servers`, in the same order. A *circuit* is the
-    /// circuit breaker of the model on one server.
+    /// `endpoints` and `circuits` have one entry for each of the `servers`, in the same order.
     pub fn new(servers: Arc<Servers>, endpoints: Vec<Endpoint>, circuits: Vec<Arc<Circuit>>) -> Self {
         let waiters = Arc::new(SlotWaiters::default());
 
@@ -65,8 +63,7 @@ impl ServerPool {
     /// Returns the allowed server with the smallest share of its slots in use, or `None` if none can take a request
     /// now. A server that refuses requests comes last, because its quick refusals leave it with the lowest load.
     ///
-    /// Servers that are too slow for the step are skipped, unless all others are *resting*, which means that they
-    /// get no requests because they have failed.
+    /// Servers that are too slow for the step are skipped, unless all others are resting.
     fn least_loaded(&self, step: Option<&str>, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
         let is_quick = |server: &PooledServer| !server.is_too_slow_for(step);
         let allowed = || self.members().filter(|server| is_allowed(server));

@@ -1,5 +1,4 @@
-//! A model's reply to one request. A *reply* contains one or more *answers*, which the API calls choices. *Thoughts*
-//! are the reasoning that a model writes before an answer. This module also works out how many tokens they took.
+//! A model's reply to one request. This module also works out how many tokens the thoughts took.
 
 use markup::{SplitAnswer, without_reasoning};
 use serde::{Deserialize, Serialize};
@@ -20,7 +19,8 @@ const COMPLETE_REASONS: [&str; 9] =
 /// and vLLM the third.
 const BROKEN_OFF_REASONS: [&str; 3] = ["error", "insufficient_system_resource", "abort"];
 
-/// The model's reply to one request, with one or more answers. Token counts are 0 if the server does not report them.
+/// The model's reply to one request, with one or more answers, which the API calls choices. Token counts are 0 if the
+/// server does not report them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reply {
     /// The text of the first answer, as the model wrote it.

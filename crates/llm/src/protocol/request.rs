@@ -39,7 +39,7 @@ impl Request {
         Ok(request)
     }
 
-    /// Returns the *canary*: a request with a harmless prompt, and with the settings that all requests of a run share.
+    /// Returns the canary for these settings.
     pub(crate) fn canary(settings: &LlmSettings, model: &str) -> Result<Self, Failure> {
         let sampling = &settings.sampling;
 

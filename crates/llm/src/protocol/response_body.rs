@@ -1,5 +1,5 @@
 //! Reads a [`Reply`] from the JSON that a server has sent. Servers differ in where they put the answers, the token
-//! counts, and the *thoughts*, which are the model's reasoning before an answer.
+//! counts, and the thoughts.
 
 use serde_json::{Value, json};
 

@@ -1,7 +1,6 @@
-//! Decides whether a record gets another attempt after some LLM servers could not answer its request. A *record* is a
-//! message about one Python function. Each worker has its own group of servers, so a record reaches other servers by
-//! being *passed on*: requeued for another worker. A *refusal* is a server's rejection of the request, as opposed to a
-//! timeout or a crash.
+//! Decides whether a record gets another attempt after some LLM servers could not answer its request. Each worker has
+//! its own group of servers, so a record reaches other servers by being *passed on*: requeued for another worker. A
+//! *refusal* is a server's rejection of the request, as opposed to a timeout or a crash.
 
 use records::{fleet::MAX_TRIED_GROUPS, message::RetryHistory};
 use runtime::attempt::MAX_ATTEMPTS;

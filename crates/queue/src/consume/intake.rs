@@ -1,4 +1,4 @@
-//! Receives the messages for one loop, which is the part of a worker that processes the records of one run.
+//! Receives the messages for one loop.
 //!
 //! A consumer's prefetch is the most messages that it holds at once. The prefetch cannot change, so consumers are added
 //! and retired as the capacity of the loop changes.

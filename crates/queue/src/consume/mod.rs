@@ -1,7 +1,7 @@
 //! Runs a stage on the messages of its queues: receive a message, process its record, publish the result, acknowledge
 //! the message. Acknowledging comes last, so that a crash loses nothing.
 //!
-//! A worker has one such *loop* for each run, or part of a run, that it serves.
+//! A worker has one such loop for each run, or part of a run, that it serves.
 //!
 //! - `main_loop`: decides when to take a message, and starts a task for it
 //! - `intake`: takes messages from the queues
@@ -66,7 +66,7 @@ pub async fn consume<S: Stage, Q: Queue>(
     consume_share(stage, queue, route, concurrency, metrics, only_share, Ending::at(stop)).await;
 }
 
-/// Like [`consume`], for a worker that has several loops. `share` is this loop's part of the worker's capacity.
+/// Like [`consume`], for a worker that has several loops. `share` is this loop's share of the worker's capacity.
 pub async fn consume_share<S: Stage, Q: Queue>(
     stage: Arc<S>,
     queue: Q,

@@ -33,7 +33,7 @@ impl LoopLoad {
     }
 }
 
-/// One loop's part of the worker's capacity.
+/// One loop's share of the worker's capacity.
 pub struct Share {
     worker: Shares,
     load: Arc<LoopLoad>,

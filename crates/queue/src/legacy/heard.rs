@@ -3,10 +3,6 @@
 //!
 //! While one process reads the settings queue, the broker hides those messages from all other processes. So a single
 //! read may miss statements.
-//!
-//! A *statement* is a message in which a process describes its settings. In the *old fleet*, the processes are started
-//! for one run: `submit` publishes the input, workers process it, and a *sink* writes the output. A run may be split
-//! into *parts*, each with its own `submit` and sink.
 
 use std::collections::BTreeMap;
 

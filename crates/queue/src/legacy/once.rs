@@ -1,5 +1,5 @@
-//! Lets only one of the workers with the same `--run` take the *review test*, which checks the reviewing model. The
-//! worker stores its result in a queue, and the other workers read it there.
+//! Lets only one of the workers with the same `--run` take the review test. The worker stores its result in a queue,
+//! and the other workers read it there.
 
 use std::sync::Arc;
 

@@ -7,9 +7,7 @@
 //! While one process reads the queue, the broker hides those messages from all other processes. So a process that must
 //! see all statements reads again and again until no other reader disturbs it, for about 8 seconds at most.
 //!
-//! The processes are `submit`, which publishes the input, the workers, and the *sink*, which writes the output. A run
-//! may be split into *parts*, each with its own `submit` and sink. A *claim* is a message that `submit` leaves on the
-//! broker to describe its run. A process *refuses* if it does no work because its settings differ.
+//! A process *refuses* if it does no work because its settings differ.
 
 use std::{
     convert::Infallible,

@@ -1,15 +1,11 @@
-//! A *statement* is what a process of the old fleet says about its settings. By comparing statements, the process finds
-//! out whether its settings are those of its run. These rules say what the settings of the run are:
+//! By comparing statements, a process of the old fleet finds out whether its settings are those of its run. The
+//! settings of the run are found as follows:
 //!
 //! - The input and the number of parts are those that most parts have. In a tie, a sink wins over a `submit`, and then
 //!   the process that came first.
 //! - The settings for workers are those of the first worker whose result has reached a sink. Until there is such a
 //!   result, they are those of the worker that came first. Only workers of the same version are compared, so that an
 //!   upgrade may change defaults.
-//!
-//! In the *old fleet*, the processes are started for one run: `submit` publishes the input, workers process it, and a
-//! *sink* writes the output. A run may be split into *parts*, each with its own `submit` and sink. A *claim* is a
-//! message that `submit` leaves on the broker to describe its run.
 
 use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
@@ -253,7 +249,7 @@ impl Statement {
         }
     }
 
-    /// Returns the *identity* of the process's run, which has the input and the settings that choose its items.
+    /// Returns the identity of the process's run.
     fn identity(&self) -> Option<&Settings> {
         self.run.as_ref()?.identity.as_object()
     }
@@ -270,8 +266,8 @@ impl Statement {
         Some(&first_of_kind.settings)
     }
 
-    /// Whether another worker should have the same settings as this one. A *role* is the purpose for which a model is
-    /// used, such as reviewing. A worker with another role has another model, so its settings may differ.
+    /// Whether another worker should have the same settings as this one. A worker with another role has another model,
+    /// so its settings may differ.
     fn is_same_kind(&self, program: &str, version: &str, settings: &Settings) -> bool {
         self.program == program && self.version == version && self.settings.get("role") == settings.get("role")
     }

@@ -1,9 +1,6 @@
 //! A worker with `--run`. It serves only that run, with settings of its own.
 //!
-//! A run may be divided into *parts*, each with its own queues. The worker then has one loop for each part.
-//!
-//! The *sink* is the process that writes the output of the run. A *statement* is a message in which a process describes
-//! its settings, so that differences between processes are noticed.
+//! Each part of a run has its own queues, so the worker has one loop for each part.
 
 use std::{convert::Infallible, pin::pin, sync::Arc};
 

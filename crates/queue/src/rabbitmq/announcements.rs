@@ -2,9 +2,6 @@
 //!
 //! Workers cannot find runs by themselves, because AMQP cannot list queues. A stream is used because it shows each
 //! message to every reader. A run is *live* while its coordinator keeps announcing it.
-//!
-//! A *coordinator* is the process that drives a run, and its *plan* has the settings of the run. A *standing* worker
-//! serves every run on its broker.
 
 use std::{
     collections::BTreeMap,

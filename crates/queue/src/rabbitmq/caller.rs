@@ -1,5 +1,4 @@
-//! Sends requests to the workers of a run, or to its *sink* (the process that writes the output), and receives their
-//! replies.
+//! Sends requests to the workers of a run, or to its sink, and receives their replies.
 //!
 //! Replies come to a queue that the broker deletes together with the caller's connection. The caller publishes its
 //! requests again after it has reconnected, and when they seem to be lost. So a worker may do the same work twice, and

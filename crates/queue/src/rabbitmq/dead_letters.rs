@@ -1,4 +1,4 @@
-//! Lists the *dead letters* of a run, which are the messages that no process could use.
+//! Lists the dead letters of a run.
 
 use lapin::message::Delivery;
 use serde::Serialize;

@@ -4,8 +4,7 @@
 //! The name of these queues may also be used by other guests, by a run, or by workers with `--run`. So a guest deletes
 //! the queues only if nobody else uses them.
 //!
-//! A *standing* worker serves every run that is announced on its broker. A guest *invites* these workers by announcing
-//! its queues as if they were those of a run.
+//! A guest *invites* the standing workers by announcing its queues as if they were those of a run.
 
 use std::{convert::Infallible, time::Duration};
 

@@ -1,6 +1,5 @@
 //! The queues of a fleet, implemented with RabbitMQ 3.10 to 4.x. [`RabbitQueue`] stands for the queues of one run. Its
-//! methods are spread over several of the modules below. A *coordinator* is the process that drives a run, and a
-//! *standing* worker serves every run on its broker.
+//! methods are spread over several of the modules below.
 //!
 //! Connecting:
 //!

@@ -1,5 +1,4 @@
-//! Reads from the queues of the other *parts* of a run. A large run can be divided into parts, each with its own
-//! queues.
+//! Reads from the queues of the other parts of a run. Each part has its own queues.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

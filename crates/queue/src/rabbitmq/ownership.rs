@@ -1,5 +1,4 @@
-//! Ensures that a run has only one *coordinator* at a time, which is the process that drives the run. That process is
-//! the *owner* of the run.
+//! Ensures that a run has only one coordinator at a time. That process is the *owner* of the run.
 //!
 //! The queue `.owner` gives all its messages to a single consumer, and that consumer owns the run. But AMQP 0-9-1 does
 //! not tell a consumer whether it is the chosen one. So each *candidate* consumes from the queue and publishes pings to

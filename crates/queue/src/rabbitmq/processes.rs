@@ -43,14 +43,13 @@ pub struct ProcessStatus {
     has_ended: bool,
 }
 
-/// The resources that a *standing* worker, one that serves every run on its broker, uses for one run. All fields are
-/// empty while it does not serve that run.
+/// The resources that a standing worker uses for one run. All fields are empty while it does not serve that run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WorkerResources {
     /// How many records it can use at once.
     pub capacity: usize,
-    /// The roles for which it has a model. A *role* is a use of a model: writer, reviewer or reader.
+    /// The roles for which it has a model.
     pub roles: Vec<String>,
     /// Its LLM servers.
     pub servers: Vec<ServerLoad>,

@@ -26,7 +26,7 @@ const MAX_CHANNELS: usize = 256;
 /// What happens to a message that no queue takes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum IfUnroutable {
-    /// Publishing fails. AMQP calls such a message *mandatory*.
+    /// Publishing fails. AMQP calls such a message mandatory.
     Fail,
     /// The broker drops the message, and confirms it.
     Drop,
@@ -132,9 +132,8 @@ impl Publisher {
     ) -> Result<(), PublishProblem> {
         let mandatory = if_unroutable == IfUnroutable::Fail;
         let options = BasicPublishOptions { mandatory, ..BasicPublishOptions::default() };
-        // A *failpoint* is a place where a test can inject a fault, and tests count how often it is reached. Only
-        // mandatory messages reach these failpoints. Statuses and other messages are published at any time, and would
-        // shift the count.
+        // Tests count how often a failpoint is reached. Only mandatory messages reach these failpoints. Statuses and
+        // other messages are published at any time, and would shift the count.
         let pass_failpoint = |name: &str| {
             if mandatory {
                 failpoint::pass(name);

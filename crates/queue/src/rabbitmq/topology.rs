@@ -56,8 +56,8 @@ pub struct Topology {
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
-    /// Whether a *coordinator*, the process that drives a run, has announced this run to the workers. The queues are
-    /// then neither declared nor checked, because many workers connect at once.
+    /// Whether a coordinator has announced this run to the workers. The queues are then neither declared nor checked,
+    /// because many workers connect at once.
     pub is_announced: bool,
     /// Whether to go on if the broker refuses to say whether the run exists. Only worker-exec has so few rights.
     pub may_be_unseen: bool,
@@ -141,7 +141,7 @@ impl Topology {
         channel.close(200, "declared".into()).await
     }
 
-    /// Checks that the exchanges and queues exist. In AMQP, such a check is a *passive* declaration.
+    /// Checks that the exchanges and queues exist. In AMQP, such a check is a passive declaration.
     async fn check_all(&self, connection: &Connection) -> lapin::Result<()> {
         let channel = connection.create_channel().await?;
         let passive_exchange =

@@ -1,5 +1,4 @@
-//! An *assignment* is the work of one standing worker for one announced run. This file has the part of it that follows
-//! the announcements: the permission to spend, and the signal to end.
+//! An assignment's permission to spend, and its signal to end. Both follow the announcements of its run.
 
 use records::fleet::{Announcement, ServersByRole};
 use runtime::{

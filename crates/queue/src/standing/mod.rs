@@ -1,15 +1,15 @@
-//! *Standing* workers serve every run on their broker. A worker provides the resources, such as LLM servers or
-//! sandboxes. Each run provides its *plan*, which has all settings that change the output.
+//! Standing workers serve every run on their broker. A worker provides the resources, such as LLM servers or sandboxes.
+//! Each run provides its plan.
 //!
-//! A *coordinator* is the process that drives a run. Every 3 seconds, it *announces* its run and plan in the stream
-//! `_plans.settings`, which worker-exec can only read. A worker follows each plan that was announced in the last 30
-//! seconds, and answers in the run's queue `.reports`. The work of one worker for one announced run is an *assignment*.
+//! Every 3 seconds, a coordinator announces its run and plan in the stream `_plans.settings`, which worker-exec can
+//! only read. A worker follows each plan that was announced in the last 30 seconds, and answers in the run's queue
+//! `.reports`.
 //!
 //! An announcement also permits requests to a model, for those 30 seconds and up to the run's limit. When a run stops
 //! or falls silent, or when the worker is told to stop, the worker begins no further request. It finishes the requests
 //! that have begun, and publishes their results and their usage.
 //!
-//! This file begins and ends the assignments as runs come and go.
+//! The worker has an `Assignment` for each announced run. This file begins and ends them as runs come and go.
 //!
 //! - `resources`: what a program must provide in order to be a standing worker
 //! - `assignment`: an assignment's permission to spend, and its signal to end

@@ -1,7 +1,5 @@
 //! What a program must provide in order to be a standing worker. worker-llm provides its LLM servers, and worker-exec
 //! its sandboxes.
-//!
-//! An *assignment* is the work of one worker for one announced run.
 
 use std::sync::Arc;
 
@@ -66,7 +64,7 @@ pub trait Resources: Send + Sync + 'static {
 pub struct WorkOrder<'a> {
     /// The run and its plan.
     pub run: &'a Announcement,
-    /// Whether the coordinator has chosen this worker to take the review test, which checks the reviewing model.
+    /// Whether the coordinator has chosen this worker as the *examiner*, which takes the review test.
     pub is_examiner: bool,
     /// Says when the worker may begin a paid request.
     pub permit: &'a Permit,

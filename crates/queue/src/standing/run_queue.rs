@@ -1,10 +1,7 @@
 //! The queues of one run, as a standing worker uses them. They differ from the plain queues in two ways:
 //!
 //! - The worker receives only the messages of the plan that it follows, and requests that expect a reply.
-//! - Before a result is published, a report tells the coordinator the *usage*, which is what the results have cost.
-//!
-//! A *standing* worker serves every run on its broker. The *coordinator* is the process that drives a run, and the
-//! *plan* has the run's settings. A *report* is a worker's periodic message to the coordinator.
+//! - Before a result is published, a report tells the coordinator what the results have cost.
 
 use std::{
     sync::{

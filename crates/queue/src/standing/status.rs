@@ -1,8 +1,5 @@
-//! The status of an *assignment*, which is the work of one standing worker for one run. The coordinator gets this
-//! status as a report, and `case2code status` gets it as part of the status of the process.
-//!
-//! A *standing* worker serves every run on its broker. The *coordinator* is the process that drives a run, and the
-//! *plan* has the run's settings.
+//! The status of an assignment. The coordinator gets this status as a report, and `case2code status` gets it as part of
+//! the status of the process.
 
 use std::{
     convert::Infallible,

@@ -1,11 +1,10 @@
-//! Carries out an *assignment*, which is the work of one standing worker for one announced run.
+//! Carries out an assignment.
 //!
 //! The worker connects to the queues of the run, and tells the coordinator whether it can follow the plan. Once the
 //! coordinator has fixed the plan, the worker processes the records of the run until the assignment ends.
 //!
-//! A *standing* worker serves every run on its broker. The *coordinator* is the process that drives a run, and the
-//! *plan* has the run's settings. Workers first make *offers* for what the plan leaves open, such as the model. The
-//! plan is *fixed* when the coordinator has made its choice.
+//! Workers first make offers for what the plan leaves open, such as the model. The plan is *fixed* when the coordinator
+//! has made its choice.
 
 use std::{
     convert::Infallible,
@@ -107,9 +106,9 @@ impl<R: Resources> StandingWorker<R> {
         let Assignment { run, ending, .. } = assignment;
         let order = assignment.work_order(&self.id);
 
-        // One worker, the *examiner*, tests whether its model is good enough to review, as part of building its stage.
-        // Those requests cost money, so the normal signal to end (`finish`) lets them complete and be counted. Only the
-        // signal to end quickly (`hurry`) interrupts them.
+        // The examiner takes the review test while it builds its stage. Those requests cost money, so the normal signal
+        // to end (`finish`) lets them complete and be counted. Only the signal to end quickly (`hurry`) interrupts
+        // them.
         let give_up_signal = if order.is_examiner { &ending.hurry } else { &ending.finish };
         let follower =
             give_up_signal.run_until_cancelled(self.wait_until_able_to_follow(&order, status)).await.flatten();

@@ -123,9 +123,9 @@ impl Identity {
         &self.settings
     }
 
-    /// Adds the settings of the run's *sink*, the process that writes the output. A setting that the sink has stored
-    /// replaces the run's. A default that was filled in, because the sink's release lacked that setting, is used only
-    /// if the run has not stored the setting either.
+    /// Adds the settings of the run's sink. A setting that the sink has stored replaces the run's. A default that was
+    /// filled in, because the sink's release lacked that setting, is used only if the run has not stored the setting
+    /// either.
     pub(crate) fn with_sink(&self, sink: &Self) -> anyhow::Result<Self> {
         let mut settings = sink.settings.clone();
         settings.retain(|name, _| sink.stored.contains_key(name) || !self.stored.contains_key(name));

@@ -1,6 +1,4 @@
 //! The file `run.json`, which a command writes last. It says how the output was made, and what it holds.
-//!
-//! An *item* is one unit of a run's work, usually a function. Its *outcome* is its final result.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

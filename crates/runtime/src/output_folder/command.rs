@@ -36,7 +36,7 @@ impl Command {
             Contents::StoppedSolve(_) => self == Self::Solve,
             Contents::StoppedVary(_) => self == Self::Vary,
             Contents::StoppedRun(_) => matches!(self, Self::Run | Self::Sink),
-            // `assemble`, `select` and `vary` delete old part files when they begin. `run` and `sink` do not.
+            // `assemble`, `select` and `vary` delete old shards when they begin. `run` and `sink` do not.
             Contents::StoppedAssemble { has_part_files } => match self {
                 Self::Assemble | Self::Select | Self::Vary => true,
                 Self::Run | Self::Sink => !has_part_files,

@@ -1,9 +1,7 @@
 //! Finds out what an output folder holds. Nothing here changes the folder.
 //!
-//! The rows of an output are in *part files*, which are called `part-NNNNN`. These have nothing to do with the *parts
-//! of a run*, which are the processes that share a run under `--parts`.
-//!
-//! An *identity* is the input and the settings of a run. A *sink* is the process that writes a run's results.
+//! The rows of an output are in shards, whose files are called `part-NNNNN`. That name has nothing to do with
+//! `--parts`.
 
 use std::{
     ffi::OsString,
@@ -43,7 +41,7 @@ pub const START_MARK: &str = ".start.json";
 const EVALUATION_FILES: [&str; 3] = [".state/generation.json", ".state/identity.json", "verdicts.jsonl"];
 /// The folder in which the parts of a run say how far they are.
 pub const PARTS: &str = "parts";
-/// The folders with the part files of the samples and the rejections.
+/// The folders with the shards of the samples and the rejections.
 pub const PART_FOLDERS: [&str; 3] = ["data", "validation", "rejected"];
 
 /// The message for a folder that [`is_unfinished`].
@@ -127,7 +125,7 @@ fn has_part_files(out: &Path) -> bool {
     names.any(|name| is_part_file(&name.to_string_lossy()))
 }
 
-/// Whether this is the name of a part file, or of the hidden file under which one is written.
+/// Whether this is the name of a shard's file, or of the hidden file under which one is written.
 pub(super) fn is_part_file(name: &str) -> bool {
     name.trim_start_matches('.').starts_with("part-")
 }

@@ -1,8 +1,4 @@
 //! Opens, locks, resumes and finishes an output folder.
-//!
-//! The *identity* of a run is its input and all settings that change the output. A *sink* is the process that writes
-//! a run's results. A *shard* is a numbered group of results, whose files are called `part-NNNNN`. These *part files*
-//! have nothing to do with the parts of a run with `--parts`.
 
 use std::{
     fs,
@@ -199,7 +195,7 @@ impl OutputFolder {
         match self.command {
             Command::Sink => self.save_identity(SINK_IDENTITY, identity)?,
             Command::Solve => self.save_identity(SOLVE_IDENTITY, identity)?,
-            // A `vary` that is continued keeps its part files, and has saved its identity already.
+            // A `vary` that is continued keeps its shards, and has saved its identity already.
             Command::Vary if self.saved_identity().is_some() => {}
             Command::Vary => {
                 self.remove_part_files()?;

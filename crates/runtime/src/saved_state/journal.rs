@@ -1,7 +1,6 @@
 //! A file to which lines of JSON are appended. It stays readable if the process crashes in the middle of a write.
 //!
-//! A *failpoint* is a named place at which a test can make the process fail. `exit_if_lost` ends the process if its
-//! output folder has been deleted or replaced.
+//! `exit_if_lost` ends the process if its output folder has been deleted or replaced.
 
 use std::{
     fs::{File, OpenOptions},

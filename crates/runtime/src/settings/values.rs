@@ -114,8 +114,8 @@ fn joined(key: &str, values: &[Value], separator: &str) -> String {
     value_texts.join(separator)
 }
 
-/// The value of `--reviewer` or `--reader`. Each of these flags configures the model for one *role*, or use of a
-/// model, and takes that model's settings as a quoted command line.
+/// The value of `--reviewer` or `--reader`. Each of these flags configures the model for one role, and takes that
+/// model's settings as a quoted command line.
 fn flags_of_role(settings: &Map<String, Value>) -> String {
     let mut words = Vec::new();
     for (key, value) in settings {
