@@ -15,7 +15,8 @@ pub struct Answer {
     /// Whether the provider cut the answer off for another reason than the token limit, such as a content filter.
     #[serde(default)]
     pub is_filtered: bool,
-    /// Whether the server has refused the request, as it does if the context is full. Such an answer counts as filtered too.
+    /// Whether the server has refused the request, as it does if the context is full. Such an answer counts as filtered
+    /// too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_refused: bool,
     /// The tools that the model calls, in the form of OpenAI's chat API.

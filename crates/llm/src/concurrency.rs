@@ -1,7 +1,7 @@
 //! Decides how many requests one server gets at once.
 //!
-//! A server such as vLLM never rejects requests; it puts them into a queue and gets slower. The limit follows the length
-//! of that queue if the server reports it, and otherwise the time that answers take.
+//! A server such as vLLM never rejects requests; it puts them into a queue and gets slower. The limit follows the
+//! length of that queue if the server reports it, and otherwise the time that answers take.
 
 use std::time::Duration;
 

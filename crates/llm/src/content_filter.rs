@@ -1,5 +1,5 @@
-//! Recognises that a provider's content filter has withheld an answer. That says nothing about the model or the prompt's
-//! subject, and the same server would withhold it again.
+//! Recognises that a provider's content filter has withheld an answer. That says nothing about the model or the
+//! prompt's subject, and the same server would withhold it again.
 
 use serde_json::Value;
 

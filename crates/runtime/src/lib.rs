@@ -6,7 +6,8 @@
 //! - [`timers`]: the timeouts and intervals of the fleet
 //! - [`shutdown`]: stopping by signal
 //! - [`permit`]: the permission to begin paid requests
-//! - [`telemetry`]: logs, metrics and health endpoints. `scrapes` waits for the last scrape, and `new_counters` start at 0
+//! - [`telemetry`]: logs, metrics and health endpoints. `scrapes` waits for the last scrape, and `new_counters` start
+//!   at 0
 //! - [`log_throttle`]: logs a repeated warning at most every 30 seconds
 //! - [`repeated_errors`]: notices the errors that are logged again and again
 //! - [`descriptors`]: raises the limit of open files

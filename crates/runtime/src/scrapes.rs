@@ -38,8 +38,8 @@ struct Scraper {
 }
 
 impl Scraper {
-    /// The time until which its next scrape is awaited. `patience` is the wait for a client that has come only once, and
-    /// has got true values then.
+    /// The time until which its next scrape is awaited. `patience` is the wait for a client that has come only once,
+    /// and has got true values then.
     fn deadline(&self, patience: Duration) -> Instant {
         let wait = match self.interval {
             Some(interval) => 2 * interval,
@@ -87,8 +87,8 @@ impl Scrapes {
         self.scrapers.borrow().is_empty()
     }
 
-    /// Waits until each client that comes regularly has fetched the final values. With `is_patient`, this also waits for
-    /// a Prometheus that has come only once, or not yet.
+    /// Waits until each client that comes regularly has fetched the final values. With `is_patient`, this also waits
+    /// for a Prometheus that has come only once, or not yet.
     pub async fn wait_for_next(&self, is_patient: bool) {
         let wait_begun = Instant::now();
         let patience = if is_patient { FIRST_SCRAPE_TIME } else { Duration::ZERO };

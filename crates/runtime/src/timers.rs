@@ -146,7 +146,8 @@ pub const MAX_LOADING_TIME: Timer = minutes(30);
 pub const MAX_DOWNTIME: Timer = seconds(5);
 /// A server that was working this recently may be back soon. So a request that no other server can answer waits for it.
 pub const SERVER_MEMORY: Timer = minutes(5);
-/// A server's list of models is read again after this time, because a server may come back with another model unnoticed.
+/// A server's list of models is read again after this time, because a server may come back with another model
+/// unnoticed.
 pub const MODEL_LIST_AGE: Timer = minutes(1);
 /// A server that was too slow for a step gets requests of that step again after this time.
 pub const SLOW_STEP_PAUSE: Timer = minutes(10);

@@ -4,15 +4,15 @@ use std::sync::LazyLock;
 
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 
-/// The variables in which users of Python, curl and AWS name their authorities. The TLS library reads `SSL_CERT_FILE` and
-/// `SSL_CERT_DIR` itself.
+/// The variables in which users of Python, curl and AWS name their authorities. The TLS library reads `SSL_CERT_FILE`
+/// and `SSL_CERT_DIR` itself.
 const BUNDLE_VARIABLES: [&str; 3] = ["REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "AWS_CA_BUNDLE"];
 
 /// What to do about a certificate that is not trusted.
 pub const CERTIFICATE_ADVICE: &str = "to trust a private certificate authority, put the path of its certificate into SSL_CERT_FILE or REQUESTS_CA_BUNDLE";
 
-/// Chooses the library `ring`, which lapin uses as well. Must be called before an HTTP client is built; further calls do
-/// nothing.
+/// Chooses the library `ring`, which lapin uses as well. Must be called before an HTTP client is built; further calls
+/// do nothing.
 pub fn use_ring() {
     let _ = rustls::crypto::ring::default_provider().install_default(); // fails if there is a provider already
 }

@@ -261,8 +261,8 @@ impl Client {
     }
 }
 
-/// Waits for [`timers::CANARY_TIMEOUT`]. After that, keeps waiting until the deadline as long as the server still answers
-/// queries for the length of its queue. Such a server is alive, and may only be busy.
+/// Waits for [`timers::CANARY_TIMEOUT`]. After that, keeps waiting until the deadline as long as the server still
+/// answers queries for the length of its queue. Such a server is alive, and may only be busy.
 async fn wait_until_canary_is_overdue(endpoint: &Endpoint, deadline: Instant) {
     sleep(timers::CANARY_TIMEOUT.get()).await;
 

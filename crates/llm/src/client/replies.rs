@@ -1,5 +1,5 @@
-//! Decides whether a reply goes to the caller. It does not if it says nothing about the model: a filter has withheld it,
-//! the prompt was cut, or the server is broken or has another model.
+//! Decides whether a reply goes to the caller. It does not if it says nothing about the model: a filter has withheld
+//! it, the prompt was cut, or the server is broken or has another model.
 
 use std::time::Instant;
 
@@ -30,7 +30,8 @@ impl Client {
         let is_usable = passes(check, &reply);
         let is_trusted = check.is_none() || server.is_trusted();
 
-        // A broken server may also give an unknown finish reason, so that means a filter only on one that has made sense.
+        // A broken server may also give an unknown finish reason, so that means a filter only on one that has made
+        // sense.
         if reply.is_withheld(|| !is_trusted || (is_usable && !reply.is_empty(request))) {
             server.record_answer(sent_at);
             self.give_up_after_filter(server, Some(reply), pending);
@@ -74,8 +75,8 @@ impl Client {
         Ok(AfterTry::Return(Box::new(reply)))
     }
 
-    /// Tests a server that has not given a usable answer yet. The pending request is sent again in any case, because the
-    /// server may have recovered since its reply.
+    /// Tests a server that has not given a usable answer yet. The pending request is sent again in any case, because
+    /// the server may have recovered since its reply.
     async fn test_new_server<'a>(
         &self,
         lease: SlotLease<'a>,

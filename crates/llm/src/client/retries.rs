@@ -170,8 +170,8 @@ impl Client {
 
     /// Halts the run if no server works and waiting for one is useless.
     ///
-    /// A worker of a fleet keeps its budget open, because its servers may get a new key or model, and other workers may continue
-    /// the run.
+    /// A worker of a fleet keeps its budget open, because its servers may get a new key or model, and other workers may
+    /// continue the run.
     fn halt_run_after_lasting_outage(&self) {
         if let Some(outage) = self.pool.lasting_outage()
             && !self.is_in_fleet

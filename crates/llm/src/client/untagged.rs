@@ -85,8 +85,8 @@ fn has_only_closing_tag(text: &str) -> bool {
         return false;
     }
 
-    // A closing tag inside a string literal in the answer's code does not mark the end of thoughts. `SplitAnswer` leaves such
-    // a tag in the answer.
+    // A closing tag inside a string literal in the answer's code does not mark the end of thoughts. `SplitAnswer`
+    // leaves such a tag in the answer.
     let answer = SplitAnswer::of(text).text;
     !answer.contains(CLOSING_TAG)
 }

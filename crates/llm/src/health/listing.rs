@@ -64,8 +64,8 @@ impl ListingHistory {
         listing
     }
 
-    /// Returns the listing that holds for a reply, which may name its model. The list is read again if that name is new,
-    /// or if the last reading is old.
+    /// Returns the listing that holds for a reply, which may name its model. The list is read again if that name is
+    /// new, or if the last reading is old.
     pub async fn for_reply(&mut self, endpoint: &Endpoint, model: &str, name: Option<&str>) -> ModelListing {
         let is_first_reply = self.known_names.is_empty();
         let name = name.filter(|name| !is_same_model(name, model)).unwrap_or(model);

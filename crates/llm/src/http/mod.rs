@@ -159,7 +159,8 @@ impl Endpoint {
         }
     }
 
-    /// A hash of the URL and of all else that may choose the server behind it: the login, the query, the key and the headers.
+    /// A hash of the URL and of all else that may choose the server behind it: the login, the query, the key and the
+    /// headers.
     pub fn identity(&self, headers: &HeaderMap) -> blake3::Hash {
         let mut headers = Vec::from_iter(headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())));
         headers.sort_unstable();

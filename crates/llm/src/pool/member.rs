@@ -53,7 +53,8 @@ pub(crate) struct PooledServer {
     /// canary has been tried. Then it holds `Some(error)` if the server refused the canary as too long too, and `None`
     /// otherwise.
     pub canary_too_long: OnceCell<Option<String>>,
-    /// When the server last answered all easy requests with nonsense, and a description. It is locked while they are sent.
+    /// When the server last answered all easy requests with nonsense, and a description. It is locked while they are
+    /// sent.
     pub last_nonsense: tokio::sync::Mutex<Option<(Instant, String)>>,
     /// Set if the server is excluded.
     exclusion: OnceLock<ServerProblem>,

@@ -25,8 +25,8 @@ impl<Q: Queue> Intake<Q> {
         Self { queue, route, consumers: Vec::new(), prefetch_per_queue: 0 }
     }
 
-    /// Retires (cancels) all consumers if they hold messages that the loop cannot begin soon. A prefetch cannot be lowered.
-    /// `capacity` is how many records the loop may process now.
+    /// Retires (cancels) all consumers if they hold messages that the loop cannot begin soon. A prefetch cannot be
+    /// lowered. `capacity` is how many records the loop may process now.
     pub async fn shrink(&mut self, capacity: u16) {
         let holds_far_too_many = capacity <= self.prefetch_per_queue / 3;
         if holds_far_too_many || self.has_overdue_message() {

@@ -85,8 +85,8 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         }
     }
 
-    /// After an outage of the broker, an ending loop may have published results whose messages it could not acknowledge.
-    /// This takes those messages once more, so that the next worker does not pay for them again.
+    /// After an outage of the broker, an ending loop may have published results whose messages it could not
+    /// acknowledge. This takes those messages once more, so that the next worker does not pay for them again.
     pub async fn acknowledge_redelivered_results(&mut self) {
         let count = u16::try_from(self.handler.unacknowledged_results().await).unwrap_or(u16::MAX);
         if count == 0 || self.ending.abandon.is_cancelled() {
@@ -105,7 +105,8 @@ impl<S: Stage, Q: Queue> MainLoop<S, Q> {
         join_all(others.into_iter().map(|delivery| delivery.receipt.requeue())).await;
     }
 
-    /// Leaves all messages to other workers until the stage is up. Returns `Break` if the loop is told to end meanwhile.
+    /// Leaves all messages to other workers until the stage is up. Returns `Break` if the loop is told to end
+    /// meanwhile.
     async fn pause(&mut self) -> ControlFlow<()> {
         self.intake.retire_all().await;
 

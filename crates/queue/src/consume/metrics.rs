@@ -84,7 +84,8 @@ impl StageMetrics {
         }
     }
 
-    /// Counts a record that a stage has received. With `published`, it also measures how long the record was in the queue.
+    /// Counts a record that a stage has received. With `published`, it also measures how long the record was in the
+    /// queue.
     pub(super) fn count_received(&self, stage: StageName, published: Option<SystemTime>) -> InFlightRecord {
         let labels = [stage.as_str()];
         self.received.with_label_values(&labels).inc();

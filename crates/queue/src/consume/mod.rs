@@ -20,7 +20,8 @@
 //! time.
 //!
 //! A worker takes only as many messages as its stage can use, so that the rest is left for other workers. For
-//! worker-llm, that is about one and a half times as many functions as its servers work on, or fewer under a rate limit.
+//! worker-llm, that is about one and a half times as many functions as its servers work on, or fewer under a rate
+//! limit.
 
 mod attempt;
 mod ending;

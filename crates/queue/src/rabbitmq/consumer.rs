@@ -153,8 +153,9 @@ impl<'a> Subscription<'a> {
             };
 
             let Ok(next) = waited else {
-                // Nothing has come for `timers::CONSUMER_IDLE_TIMEOUT`. The subscription ends so that the caller starts a new one, but
-                // only if no message is still being processed, because acknowledging such a message needs this channel.
+                // Nothing has come for `timers::CONSUMER_IDLE_TIMEOUT`. The subscription ends so that the caller starts
+                // a new one, but only if no message is still being processed, because acknowledging such a message
+                // needs this channel.
                 if has_no_receipts(&self.channel) {
                     let _ = with_timeout(self.channel.close(200, "idle".into())).await;
                     return;

@@ -165,8 +165,8 @@ impl<R: Resources> StandingWorker<R> {
         }
     }
 
-    /// Ends the assignment when the process is told to stop. Once all paid requests are answered, the unfinished records
-    /// have only a short time. Paid results wait for the broker as long as the worker would wait for an answer.
+    /// Ends the assignment when the process is told to stop. Once all paid requests are answered, the unfinished
+    /// records have only a short time. Paid results wait for the broker as long as the worker would wait for an answer.
     async fn end_after_stop(&self, assignment: &Assignment, account: &R::Account, broker: &RabbitQueue) -> Infallible {
         self.stop.cancelled().await;
         let deadline = Instant::now() + timers::LONGEST_REQUEST.get();

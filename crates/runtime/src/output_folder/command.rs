@@ -61,7 +61,8 @@ impl Command {
             Contents::Evaluation => FROM_EVAL,
             _ if self == Self::Eval => "the folder has files that are not from an evaluation; choose another folder",
             _ if self == Self::Solve => "the folder has files that are not from `solve`; choose another folder",
-            // Only `run`, `sink` and `assemble` get this far. The only other finished output that they refuse is solved.
+            // Only `run`, `sink` and `assemble` get this far. The only other finished output that they refuse is
+            // solved.
             Contents::StoppedSolve(_) | Contents::Finished(_) => FROM_SOLVE,
             _ => "the folder has files that are not from a run; choose another folder",
         }

@@ -230,7 +230,8 @@ pub fn read_manifest<C: DeserializeOwned + Default>(out: &Path) -> Result<Manife
     })
 }
 
-/// The files `part-NNNNN` with one of these extensions, in the order of their numbers. Empty if the folder does not exist.
+/// The files `part-NNNNN` with one of these extensions, in the order of their numbers. Empty if the folder does not
+/// exist.
 pub fn numbered_files(folder: &Path, extensions: &[&str]) -> anyhow::Result<Vec<(u64, PathBuf)>> {
     if !folder.exists() {
         return Ok(Vec::new());

@@ -127,8 +127,8 @@ impl OutputFolder {
         result.map_err(|refusal| saved_state::with_advice(&refusal, &self.path))
     }
 
-    /// Returns the folder if it has work left. If it is finished, this tells the user, deletes what is left of the state,
-    /// and returns `None`. Fails like [`Self::ensure_continues`].
+    /// Returns the folder if it has work left. If it is finished, this tells the user, deletes what is left of the
+    /// state, and returns `None`. Fails like [`Self::ensure_continues`].
     pub fn resume(self, identity: &Identity) -> Result<Option<Self>, Failure> {
         self.ensure_continues(identity)?;
         if !matches!(self.contents, Contents::Finished(_)) {
@@ -154,7 +154,8 @@ impl OutputFolder {
         Ok(())
     }
 
-    /// Fails if a written shard has lost a file. `samples` and `rejections` are the numbers of rows that it should have.
+    /// Fails if a written shard has lost a file. `samples` and `rejections` are the numbers of rows that it should
+    /// have.
     pub fn ensure_has_shard(&self, shard: u64, samples: u64, rejections: u64) -> Result<(), Failure> {
         let name = format!("part-{shard:05}");
         let has_file_in = |folder: &str| {

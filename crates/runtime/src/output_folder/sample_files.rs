@@ -58,7 +58,8 @@ pub struct SampleFiles {
 }
 
 impl SampleFiles {
-    /// Whether a file or folder with this path in a dataset is neither hidden, nor a cache, nor known to hold other data.
+    /// Whether a file or folder with this path in a dataset is neither hidden, nor a cache, nor known to hold other
+    /// data.
     pub fn may_hold_samples(path: &str) -> bool {
         !path.split('/').any(|name| name.starts_with('.') || name.starts_with("cache-") || OTHER_DATA.contains(&name))
     }
@@ -75,8 +76,8 @@ impl SampleFiles {
         HELD_OUT_SPLITS.contains(&first_word(Path::new(name.trim())).as_str())
     }
 
-    /// Finds the samples in `path`, which is an output folder, one of its splits, a table, or a folder of tables such as
-    /// `datasets` saves.
+    /// Finds the samples in `path`, which is an output folder, one of its splits, a table, or a folder of tables such
+    /// as `datasets` saves.
     ///
     /// # Errors
     /// `path` does not exist, holds an evaluation, or has a newer format.

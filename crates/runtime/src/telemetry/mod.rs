@@ -148,8 +148,8 @@ impl Telemetry {
         series.set_label(labels);
     }
 
-    /// Gathers the metrics of the process and of its runs. Metrics with the same name are merged, because the text format
-    /// needs all series of a metric in one place.
+    /// Gathers the metrics of the process and of its runs. Metrics with the same name are merged, because the text
+    /// format needs all series of a metric in one place.
     fn gather(&self) -> Vec<MetricFamily> {
         let runs = self.runs.lock();
         let run_families = runs.iter().filter_map(Weak::upgrade).flat_map(|registry| registry.gather());
