@@ -37,6 +37,10 @@ class Hosts(unittest.TestCase):
             for name in path.split("/"):
                 self.assertFalse(PureWindowsPath(name).is_reserved() or re.search(r'[<>:"\\|?*]|[. ]$', name), path)
 
+    def test_compose_mounts_only_the_provisioning_folders_that_we_have(self):
+        mounts = re.findall(r":/etc/grafana/provisioning/?([^:]*):", (ROOT / "deploy/compose.yaml").read_text())
+        self.assertEqual(sorted(mounts), sorted(os.listdir(ROOT / "deploy/grafana/provisioning")))
+
     def test_other_systems_are_told_what_to_do(self):
         self.script("uname", "echo Darwin")
         backend = "import sys; sys.platform = 'win32'; sys.path.append('python/backend'); import linux_only"

@@ -237,7 +237,7 @@ impl Estimate {
         known_calls::prepare(&mut function, self.settings.output.ignores_calls);
 
         let is_seed = function.lineage.is_some();
-        if !is_seed && self.settings.rules().spare_model(&function, self.settings.output.asks_questions) {
+        if !is_seed && self.settings.heuristics().spare_model(&function, self.settings.output.asks_questions) {
             return Ok(None);
         }
         let experience = self.experience_with(&function);
@@ -295,7 +295,7 @@ impl Estimate {
     fn prompt_for_inputs(&self, prompts: &Prompts, function: &Function) -> Result<Option<FirstPrompt>, Failure> {
         let output = &self.settings.output;
         // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
-        if self.settings.rules().go_first(function) && !output.frugal {
+        if self.settings.heuristics().go_first(function) && !output.frugal {
             return Ok(None);
         }
 

@@ -26,11 +26,11 @@ const BUILTIN_CONCURRENCY: usize = 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum WriterKind {
-    /// Rules for obvious inputs. A model for the other functions, and where the rules turn out too weak.
+    /// Heuristics for obvious inputs. A model for the other functions, and where the heuristics turn out too weak.
     Auto,
     /// A model behind an OpenAI-compatible server.
     Openai,
-    /// Rules that infer inputs from the function's source, without a model.
+    /// Heuristics that infer inputs from the function's source, without a model.
     Builtin,
 }
 
@@ -80,12 +80,13 @@ pub struct WriterSettings {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Args)]
 #[serde(default = "defaults")]
 pub struct WriterOutput {
-    /// Who writes example inputs: builtin rules, a model behind an OpenAI-compatible server, or (`auto`) the rules for
-    /// obvious inputs such as plain numbers, and the model for the rest. In `write-inputs`, `auto` always asks the
-    /// model
+    /// Who writes example inputs: built-in heuristics, a model behind an OpenAI-compatible server, or (`auto`) the
+    /// heuristics for obvious inputs such as plain numbers, and the model for the rest. In `write-inputs`, `auto` always
+    /// asks the model
     #[arg(long, value_enum, default_value_t = WriterKind::Auto)]
     pub writer: WriterKind,
-    /// With `--writer auto`, try rules first for every function. This needs fewer tokens, but inputs are less natural
+    /// With `--writer auto`, try heuristics first for every function. This needs fewer tokens, but inputs are less
+    /// natural
     #[arg(long)]
     pub frugal: bool,
     /// Let the model review each function and its calls, clean up the answer, and attempt the finished prompt. This
@@ -234,7 +235,7 @@ impl WriterSettings {
     }
 
     /// For which functions the heuristics write the inputs.
-    pub(crate) fn rules(&self) -> Heuristics {
+    pub(crate) fn heuristics(&self) -> Heuristics {
         match self.output.writer {
             WriterKind::Builtin => Heuristics::Always,
             WriterKind::Auto if self.output.frugal => Heuristics::First,

@@ -117,11 +117,11 @@ impl Writer {
         match task {
             WriteTask::Write(mut function) => {
                 known_calls::prepare(&mut function, ignores_calls);
-                writing::begin(function, self.settings.rules(), self.settings.output.asks_questions, run_seed)
+                writing::begin(function, self.settings.heuristics(), self.settings.output.asks_questions, run_seed)
             }
             WriteTask::Repair(mut request) => {
                 known_calls::prepare(&mut request.inputs.function, ignores_calls);
-                writing::repair(request, self.settings.rules())
+                writing::repair(request, self.settings.heuristics())
             }
         }
     }

@@ -319,7 +319,7 @@ fn remaining_ids(from: &Path, samples: u64) -> Result<Option<FunctionIds>, Failu
         return Ok(None);
     }
 
-    let rejection_files = read::parts::<Rejection>(from)?;
+    let rejection_files = read::shard_files::<Rejection>(from)?;
     let mut remaining = FunctionIds::new();
     for file in sample_files.iter().map(|file| &file.path).chain(&rejection_files) {
         for_each_function_id(file, |id| {

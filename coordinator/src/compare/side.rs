@@ -87,7 +87,7 @@ impl Side {
 }
 
 fn verdicts_in(out: &Path, samples: u64) -> Result<BTreeMap<String, Verdict>, Failure> {
-    let mut tables = read::parts::<Rejection>(out)?;
+    let mut tables = read::shard_files::<Rejection>(out)?;
     if samples > 0 {
         tables.extend(SampleFiles::find(out)?.files.into_iter().map(|file| file.path));
     }

@@ -18,7 +18,7 @@ pub fn skip_moved_filter(assemble: &AssembleSettings, collect: &mut CollectSetti
 /// columns.
 pub fn with_format_of_older_parts(identity: Identity, collect: &CollectSettings) -> anyhow::Result<Identity> {
     // A new part collects in the same way as the other parts. So the older way shows that such a release began them.
-    if collect.is_older() { identity.with(json!({ "first_format": 7 })) } else { Ok(identity) }
+    if collect.predates_0_8() { identity.with(json!({ "first_format": 7 })) } else { Ok(identity) }
 }
 
 /// Whether 0.10.0 or an older release has begun the run. Those collected and asked in the same way for all tasks, and the

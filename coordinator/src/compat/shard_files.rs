@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::ensure;
 use dataset::{
-    output::{Layout, read, rows::Row, upgrade_parts},
+    output::{Layout, read, rows::Row, upgrade_shards},
     stages,
 };
 use records::{Rejection, Sample, message::ItemKey};
@@ -44,7 +44,7 @@ fn json_file(out: &Path, kind: &str, shard: u64) -> PathBuf {
 /// The tables get today's columns. Each shard also gets a file of keys now, because an upload deletes the files from
 /// which the keys are read.
 pub fn upgrade(out: &Path, written: &BTreeSet<u64>, layout: Layout) -> anyhow::Result<()> {
-    upgrade_parts(out, layout)?;
+    upgrade_shards(out, layout)?;
 
     for &shard in written {
         let path = json_file(out, "keys", shard);

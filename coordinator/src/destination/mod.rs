@@ -1,12 +1,12 @@
 //! Where the output of a run goes.
 //!
 //! With a URL as `--out`, or with parts, a process writes to a work folder. Each finished file is uploaded from there
-//! and then deleted, so whatever is left in that folder is what still has to be uploaded. In all other runs, the work
-//! folder is the output itself, and nothing is uploaded.
+//! and then deleted, so whatever is left in that folder is what still has to be uploaded. All other runs write
+//! straight to the output, and have no work folder.
 //!
 //! - [`claim`] ties a work folder and the output to each other.
 //! - `moving` moves the files of written shards, and [`uploads`] lists them.
-//! - [`backup`] copies the paid work whose shards are not written yet.
+//! - [`backup`] copies the outcomes whose shards are not written yet, so that they are not paid for again.
 //! - `finishing` uploads the rest and writes `run.json`, for which `merge` adds up the parts.
 //! - [`board`] has the status of each part, and `notes` has other small files that must outlive a work folder.
 //! - [`remote`] and `multipart` talk to the store, and [`names`] has the names of the files in it.
@@ -36,9 +36,9 @@ use crate::part::Part;
 /// How many files are uploaded or read at once.
 const TRANSFERS_AT_ONCE: usize = 8;
 
-/// The work folder and the output of one part of a run.
+/// Where one part of a run is written.
 pub struct Destination {
-    /// The work folder.
+    /// The work folder, or else the output itself.
     pub folder: PathBuf,
     pub part: Part,
     /// The output. `None` if `folder` is the output itself.

@@ -11,7 +11,7 @@
 //! | the output | by its identity, and by a claim for each work folder |
 //! | the work folder | by the start in that claim |
 //! | the shared index, and a part's share of the items | by a hash of the input and the settings |
-//! | the batch folder | not at all: each result has the hash of its whole request |
+//! | the folder `--batch-dir` | not at all: each result has the hash of its whole request |
 //! | `--state` of `submit` | by the identity, and by the run's id on the broker |
 //!
 //! - `inspection` reads what the output and the work folder say.
@@ -54,7 +54,7 @@ use crate::{
     sink::shards::Shards,
 };
 
-/// The output of a `run` or a sink, and its work folder if it has one. No other process can use that folder meanwhile.
+/// The output of a `run` or a sink, and its work folder if it has one. That folder is locked while this value lives.
 pub struct Places {
     pub destination: Destination,
     /// The value of `--out`.
@@ -136,7 +136,8 @@ impl Places {
         folder.resume(identity)
     }
 
-    /// Claims the output. Fails if another process has finished the part since the output was opened.
+    /// Claims the output, and takes the state files of its backup. Fails if another process has finished the part since
+    /// the output was opened.
     pub async fn take_over(&self) -> Result<(), Failure> {
         if let Some(remote) = &self.destination.remote
             && let Some(stored) = &self.stored
@@ -239,7 +240,8 @@ pub fn own_identity(out: &Path, folder: &Path, part: Part, command: Command) -> 
 
 /// Prepares the folder with the items that a part collects for `--shared-index`. Items of another run are deleted.
 ///
-/// `run` names the run and the part. `has_begun` says whether the part has published items already.
+/// `run` names the run and the part. `has_begun` says whether the part has published items already. If not, it
+/// reads again which of its items are duplicates. See [`collect::Division`].
 pub fn open_share(division: &Division, run: &str, has_begun: bool) -> anyhow::Result<()> {
     let owner_file = division.own_folder.join("run.json");
     let owner: Option<String> = saved_state::read_json(&owner_file)?;

@@ -3,7 +3,7 @@
 use collect::{CollectSettings, Item};
 use dataset::output::{
     Format, Layout,
-    parts::{self, ROW_GROUP_ROWS},
+    shard_file::{self, ROW_GROUP_ROWS},
 };
 use records::{RawRejection, Rejection, json_size};
 use worker_llm::estimate::WantedSamples;
@@ -114,7 +114,7 @@ impl Forecast {
     fn measure_group(&mut self) -> anyhow::Result<()> {
         if !self.group_to_measure.is_empty() {
             let group = std::mem::take(&mut self.group_to_measure);
-            self.measured_file_bytes += parts::size_of(&group, self.layout)? as u64;
+            self.measured_file_bytes += shard_file::size_of(&group, self.layout)? as u64;
         }
         Ok(())
     }

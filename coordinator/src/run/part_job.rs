@@ -23,7 +23,7 @@ use super::setup::RunSetup;
 use crate::{
     destination::{
         Destination,
-        board::{self, PartBoard, Stage},
+        board::{self, PartBoard, PartState},
     },
     identity,
     items::{
@@ -126,14 +126,14 @@ impl PartJob {
         places: &Places,
         stop: &CancellationToken,
     ) -> Result<Option<Corpus>, Failure> {
-        self.join(&setup.items_identity, Stage::Collecting).await?;
+        self.join(&setup.items_identity, PartState::Collecting).await?;
         places.take_over().await?;
 
         if let Some(shared_index) = &self.shared_index {
             return self.collect_share(shared_index, setup, places, stop).await;
         }
 
-        self.tell(Stage::Running).await;
+        self.tell(PartState::Running).await;
         let index_folder = state_file(&places.destination.folder, "index");
         Ok(Some(open_corpus(setup, &index_folder)?))
     }
@@ -155,7 +155,7 @@ impl PartJob {
 
         if self.collect_only {
             let missing_parts = tokio::task::spawn_blocking(move || corpus.prepare(&division)).await??;
-            self.tell(Stage::Collected).await;
+            self.tell(PartState::Collected).await;
             match missing_parts.len() {
                 0 => print_note!("all parts are collected and compared; now run each without --collect-only"),
                 count => print_note!("part {} is collected; {count} other parts are not yet", self.part.number),
@@ -168,7 +168,7 @@ impl PartJob {
         let find_absent = async move |parts: &[u32]| absent_parts(&out, own_number, parts).await;
         let corpus = division::divide(corpus, division, Waiting::default(), find_absent).await?;
 
-        self.tell(Stage::Running).await;
+        self.tell(PartState::Running).await;
         Ok(Some(corpus))
     }
 
@@ -185,7 +185,7 @@ impl PartJob {
         let identity = setup.identity.with(&services)?;
         let comparable_identity = setup.comparable_identity.with(services)?;
         places.ensure_continues(&comparable_identity)?;
-        self.join(&identity, Stage::Running).await?;
+        self.join(&identity, PartState::Running).await?;
 
         finish::begin(shards.folder(), &comparable_identity)?;
         places.destination.claim(Some(&identity)).await?;
@@ -230,12 +230,12 @@ impl PartJob {
     }
 
     /// Tells the other parts that this one has reached `stage` with `identity`. Fails if they have other input or settings.
-    async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
+    async fn join(&self, identity: &Identity, stage: PartState) -> Result<(), Failure> {
         let Some(board) = &self.board else { return Ok(()) };
         board.join(identity, stage).await
     }
 
-    async fn tell(&self, stage: Stage) {
+    async fn tell(&self, stage: PartState) {
         if let Some(board) = &self.board {
             board.tell(stage).await;
         }
@@ -259,7 +259,7 @@ async fn absent_parts(out: &Path, own_number: u64, parts: &[u32]) -> Result<Vec<
     let mut absent = Vec::new();
     for &part in parts {
         let Some(status) = statuses.get(&u64::from(part)) else { continue };
-        if status.stage == Stage::Collecting {
+        if status.stage == PartState::Collecting {
             continue;
         }
 

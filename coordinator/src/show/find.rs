@@ -46,7 +46,8 @@ pub fn find(dataset: &Dataset, query: &str) -> Matches {
     // A file with both splits is listed once for each, but must be searched only once.
     let files = dataset.files.iter().filter(|file| !(file.has_both_splits && file.is_for_validation));
     let sample_files: Vec<PathBuf> = files.map(|file| file.path.clone()).collect();
-    let rejection_files = if dataset.is_whole_folder { read::parts::<Rejection>(&dataset.path)? } else { Vec::new() };
+    let rejection_files =
+        if dataset.is_whole_folder { read::shard_files::<Rejection>(&dataset.path)? } else { Vec::new() };
 
     let samples = scan(&sample_files, |file| rows_with_id(file, query))?;
     if !samples.is_empty() {

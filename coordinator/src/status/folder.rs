@@ -10,7 +10,7 @@ use runtime::{
 use serde::Serialize;
 
 use crate::{
-    destination::board::{self, PartStatus, Stage},
+    destination::board::{self, PartState, PartStatus},
     progress::run_status::UsageStatus,
 };
 
@@ -34,7 +34,7 @@ pub struct FolderStatus {
 struct PartLine {
     part: u64,
     /// `None` if no process has begun the part.
-    stage: Option<Stage>,
+    stage: Option<PartState>,
     outcomes: u64,
     items: Option<u64>,
     problem: Option<String>,
@@ -44,7 +44,7 @@ impl FolderStatus {
     pub async fn read(out: &Path) -> Result<Self, Failure> {
         let mut begun_parts = board::read_checked(out).await?;
         let is_published = board::is_published(out).await?;
-        let complete = is_published && begun_parts.values().all(|status| status.stage != Stage::Stopped);
+        let complete = is_published && begun_parts.values().all(|status| status.stage != PartState::Stopped);
 
         let part_count = begun_parts.values().map(|status| status.identity.parts).max().unwrap_or(0);
         if part_count == 0 && !complete {
@@ -62,7 +62,7 @@ impl FolderStatus {
                 None => PartLine { part, stage: None, outcomes: 0, items: None, problem: None },
                 // In a complete dataset, every part is finished, whatever its status file said last.
                 Some(PartStatus { outcomes, items, .. }) if complete => {
-                    PartLine { part, stage: Some(Stage::Finished), outcomes, items, problem: None }
+                    PartLine { part, stage: Some(PartState::Finished), outcomes, items, problem: None }
                 }
                 Some(PartStatus { stage, outcomes, items, problem, .. }) => {
                     PartLine { part, stage: Some(stage), outcomes, items, problem }
@@ -78,7 +78,7 @@ impl FolderStatus {
 impl PartLine {
     /// Whether the part is neither finished nor running.
     fn is_missing(&self) -> bool {
-        matches!(self.stage, None | Some(Stage::Collected | Stage::Stopped))
+        matches!(self.stage, None | Some(PartState::Collected | PartState::Stopped))
     }
 
     fn text(&self) -> String {
@@ -117,7 +117,7 @@ impl fmt::Display for FolderStatus {
             writeln!(f, "the dataset is complete")
         } else if !missing.is_empty() {
             writeln!(f, "missing parts: {}", missing.join(","))
-        } else if self.parts.iter().all(|line| line.stage == Some(Stage::Finished)) {
+        } else if self.parts.iter().all(|line| line.stage == Some(PartState::Finished)) {
             writeln!(f, "run.json is missing; run any part again to write it")
         } else {
             writeln!(f, "no part is missing")

@@ -132,7 +132,7 @@ impl Comparer {
         }
 
         if self.settings.is_enabled(Reason::Duplicate) {
-            let earlier_copy = self.index.claim(Kind::Fingerprint, short(fingerprint), item)?;
+            let earlier_copy = self.index.find_or_add(Kind::Fingerprint, short(fingerprint), item)?;
             if earlier_copy.is_some() {
                 return Ok(Some((Reason::Duplicate, "an earlier derived function differs only in its names".into())));
             }

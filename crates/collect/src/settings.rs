@@ -224,12 +224,12 @@ impl CollectSettings {
     }
 
     /// Whether the run began with 0.7.0 or earlier.
-    pub fn is_older(&self) -> bool {
+    pub fn predates_0_8(&self) -> bool {
         self.item_rules < CollectorVersion::V3
     }
 
     /// Whether the run began with a release after 0.9.0.
-    pub(super) fn has_current_rules(&self) -> bool {
+    pub(super) fn is_after_0_9(&self) -> bool {
         self.item_rules > CollectorVersion::V4
     }
 
@@ -241,7 +241,7 @@ impl CollectSettings {
     /// Returns the folders and tables to read for `--exclude`. An unfinished run is read from its snapshot.
     pub(super) fn excluded_paths(&self) -> impl Iterator<Item = &PathBuf> {
         self.exclude.iter().map(|path| match self.snapshots.get(path) {
-            Some(snapshot) if !self.is_older() => snapshot,
+            Some(snapshot) if !self.predates_0_8() => snapshot,
             _ => path,
         })
     }
@@ -278,7 +278,7 @@ impl CollectSettings {
         }
 
         let is_in_profile = self.collect != CollectProfile::Reference || reason == Reason::Duplicate;
-        let is_in_rules = self.has_current_rules() || !matches!(reason, Reason::Redacted | Reason::Python2);
+        let is_in_rules = self.is_after_0_9() || !matches!(reason, Reason::Redacted | Reason::Python2);
         let is_switched_off = self.without_screens.iter().any(|screen| screen == "all" || screen == reason.as_str());
         is_in_profile && is_in_rules && !is_switched_off
     }

@@ -38,8 +38,8 @@ pub(crate) fn format_of_columns(has_column: impl Fn(&str) -> bool) -> u64 {
 }
 
 /// Version 0.2.0 did not record the split of a sample that `solve` had rejected. If the output `folder` has no
-/// validation split, all such samples in `part` must be for training. Otherwise their split is unknown, and this fails.
-pub(crate) fn ensure_rejected_samples_are_for_training(part: &Path, folder: &Path) -> Result<(), Failure> {
+/// validation split, all such samples in `shard_file` must be for training. Otherwise their split is unknown, and this fails.
+pub(crate) fn ensure_rejected_samples_are_for_training(shard_file: &Path, folder: &Path) -> Result<(), Failure> {
     let has_validation_split = ["validation", "sft/validation"].iter().any(|name| folder.join(name).exists());
     if !has_validation_split {
         return Ok(());
@@ -47,7 +47,7 @@ pub(crate) fn ensure_rejected_samples_are_for_training(part: &Path, folder: &Pat
 
     let problem = "version 0.2.0 did not record the splits of these samples";
     let remedy = "`solve DATASET --completions SOLVED/answers` scores the saved answers again";
-    Err(Failure::Usage(format!("{}: {problem}; {remedy}", part.display())))
+    Err(Failure::Usage(format!("{}: {problem}; {remedy}", shard_file.display())))
 }
 
 /// Whether a run has counted its contaminated functions by benchmark. Runs that began with `ITEM_RULES` at version 2 or

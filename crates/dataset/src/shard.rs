@@ -21,7 +21,7 @@ use runtime::parallel;
 pub(crate) use self::assembly::assemble_or_reject;
 use self::{assembly::AssembledItem, files::ShardFiles};
 pub use self::{assembly::Preview, summary::ShardSummary};
-use crate::output::{Layout, parts::ClosedFile};
+use crate::output::{Layout, shard_file::ClosedFile};
 
 /// Largest number of entries that a thread gets at a time. Handing work to a thread costs more than writing one rejection
 /// by the collector, so such rejections travel together.

@@ -73,8 +73,8 @@ pub fn outcome_parts(out: &Path) -> anyhow::Result<Vec<(u64, PathBuf)>> {
 }
 
 /// The outcomes in one of the [`outcome_parts`], in order and as JSON. The iterator reads one line at a time.
-pub fn records(part: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<String>> + use<>> {
-    let reading = format!("reading {}", part.display());
-    let file = File::open(part).and_then(zstd::Decoder::new).with_context(|| reading.clone())?;
+pub fn records(shard_file: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<String>> + use<>> {
+    let reading = format!("reading {}", shard_file.display());
+    let file = File::open(shard_file).and_then(zstd::Decoder::new).with_context(|| reading.clone())?;
     Ok(BufReader::new(file).lines().map(move |line| line.with_context(|| reading.clone())))
 }

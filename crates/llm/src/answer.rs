@@ -33,14 +33,14 @@ impl Answer {
     /// Returns the thoughts between `<think>` and `</think>`, and then the text, whatever marks the model has used. If
     /// there are only thoughts, the tag stays open.
     pub fn with_reasoning(&self) -> String {
-        let text_parts = SplitAnswer::of(&self.text);
-        let text = text_parts.text.trim();
+        let split_text = SplitAnswer::of(&self.text);
+        let text = split_text.text.trim();
 
         // All of `reasoning` counts as thoughts. `SplitAnswer` only removes the marks that it may have.
-        let reasoning_parts = SplitAnswer::of(&self.reasoning);
-        let separate_thoughts = reasoning_parts.thoughts + &reasoning_parts.text;
+        let split_reasoning = SplitAnswer::of(&self.reasoning);
+        let separate_thoughts = split_reasoning.thoughts + &split_reasoning.text;
 
-        let mut blocks = vec![separate_thoughts.trim(), text_parts.thoughts.trim()];
+        let mut blocks = vec![separate_thoughts.trim(), split_text.thoughts.trim()];
         blocks.retain(|block| !block.is_empty());
         // Thoughts that are both in `reasoning` and in the text appear only once.
         blocks.dedup();

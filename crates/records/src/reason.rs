@@ -198,8 +198,8 @@ reasons! {
     Assemble Buggy "buggy",
     /// A model has found that callers pass objects that no example can show, such as images or rows of a database.
     Assemble NeedsObjects "needs_objects",
-    /// The built-in rules could only guess the inputs, for example with stand-ins for objects. A model can write real
-    /// ones.
+    /// The built-in heuristics could only guess the inputs, for example with stand-ins for objects. A model can write
+    /// real ones.
     Assemble GuessedInputs "guessed_inputs",
     /// The function's mutants could not be run, usually because it takes too many steps.
     Assemble Unmeasured "unmeasured",

@@ -47,7 +47,7 @@ impl Session {
     /// Opens a sandbox and checks its health.
     ///
     /// # Errors
-    /// The machine or the engine cannot open a sandbox. The message is one sentence.
+    /// The machine or Docker cannot open a sandbox. The message is one sentence.
     pub async fn open(backend: &dyn Backend, sandbox_settings: &SandboxSettings) -> anyhow::Result<Self> {
         let opened = timeout(OPEN_DEADLINE, Self::open_without_deadline(backend, sandbox_settings)).await;
         opened.with_context(|| format!("no sandbox opened within {} s", OPEN_DEADLINE.as_secs()))?

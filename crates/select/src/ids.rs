@@ -32,14 +32,14 @@ impl TakenIds {
         let mut id = sample.id.clone();
         // Each pass checks `id`. If it is taken, `number` goes into the id for the next pass.
         for number in 2.. {
-            let [function_claim, sample_claim] = claims(&id, sample);
-            let known_sample = self.contents.get(&sample_claim.id);
-            if known_sample == Some(&sample_claim.content) {
+            let [of_function, of_sample] = taken_ids(&id, sample);
+            let known_sample = self.contents.get(&of_sample.id);
+            if known_sample == Some(&of_sample.content) {
                 return None;
             }
 
-            let known_function = self.contents.get(&function_claim.id);
-            let names_other_function = known_function.is_some_and(|known| *known != function_claim.content);
+            let known_function = self.contents.get(&of_function.id);
+            let names_other_function = known_function.is_some_and(|known| *known != of_function.content);
             if known_sample.is_none() && !names_other_function {
                 break;
             }
@@ -49,8 +49,8 @@ impl TakenIds {
     }
 
     pub fn take(&mut self, id: &str, sample: &Sample) {
-        for claim in claims(id, sample) {
-            self.contents.insert(claim.id, claim.content);
+        for taken in taken_ids(id, sample) {
+            self.contents.insert(taken.id, taken.content);
         }
         self.contents.insert(hash_without_numbers(sample), 0);
     }
@@ -58,7 +58,7 @@ impl TakenIds {
 
 /// Returns the ids that the function and the sample would take. The two are the same if the function has only this
 /// sample.
-fn claims(id: &str, sample: &Sample) -> [TakenId; 2] {
+fn taken_ids(id: &str, sample: &Sample) -> [TakenId; 2] {
     let content = hash(&[&sample.code, sample.prompt.trim_end(), sample.completion.trim_end()]);
     [
         TakenId { id: hash(&[Sample::function_id_of(id)]), content: function_of(sample) },

@@ -150,8 +150,8 @@ fn copy<R: Row + 'static>(
 ) -> anyhow::Result<u64> {
     let mut count = 0;
     for (folder, writer) in R::FOLDERS.iter().zip(splits) {
-        for (_, part) in numbered_files(&from.join(folder), &["parquet", "jsonl"])? {
-            for row in read::rows::<R>(&part) {
+        for (_, shard_file) in numbered_files(&from.join(folder), &["parquet", "jsonl"])? {
+            for row in read::rows::<R>(&shard_file) {
                 let mut row = row?;
                 let id = id_of(&mut row);
                 let Some(new_id) = kept.get(&hash(&[id])) else { continue };

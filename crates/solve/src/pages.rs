@@ -10,7 +10,7 @@ use dataset::output::{
     answers::{AnswerQuality, ScoredAnswer},
     card, pages, read,
     recipes::recipe,
-    table_files::parts_to_read,
+    table_files::shards_to_read,
 };
 use runtime::manifest::Manifest;
 use serde_json::json;
@@ -78,7 +78,7 @@ fn example_answers(out: &Path) -> anyhow::Result<ExampleAnswers> {
 
     // The answers to one sample follow each other.
     let mut answers: Vec<ScoredAnswer> = Vec::new();
-    for answer in parts_to_read(read::parts::<ScoredAnswer>(out)?).iter().flat_map(|shard| read::rows(shard)) {
+    for answer in shards_to_read(read::shard_files::<ScoredAnswer>(out)?).iter().flat_map(|shard| read::rows(shard)) {
         let answer: ScoredAnswer = answer?;
         if answers.last().is_some_and(|last| last.id != answer.id) {
             add_sample(&mut sections, std::mem::take(&mut answers));

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::sequence::{Sequence, Task};
 
 /// Shard N begins with the task at the index `N * PART_TASKS`, whichever range a command asks for.
-const PART_TASKS: u64 = 1_000;
+const SHARD_TASKS: u64 = 1_000;
 
 /// The field `counts` of `run.json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -113,15 +113,15 @@ pub async fn write(
     on_first: impl FnOnce(&Sample) -> Result<(), Failure>,
 ) -> Result<VariantCounts, Failure> {
     let (mut journal, finished) = Journal::open_records::<(u64, VariantCounts)>(&folder.state_file("parts.jsonl"))?;
-    let finished_parts = BTreeSet::from_iter(finished.iter().map(|(part, _)| *part));
+    let finished_shards = BTreeSet::from_iter(finished.iter().map(|(shard, _)| *shard));
     let mut counts = VariantCounts::default();
-    for (part, part_counts) in finished {
-        folder.ensure_has_shard(part, part_counts.samples, 0)?;
-        counts.merge(part_counts);
+    for (shard, shard_counts) in finished {
+        folder.ensure_has_shard(shard, shard_counts.samples, 0)?;
+        counts.merge(shard_counts);
     }
 
     // On a fresh start, the first task is made ahead of its shard, so that `on_first` need not wait for all of it.
-    if finished_parts.is_empty() {
+    if finished_shards.is_empty() {
         let first_task = sequence.tasks(&[indices.start], |_| ()).await?;
         if let Some(sample) = first_task.iter().flat_map(|task| task.samples.iter().flatten()).next() {
             on_first(sample)?;
@@ -129,34 +129,34 @@ pub async fn write(
     }
 
     let mut bar = ProgressDisplay::start("variants");
-    let parts = indices.start / PART_TASKS..indices.end.div_ceil(PART_TASKS);
-    for part in parts.filter(|part| !finished_parts.contains(part)) {
-        let start = (part * PART_TASKS).max(indices.start);
-        let end = ((part + 1) * PART_TASKS).min(indices.end);
-        let part_indices = Vec::from_iter(start..end);
+    let shards = indices.start / SHARD_TASKS..indices.end.div_ceil(SHARD_TASKS);
+    for shard in shards.filter(|shard| !finished_shards.contains(shard)) {
+        let start = (shard * SHARD_TASKS).max(indices.start);
+        let end = ((shard + 1) * SHARD_TASKS).min(indices.end);
+        let shard_indices = Vec::from_iter(start..end);
 
-        let made_before = part_indices[0] - indices.start;
+        let made_before = shard_indices[0] - indices.start;
         let total = indices.end - indices.start;
         let show_progress = |made: usize| bar.update(made_before + made as u64, total, String::new());
-        let tasks = sequence.tasks(&part_indices, show_progress).await?;
+        let tasks = sequence.tasks(&shard_indices, show_progress).await?;
 
-        let part_counts = write_part(tasks, part, folder, layout)?;
-        journal.append_record(&(part, &part_counts))?;
-        counts.merge(part_counts);
+        let shard_counts = write_shard(tasks, shard, folder, layout)?;
+        journal.append_record(&(shard, &shard_counts))?;
+        counts.merge(shard_counts);
     }
     Ok(counts)
 }
 
 /// Writes the samples of one shard, each to the folder of its split, and counts them.
-fn write_part(
+fn write_shard(
     tasks: Vec<Task<'_>>,
-    part: u64,
+    shard: u64,
     folder: &OutputFolder,
     layout: Layout,
 ) -> Result<VariantCounts, Failure> {
     let mut writers = Vec::new();
     for split in Sample::FOLDERS {
-        writers.push(ShardFileWriter::new(&folder.path().join(split), part, layout)?);
+        writers.push(ShardFileWriter::new(&folder.path().join(split), shard, layout)?);
     }
 
     let mut counts = VariantCounts::default();

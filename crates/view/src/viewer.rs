@@ -73,9 +73,10 @@ fn tables_of_dataset(path: &Path) -> Result<Vec<(&'static str, Store)>, Failure>
         return Ok(tables);
     }
 
-    let rejections = read::parts::<Rejection>(path)?.into_iter().map(|part| (part, RowKind::Rejections));
+    let rejections =
+        read::shard_files::<Rejection>(path)?.into_iter().map(|shard_file| (shard_file, RowKind::Rejections));
     tables.push(("rejections", Store::of_files(rejections.collect(), &["id", "reason", "detail", "code"])?));
-    let answers = read::parts::<ScoredAnswer>(path)?.into_iter().flat_map(typed::<ScoredAnswer>);
+    let answers = read::shard_files::<ScoredAnswer>(path)?.into_iter().flat_map(typed::<ScoredAnswer>);
     tables.push(("answers", copied(answers, &["id", "answer", "failure"])?));
 
     tables.retain(|(name, store)| *name == "samples" || store.len() > 0);
@@ -124,8 +125,8 @@ fn episodes(log: &Path) -> Rows {
     }
 }
 
-fn typed<R: Row + 'static>(part: PathBuf) -> Rows {
-    Box::new(read::rows::<R>(&part).map(|row| match json!(row?) {
+fn typed<R: Row + 'static>(shard_file: PathBuf) -> Rows {
+    Box::new(read::rows::<R>(&shard_file).map(|row| match json!(row?) {
         Value::Object(columns) => Ok(columns),
         _ => Ok(Columns::new()),
     }))

@@ -21,7 +21,7 @@ use tokio::{
     time::timeout,
 };
 
-pub use self::status::{PartStatus, Stage, is_published, read_all, read_checked};
+pub use self::status::{PartState, PartStatus, is_published, read_all, read_checked};
 use super::{
     names::status_name,
     remote::{Remote, is_gone, unavailable},
@@ -74,7 +74,7 @@ impl PartBoard {
     }
 
     /// Says that the part has reached `stage` with `identity`. Fails if another part has other input or settings.
-    pub async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
+    pub async fn join(&self, identity: &Identity, stage: PartState) -> Result<(), Failure> {
         let mut other_parts = read_all(&self.out).await?;
 
         let mut status = PartStatus::new(stage, identity.clone());
@@ -156,7 +156,7 @@ impl PartBoard {
     }
 
     /// Says that the part has reached `stage`.
-    pub async fn tell(&self, stage: Stage) {
+    pub async fn tell(&self, stage: PartState) {
         self.file.write(|status| status.stage = stage).await;
     }
 
@@ -168,7 +168,7 @@ impl PartBoard {
             failed: counts.failed(),
             items: Some(counts.items),
             usage: UsageStatus::of_finished(&usage),
-            ..PartStatus::new(Stage::Finished, identity)
+            ..PartStatus::new(PartState::Finished, identity)
         };
         self.replace_status(status).await;
     }
@@ -176,7 +176,7 @@ impl PartBoard {
     /// Says that the part has stopped, and why.
     pub async fn tell_stopped(&self, failure: &Failure) {
         let note_stop = |status: &mut PartStatus| {
-            status.stage = Stage::Stopped;
+            status.stage = PartState::Stopped;
             status.problem = Some(failure.to_string());
         };
         self.file.write_if_exists(note_stop).await;

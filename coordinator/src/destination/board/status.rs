@@ -22,7 +22,7 @@ const MAX_SILENCE_S: f64 = 120.0;
 /// How far a part is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Stage {
+pub enum PartState {
     /// The part reads its files, or waits for other parts to read theirs.
     Collecting,
     /// `--collect-only` has ended.
@@ -35,7 +35,7 @@ pub enum Stage {
 /// The content of a status file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PartStatus {
-    pub stage: Stage,
+    pub stage: PartState,
     pub outcomes: u64,
     /// How many of the part's functions have failed.
     #[serde(default)]
@@ -58,7 +58,7 @@ pub struct PartStatus {
 
 impl PartStatus {
     /// A status without any counts.
-    pub(super) fn new(stage: Stage, identity: Identity) -> Self {
+    pub(super) fn new(stage: PartState, identity: Identity) -> Self {
         Self {
             stage,
             outcomes: 0,
@@ -75,7 +75,8 @@ impl PartStatus {
 
     /// Whether the status says that the job works, although the job has long been silent.
     fn was_killed(&self) -> bool {
-        matches!(self.stage, Stage::Collecting | Stage::Running) && unix_time() - self.told_unix_s > MAX_SILENCE_S
+        matches!(self.stage, PartState::Collecting | PartState::Running)
+            && unix_time() - self.told_unix_s > MAX_SILENCE_S
     }
 }
 
@@ -93,7 +94,7 @@ pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> 
     let mut statuses = BTreeMap::new();
     for mut status in files.into_iter().flatten() {
         if status.was_killed() {
-            status.stage = Stage::Stopped;
+            status.stage = PartState::Stopped;
             status.problem = Some("its job was killed".into());
         }
         statuses.insert(status.identity.part, status);
@@ -110,7 +111,7 @@ pub async fn read_checked(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failu
     let stored = remote.sizes().await.map_err(|error| unavailable(&remote, error.into()))?;
 
     for (&part, status) in &mut statuses {
-        let has_ended = matches!(status.stage, Stage::Finished | Stage::Stopped);
+        let has_ended = matches!(status.stage, PartState::Finished | PartState::Stopped);
         if !has_ended || !stored.contains_key(&manifest_name(part)) {
             continue;
         }
@@ -118,7 +119,7 @@ pub async fn read_checked(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failu
         let uploaded: Option<Sizes> =
             remote.read_json(&list_name(part)).await.map_err(|error| unavailable(&remote, error))?;
         status.problem = ensure_stored(&uploaded.unwrap_or_default(), &stored).err().map(|loss| loss.to_string());
-        status.stage = if status.problem.is_some() { Stage::Stopped } else { Stage::Finished };
+        status.stage = if status.problem.is_some() { PartState::Stopped } else { PartState::Finished };
     }
     Ok(statuses)
 }

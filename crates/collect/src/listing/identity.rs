@@ -53,7 +53,7 @@ impl InputIdentity {
             return Err(Failure::Usage(message.into()));
         }
 
-        if settings.is_older() {
+        if settings.predates_0_8() {
             let versions = inputs.iter().map(file_times::label_and_version);
             return Ok((Self::of_versions(arguments, versions), Digests::default()));
         }
@@ -143,7 +143,7 @@ impl CollectSettings {
     /// Returns the identity of the tables that `--decontaminate` names.
     pub(crate) fn benchmark_identity(&self, matched_folders: MatchedFolders) -> Result<InputIdentity, Failure> {
         let tables = tables_of(&self.decontaminate, &self.commits, matched_folders)?;
-        if self.is_older() {
+        if self.predates_0_8() {
             return Ok(InputIdentity::of_unread_tables(&self.decontaminate, &tables));
         }
 
@@ -153,7 +153,7 @@ impl CollectSettings {
 
     /// Returns the identity of the tables that `--exclude` names.
     fn excluded_identity(&self) -> Result<InputIdentity, Failure> {
-        if self.is_older() {
+        if self.predates_0_8() {
             return InputIdentity::of_outputs(&self.exclude);
         }
 

@@ -82,7 +82,7 @@ fn input_of(name: String, object: Object, settings: &CollectSettings) -> Input {
         name,
         object: Some(object),
         version: None,
-        origin: has_origin.then(|| Origin::unknown(settings.is_older()).into()),
+        origin: has_origin.then(|| Origin::unknown(settings.predates_0_8()).into()),
     }
 }
 

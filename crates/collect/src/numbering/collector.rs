@@ -187,7 +187,7 @@ impl Collector {
 
         // Only runs that began after 0.9.0 leave a repeated rejection out at this point.
         let was_rejected_before = outcome.as_ref().is_err_and(|rejection| self.excluded.has_rejection(rejection));
-        if was_rejected_before && self.settings.has_current_rules() {
+        if was_rejected_before && self.settings.is_after_0_9() {
             self.left_out += 1;
             return Ok(None);
         }
@@ -206,7 +206,7 @@ impl Collector {
     /// without `--exclude`. Returns `None` if the function is a copy itself.
     fn note_finished(&mut self, mut function: Box<ParsedFunction>) -> anyhow::Result<Option<Found>> {
         // Runs of 0.9.0 and older skip such a function without adding it to the index.
-        if !self.settings.has_current_rules() {
+        if !self.settings.is_after_0_9() {
             return Ok(None);
         }
 
@@ -245,7 +245,7 @@ impl Collector {
         let number = self.next_index + self.left_out;
 
         if self.settings.is_enabled(Reason::Duplicate) {
-            let earlier_copy = self.index.claim(Kind::Fingerprint, short(parsed.hashes.fingerprint), number)?;
+            let earlier_copy = self.index.find_or_add(Kind::Fingerprint, short(parsed.hashes.fingerprint), number)?;
             if earlier_copy.is_some() {
                 return Ok(Some(parsed.reject(Reason::Duplicate, "an earlier function has the same code and context")));
             }

@@ -217,7 +217,7 @@ impl Index {
 
     /// Returns the first number before `number` that has this hash. If there is none, this adds `number` to the list of
     /// the hash.
-    pub(crate) fn claim(&self, kind: Kind, hash: u64, number: u64) -> anyhow::Result<Option<u64>> {
+    pub(crate) fn find_or_add(&self, kind: Kind, hash: u64, number: u64) -> anyhow::Result<Option<u64>> {
         let list = self.list(kind, hash)?;
         let earlier = list.before(number).next();
 

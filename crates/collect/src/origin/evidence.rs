@@ -1,6 +1,6 @@
 //! Reads what the licence files and the package metadata of one folder say.
 //!
-//! In this file, `is_older` says that the run reads licences as release 0.7.0 did.
+//! In this file, `predates_0_8` says that the run reads licences as release 0.7.0 did.
 
 use std::{fs, path::Path};
 
@@ -27,17 +27,17 @@ const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_
 const LICENSES_FOLDER: &str = "LICENSES";
 
 /// Returns the declarations of the licence files and metadata files among `names`, which are entries of `folder`.
-pub(super) fn declarations_in(folder: &Path, names: &[String], is_older: bool) -> Vec<Declaration> {
+pub(super) fn declarations_in(folder: &Path, names: &[String], predates_0_8: bool) -> Vec<Declaration> {
     let mut declarations: Vec<Declaration> =
-        names.iter().filter_map(|name| of_license_file(folder, name, is_older)).collect();
-    if !is_older {
+        names.iter().filter_map(|name| of_license_file(folder, name, predates_0_8)).collect();
+    if !predates_0_8 {
         declarations.extend(names.iter().filter_map(|name| of_further_terms(folder, name)));
     }
 
     // Release 0.7.0 looks into the folder of licences only if there is no licence file.
-    let reads_licenses_folder = !is_older || declarations.is_empty();
+    let reads_licenses_folder = !predates_0_8 || declarations.is_empty();
     if reads_licenses_folder && names.iter().any(|name| name == LICENSES_FOLDER) {
-        declarations.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER), is_older));
+        declarations.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER), predates_0_8));
     }
 
     // The text of the LGPL 3 only adds to that of the GPL 3, so a project under the LGPL ships both texts. The GPL is
@@ -48,7 +48,7 @@ pub(super) fn declarations_in(folder: &Path, names: &[String], is_older: bool) -
 
     for name in names.iter().filter(|name| metadata::FILES.contains(&name.as_str())) {
         let text = read(&folder.join(name)).unwrap_or_default();
-        declarations.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field, is_older)));
+        declarations.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field, predates_0_8)));
     }
     declarations
 }
@@ -84,12 +84,12 @@ fn sorted_names(folder: &Path, is_wanted: impl Fn(&String) -> bool) -> Option<Ve
 }
 
 /// Judges the text of a licence file, or a field of metadata.
-fn of_text(text: &str, is_older: bool) -> Declaration {
-    if is_older { older::of_text(text) } else { statement::of_file(text) }
+fn of_text(text: &str, predates_0_8: bool) -> Declaration {
+    if predates_0_8 { older::of_text(text) } else { statement::of_file(text) }
 }
 
 /// Returns `None` if the file is no licence file.
-fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Declaration> {
+fn of_license_file(folder: &Path, name: &str, predates_0_8: bool) -> Option<Declaration> {
     let kind = LicenseName::of(name)?;
     let path = folder.join(name);
     if path.is_dir() {
@@ -97,7 +97,7 @@ fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Declarat
     }
 
     let declaration = match read(&path) {
-        Some(text) if covers_whole_folder(name, is_older) => of_text(&text, is_older),
+        Some(text) if covers_whole_folder(name, predates_0_8) => of_text(&text, predates_0_8),
         _ => Declaration::Unclear,
     };
     if declaration.exact().is_some() {
@@ -107,16 +107,16 @@ fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Declarat
     match kind {
         // A file such as `apache.txt` may be about something else.
         LicenseName::OfLicense => None,
-        LicenseName::General if is_older => Some(Declaration::Unclear),
+        LicenseName::General if predates_0_8 => Some(Declaration::Unclear),
         LicenseName::General => Some(declaration),
     }
 }
 
 /// Whether a licence file with this name applies to everything in its folder. A file such as `LICENSE.fonts` covers
 /// only a part of its folder, and does not say which.
-fn covers_whole_folder(name: &str, is_older: bool) -> bool {
+fn covers_whole_folder(name: &str, predates_0_8: bool) -> bool {
     // A file such as `LICENSE_HEADER` has the notice for all source files.
-    if !is_older && name.to_lowercase().contains("header") {
+    if !predates_0_8 && name.to_lowercase().contains("header") {
         return true;
     }
 
@@ -125,9 +125,9 @@ fn covers_whole_folder(name: &str, is_older: bool) -> bool {
     families_in(name).other_words.split_whitespace().all(is_neutral)
 }
 
-fn of_licenses_folder(folder: &Path, is_older: bool) -> Vec<Declaration> {
+fn of_licenses_folder(folder: &Path, predates_0_8: bool) -> Vec<Declaration> {
     let declaration_of = |name: String| match read(&folder.join(name)) {
-        Some(text) => of_text(&text, is_older),
+        Some(text) => of_text(&text, predates_0_8),
         None => Declaration::Unclear,
     };
 

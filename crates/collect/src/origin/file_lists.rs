@@ -240,8 +240,8 @@ fn declaration_of_package(metadata_folder: &Path) -> Declaration {
             [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
         for folder in folders {
             // Runs that 0.7.0 began read no lists of files, so they never get here.
-            let is_older = false;
-            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), is_older));
+            let predates_0_8 = false;
+            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), predates_0_8));
         }
     }
 

@@ -42,19 +42,19 @@ struct FolderFacts {
 }
 
 impl FolderFacts {
-    fn read(path: &Path, is_older: bool) -> Result<Self, Failure> {
+    fn read(path: &Path, predates_0_8: bool) -> Result<Self, Failure> {
         let names = evidence::names_beside_code(path);
         let declarations = match &names {
             None => vec![Declaration::Unclear],
-            Some(names) if is_older => evidence::declarations_in(path, names, is_older),
+            Some(names) if predates_0_8 => evidence::declarations_in(path, names, predates_0_8),
             Some(names) => {
                 let about_folder: Vec<String> = names.iter().filter(|name| !is_sidecar(name)).cloned().collect();
-                evidence::declarations_in(path, &about_folder, is_older)
+                evidence::declarations_in(path, &about_folder, predates_0_8)
             }
         };
 
         // Release 0.7.0 knows neither lists of files nor sidecars.
-        let names = if is_older { Vec::new() } else { names.unwrap_or_default() };
+        let names = if predates_0_8 { Vec::new() } else { names.unwrap_or_default() };
         Ok(Self {
             declaration: Declaration::agreed(&declarations),
             lists: FileLists::read(path, &names),
@@ -81,12 +81,12 @@ pub(crate) struct Origins {
     folders: HashMap<PathBuf, FolderFacts>,
     threads: usize,
     /// Whether the run reads licences as 0.7.0 did.
-    is_older: bool,
+    predates_0_8: bool,
 }
 
 impl Origins {
-    pub fn new(threads: usize, is_older: bool) -> Self {
-        Self { folders: HashMap::new(), threads, is_older }
+    pub fn new(threads: usize, predates_0_8: bool) -> Self {
+        Self { folders: HashMap::new(), threads, predates_0_8 }
     }
 
     /// Returns the origin of each of the `files`, which were found through an `argument` of the command.
@@ -115,9 +115,9 @@ impl Origins {
     fn read_folders<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) -> Result<(), Failure> {
         let unread: BTreeSet<&Path> = paths.into_iter().filter(|path| !self.folders.contains_key(*path)).collect();
         let threads = self.threads.min(unread.len());
-        let is_older = self.is_older;
+        let predates_0_8 = self.predates_0_8;
 
-        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path, is_older))) {
+        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path, predates_0_8))) {
             self.folders.insert(path.to_owned(), facts?);
         }
         Ok(())
@@ -138,7 +138,7 @@ impl Origins {
             }
         }
 
-        if self.is_older {
+        if self.predates_0_8 {
             return Ok(folder);
         }
         // The metadata of an installed package lies beside the package.
@@ -150,13 +150,13 @@ impl Origins {
         let paths = file.ancestors().skip(1).take_while(|folder| folder.starts_with(top));
         let mut parents: Vec<ParentFolder> =
             paths.map(|path| ParentFolder { path, facts: &self.folders[path] }).collect();
-        let mut origin = Origin::unknown(self.is_older);
+        let mut origin = Origin::unknown(self.predates_0_8);
 
         if let Some((depth, tree)) = nearest_work_tree(&parents) {
             let clone = parents[depth].path;
             parents.truncate(depth + 1);
 
-            if self.is_older {
+            if self.predates_0_8 {
                 origin.checkout = tree.checkout.clone();
             } else if let Some(checkout) = tree.checkout_of(relative(file, clone)) {
                 origin.checkout = checkout;

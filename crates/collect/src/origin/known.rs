@@ -20,13 +20,13 @@ pub(crate) struct Origin {
     /// unknown.
     pub(super) is_binding: bool,
     /// Whether the run reads licences as 0.7.0 did.
-    pub(super) is_older: bool,
+    pub(super) predates_0_8: bool,
 }
 
 impl Origin {
     /// Returns the origin of a file without surroundings.
-    pub fn unknown(is_older: bool) -> Self {
-        Self { is_older, ..Self::default() }
+    pub fn unknown(predates_0_8: bool) -> Self {
+        Self { predates_0_8, ..Self::default() }
     }
 
     /// Returns the entries of `meta` for a file with this source. What is unknown is left out.
@@ -47,7 +47,7 @@ impl Origin {
     /// Returns the licence of a file with this source, which may name a licence of its own.
     pub fn license_of(&self, source: &str) -> Option<String> {
         let inherited = self.license.as_deref();
-        if self.is_older {
+        if self.predates_0_8 {
             return older::license_of(source, inherited);
         }
 

@@ -46,10 +46,9 @@ pub(crate) fn candidates_of(
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
     // Runs of 0.9.0 and older mask secrets as soon as a rejection is made. Later runs do that only at the end.
-    let masks_at_once = !settings.has_current_rules();
-    let has_binding_tests = settings.copies_exactly();
-    let source =
-        Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once, has_binding_tests });
+    let masks_at_once = !settings.is_after_0_9();
+    let must_pass_tests = settings.copies_exactly();
+    let source = Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once, must_pass_tests });
 
     if source.raw.is_subject {
         return Ok(vec![subjects::seed_of(&source)]);
@@ -88,7 +87,7 @@ fn candidates_of_module(
     };
     let parsed = python::with_module_for(&text, &allowed_imports, |module| {
         // A run of 0.7.0 or older keeps rejecting newer syntax, so that its items do not change.
-        if settings.is_older()
+        if settings.predates_0_8()
             && let Some(error) = &module.newer_syntax
         {
             return reject_all(Reason::SyntaxError, location.syntax_error_detail(error, header_lines));
@@ -170,7 +169,7 @@ fn check_functions(
     let header_lines = home.header_lines;
     let raw = &source.raw;
     let mut outline = Outline::of(module);
-    outline.follows_constructors = !settings.is_older();
+    outline.follows_constructors = !settings.predates_0_8();
     if settings.copies_exactly() {
         outline.changes_on_import = Box::new(|attribute| home.names().may_change_attribute(attribute));
     }
@@ -189,7 +188,7 @@ fn check_functions(
             checked = reject_near_twin(checked, &candidates);
         }
 
-        // The only function of a row or file gets the id of that row or file. Otherwise its line is added to the id.
+        // The only top-level function of a row or file gets the id of that row or file. The others add their lines.
         let line = found.line - header_lines;
         let is_only_definition = definitions.len() == 1 && definition.is_some();
         let is_only_function = !found.is_method() && (is_only_definition || outline.functions.len() == 1);

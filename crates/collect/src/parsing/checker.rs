@@ -38,7 +38,7 @@ pub(crate) struct FunctionChecker<'m, 'a> {
 
 /// Returns the top-level functions of a module. The `reasons` of each are the basic requirements that it fails.
 pub(crate) fn definitions_in(module: &Module, settings: &CollectSettings) -> Vec<Definition> {
-    if settings.has_current_rules() && settings.collect != CollectProfile::Reference {
+    if settings.is_after_0_9() && settings.collect != CollectProfile::Reference {
         extraction::definitions_with_all_parameters(module)
     } else {
         extraction::definitions(module)
@@ -218,7 +218,7 @@ impl FunctionChecker<'_, '_> {
     /// Rejects a program that uses a string whose value differs from what its author saw. That is either a placeholder
     /// which the corpus has put in place of personal data, or the name of a module.
     fn check_texts(&self, program: &str) -> Result<(), Problem> {
-        let applies = |reason| self.settings.has_current_rules() && self.settings.is_enabled(reason);
+        let applies = |reason| self.settings.is_after_0_9() && self.settings.is_enabled(reason);
 
         if applies(Reason::Redacted)
             && let Some(mark) = extraction::redaction_mark(program)

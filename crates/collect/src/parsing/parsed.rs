@@ -48,7 +48,7 @@ pub(crate) struct EnclosingSource {
     /// 0.9.0 or older depend on that.
     pub masks_at_once: bool,
     /// Whether its functions must pass the project's tests. That is not so in a run of 0.10.0 or older.
-    pub has_binding_tests: bool,
+    pub must_pass_tests: bool,
 }
 
 /// The hashes by which the duplicates of a function are found.
@@ -87,7 +87,7 @@ impl Hashes {
 
         if needs_similarity || !benchmarks.is_empty() {
             let words = extraction::similarity_hashes(module, definition, dependencies);
-            let overlap = if settings.is_older() {
+            let overlap = if settings.predates_0_8() {
                 benchmarks.older_overlap(&words)
             } else {
                 benchmarks.overlap(&words, || extraction::canonical_with_helpers(module, definition, dependencies))
@@ -101,7 +101,7 @@ impl Hashes {
             }
         }
 
-        let exact = if settings.is_older() || settings.collect == CollectProfile::Reference {
+        let exact = if settings.predates_0_8() || settings.collect == CollectProfile::Reference {
             Self::of_tokens(module, definition, dependencies, settings)
         } else {
             Self::of_canonical_form(module, definition, dependencies, settings)
@@ -187,7 +187,7 @@ impl ParsedFunction {
             }
         }
         for call in &mut calls {
-            call.is_binding &= self.source.has_binding_tests && call.origin.is_test();
+            call.is_binding &= self.source.must_pass_tests && call.origin.is_test();
         }
         self.function.calls.extend(calls);
     }

@@ -221,7 +221,7 @@ impl FirstPass {
             };
 
             // A run of 0.9.0 or older does not mask the secrets of other files in code that the reader has rejected.
-            let needs_other_files = located.code.is_ok() || settings.has_current_rules();
+            let needs_other_files = located.code.is_ok() || settings.is_after_0_9();
             let surroundings = if needs_other_files { surroundings_of_file.as_ref() } else { None };
 
             for mut candidate in candidates_of(located, &secret_values, &self.benchmarks, settings)? {

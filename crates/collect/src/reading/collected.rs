@@ -44,7 +44,7 @@ pub(crate) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
     }
 
     // The checks below recognise records that have lost some of the columns above. Runs of 0.9.0 lack these checks.
-    if !settings.has_current_rules() {
+    if !settings.is_after_0_9() {
         return false;
     }
     if text_in(row, PACKED).and_then(Packed::read).is_some() {

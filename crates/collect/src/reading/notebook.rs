@@ -63,7 +63,7 @@ fn code_of_notebook(
     settings: &CollectSettings,
 ) -> Vec<CodeOrRejection> {
     // The prose is searched for a licence. Runs of 0.7.0 and older do not do that.
-    let reads_prose = !settings.is_older();
+    let reads_prose = !settings.predates_0_8();
     let mut prose = if reads_prose { notebook.prose() } else { String::new() };
     let is_python_2 = notebook.is_python_2();
     let cells = notebook.code_cells();
@@ -91,8 +91,8 @@ fn code_of_notebook(
 }
 
 /// If the code of a row is a notebook or Markdown, returns the row with only the Python code of its cells or blocks,
-/// followed by a rejection for each invalid cell. Other code is returned as it is. Returns `None` for a notebook in
-/// another language.
+/// followed by a rejection for each invalid cell. If no valid code is left, only the rejections are returned. Other code
+/// is returned as it is. Returns `None` for a notebook in another language.
 pub(crate) fn unwrapped(
     mut raw: RawCode,
     location: &SourceLocation,

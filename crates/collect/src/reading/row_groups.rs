@@ -154,7 +154,7 @@ fn facts_of(rows: &[&mut RowOrFailure], settings: &CollectSettings) -> RowFacts 
             continue;
         };
 
-        if !settings.is_older()
+        if !settings.predates_0_8()
             && let Some(license) = value_of(&raw.meta, "license")
         {
             facts.licenses.insert(file.path.to_owned(), license.to_string());
@@ -169,7 +169,7 @@ fn file_of<'a>(row: &'a RowOrFailure, settings: &CollectSettings) -> Option<RowF
         Ok(raw) => (&raw.meta, raw.content.as_str()),
         // A rejected row counts too, because it may contain a secret, such as a password. Runs of 0.9.0 and older leave
         // it out.
-        Err(rejection) if settings.has_current_rules() => {
+        Err(rejection) if settings.is_after_0_9() => {
             (rejection.record["meta"].as_object()?, rejection.record["content"].as_str()?)
         }
         Err(_) => return None,

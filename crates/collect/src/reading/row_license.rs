@@ -27,7 +27,7 @@ pub(crate) fn settle(raw: &mut RawCode, row: &Columns, settings: &CollectSetting
         return in_column.or_else(|| value_of(&raw.meta, "license")).cloned();
     }
 
-    if !settings.is_older()
+    if !settings.predates_0_8()
         && let Some(corrected) = corrected_by_code(in_column, &raw.content)
     {
         raw.meta.retain(|key, _| !LICENSE.contains(&key.as_str()) && *key != settings.license_column);
@@ -43,7 +43,7 @@ fn license_in_column<'a>(raw: &RawCode, row: &'a Columns, settings: &CollectSett
     let value = value_of(row, &settings.license_column)?;
 
     // A record of `collect` has an empty text for an unknown licence.
-    let stands_for_unknown = raw.collected.is_some() && settings.has_current_rules() && *value == "";
+    let stands_for_unknown = raw.collected.is_some() && settings.is_after_0_9() && *value == "";
     if stands_for_unknown { None } else { Some(value) }
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn make_unique(
     };
 
     // `claim` returns the earlier row that has the id. If there is none, it registers the id for this row.
-    while index.claim(Kind::Id, hash(id), number)?.is_some() {
+    while index.find_or_add(Kind::Id, hash(id), number)?.is_some() {
         *id = format!("{id}@{}", location.id());
     }
     Ok(())

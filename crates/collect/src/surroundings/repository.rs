@@ -89,8 +89,7 @@ impl Repository {
     /// Makes a repository of all Python files and notebooks of the input. A run of 0.9.0 or older leaves out the notebooks.
     pub fn of_inputs(inputs: &Inputs, settings: &Arc<CollectSettings>) -> Arc<Self> {
         let files_of_kind = |kind| FileStorage::Inputs(inputs.clone(), kind);
-        let notebooks =
-            if settings.has_current_rules() { files_of_kind(InputKind::Notebook) } else { FileStorage::empty() };
+        let notebooks = if settings.is_after_0_9() { files_of_kind(InputKind::Notebook) } else { FileStorage::empty() };
         Self::new(files_of_kind(InputKind::Python), notebooks, RowFacts::default(), settings)
     }
 

@@ -41,11 +41,8 @@ impl Surroundings {
 
         let project_root = project_root_of(file);
         // A run of 0.9.0 or older searches for secrets only in the project.
-        let secrets_root = if repository.settings.has_current_rules() {
-            repository.secrets.root_of(path, depth_of(file))
-        } else {
-            None
-        };
+        let secrets_root =
+            if repository.settings.is_after_0_9() { repository.secrets.root_of(path, depth_of(file)) } else { None };
 
         // The shorter path is that of the outer folder.
         let outermost_root = [secrets_root, project_root].into_iter().flatten().min_by_key(|root| root.len())?;
@@ -133,7 +130,7 @@ fn secrets_of_file(repository: &Repository, path: &str) -> Result<Vec<String>, F
     // A file that is too large to be collected may still contain secrets. So it is read with the size limit of a whole
     // project, and not with that of `--max-line-bytes`.
     let mut settings = CollectSettings::clone(&repository.settings);
-    if settings.has_current_rules() {
+    if settings.is_after_0_9() {
         settings.max_line_bytes = MAX_PROJECT_BYTES;
     }
 

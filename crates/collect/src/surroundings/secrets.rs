@@ -51,7 +51,7 @@ pub(crate) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String>
         return Vec::new();
     }
 
-    let passed = if settings.has_current_rules() { passed::in_source(source) } else { Vec::new() };
+    let passed = if settings.is_after_0_9() { passed::in_source(source) } else { Vec::new() };
     let found = find(source).into_iter().map(|finding| &source[finding.range]);
     let values: BTreeSet<&str> = found.chain(passed.iter().map(String::as_str)).collect();
 
@@ -67,7 +67,7 @@ pub(crate) fn values_in_all<'a>(
 ) -> Vec<String> {
     let text_of = |code: &'a Result<RawCode, Box<Rejection>>| match code {
         Ok(raw) => Some(raw.content.as_str()),
-        Err(rejection) if settings.has_current_rules() => rejection.record["content"].as_str(),
+        Err(rejection) if settings.is_after_0_9() => rejection.record["content"].as_str(),
         // Runs up to 0.9.0 search only accepted code.
         Err(_) => None,
     };

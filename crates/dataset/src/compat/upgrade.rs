@@ -18,9 +18,9 @@ use serde_json::{Map, Value};
 use super::{UNKNOWN_ORIGIN, replace_origins};
 use crate::output::columns::Column;
 use crate::output::layout::Layout;
-use crate::output::parts::ShardFileWriter;
 use crate::output::read;
 use crate::output::rows::Row;
+use crate::output::shard_file::ShardFileWriter;
 
 /// Rewrites the shard files in `out` that have other columns than `layout`. The rows stay the same. Measurements that
 /// the older release did not make are 0. The caller must hold the lock of the folder.
@@ -29,7 +29,7 @@ use crate::output::rows::Row;
 ///
 /// # Errors
 /// A file cannot be read or written, or has an unknown column. That file stays as it is.
-pub fn upgrade_parts(out: &Path, layout: Layout) -> anyhow::Result<()> {
+pub fn upgrade_shards(out: &Path, layout: Layout) -> anyhow::Result<()> {
     match layout.format {
         Format::Parquet => upgrade::<Sample>(out, layout)?,
         Format::Jsonl => upgrade::<UpgradedLine>(out, layout)?,
@@ -61,13 +61,13 @@ impl Row for UpgradedLine {
 /// Upgrades all shard files that have rows of the type `R`.
 fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
     for folder in R::FOLDERS.iter().map(|folder| out.join(folder)) {
-        for (shard, part) in numbered_files(&folder, &[layout.extension()])? {
-            if !needs_upgrade::<R>(&part, layout)? {
+        for (shard, shard_file) in numbered_files(&folder, &[layout.extension()])? {
+            if !needs_upgrade::<R>(&shard_file, layout)? {
                 continue;
             }
 
             let mut writer = ShardFileWriter::<R>::new(&folder, shard, layout)?;
-            for row in read::rows(&part) {
+            for row in read::rows(&shard_file) {
                 writer.add(row?)?;
             }
             writer.finish()?;
@@ -77,22 +77,23 @@ fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
 }
 
 /// Whether a shard file has other columns than `layout`. Fails if it has a column that this release does not know.
-fn needs_upgrade<R: Row>(part: &Path, layout: Layout) -> anyhow::Result<bool> {
+fn needs_upgrade<R: Row>(shard_file: &Path, layout: Layout) -> anyhow::Result<bool> {
     let names_in = |layout| R::columns(layout).iter().map(|column| column.name).collect::<Vec<_>>();
-    let found_names = column_names(part, layout.format).with_context(|| format!("reading {}", part.display()))?;
+    let found_names =
+        column_names(shard_file, layout.format).with_context(|| format!("reading {}", shard_file.display()))?;
 
     // The legacy columns count as known even if `layout` does not have them.
     let known_names = names_in(Layout { legacy_columns: true, ..layout });
     if let Some(name) = found_names.iter().find(|name| !known_names.contains(&name.as_str())) {
-        bail!("{} has the unknown column `{name}`; continue with the version that wrote it", part.display());
+        bail!("{} has the unknown column `{name}`; continue with the version that wrote it", shard_file.display());
     }
 
     Ok(found_names != names_in(layout))
 }
 
 /// Returns the columns of a shard file in their order. For JSON Lines, these are the fields of the first line.
-fn column_names(part: &Path, format: Format) -> anyhow::Result<Vec<String>> {
-    let file = File::open(part)?;
+fn column_names(shard_file: &Path, format: Format) -> anyhow::Result<Vec<String>> {
+    let file = File::open(shard_file)?;
     if format == Format::Parquet {
         let reader = ParquetRecordBatchReaderBuilder::try_new(file)?;
         return Ok(reader.schema().fields().iter().map(|field| field.name().clone()).collect());

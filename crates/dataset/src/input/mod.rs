@@ -137,14 +137,14 @@ fn assign_splits_to_rejected_parts(files: &mut [SampleFile], folder: &Path) -> R
 }
 
 /// All rows of a shard file come from one split, so the first row decides.
-fn is_rejected_from_validation(part: &Path, folder: &Path) -> Result<bool, Failure> {
-    let first_row = rows(part, None).next().transpose()?;
+fn is_rejected_from_validation(shard_file: &Path, folder: &Path) -> Result<bool, Failure> {
+    let first_row = rows(shard_file, None).next().transpose()?;
     let Some(sample) = first_row.and_then(|(_number, row)| file_rows::rejected_sample(&row)) else {
-        return Err(Failure::Usage(format!("{}: these are rejected functions, not samples", part.display())));
+        return Err(Failure::Usage(format!("{}: these are rejected functions, not samples", shard_file.display())));
     };
 
     let Some(split) = sample.get(SPLIT) else {
-        compat::ensure_rejected_samples_are_for_training(part, folder)?;
+        compat::ensure_rejected_samples_are_for_training(shard_file, folder)?;
         return Ok(false);
     };
     Ok(split == splits::VALIDATION_SPLIT)

@@ -3,10 +3,10 @@
 //! - [`columns`]: the columns of samples and rejections
 //! - [`rows`]: converts records to rows of these columns, and back
 //! - [`answers`]: the rows of the tables that `solve` adds
-//! - [`parts`]: writes the files of a shard
+//! - [`shard_file`]: writes the files of a shard
 //! - `atomic_file`: lets a file appear only when it is complete
 //! - [`read`]: reads shard files
-//! - [`upgrade_parts`]: gives the shard files of an older release the current columns
+//! - [`upgrade_shards`]: gives the shard files of an older release the current columns
 //! - [`counts`]: the counts in `run.json`, with the [`funnel`] of the steps at which items were rejected
 //! - [`warnings`]: what the summary and the report of a run warn of
 //! - [`card`]: the dataset card, `README.md`, with its [`credits`], [`benchmarks`], [`features`] and [`recipes`]
@@ -29,12 +29,12 @@ pub mod features;
 pub mod funnel;
 pub(crate) mod layout;
 pub mod pages;
-pub mod parts;
 pub mod read;
 pub mod recipes;
 pub mod report;
 pub mod review_counts;
 pub mod rows;
+pub mod shard_file;
 pub mod table_files;
 pub mod trainers;
 mod variety;
@@ -42,7 +42,7 @@ pub mod warnings;
 
 pub use assemble::Format;
 pub use layout::Layout;
-pub use parts::ShardFileWriter;
 pub use read::{read_rejections, read_samples};
+pub use shard_file::ShardFileWriter;
 
-pub use crate::compat::upgrade::upgrade_parts;
+pub use crate::compat::upgrade::upgrade_shards;

@@ -31,31 +31,31 @@ pub fn read_rejections(out: &Path) -> anyhow::Result<Vec<Rejection>> {
 /// Iterates over all rows of one type in an output folder, in order. If a shard file cannot be read, the iterator
 /// returns an error for it and continues with the next shard file.
 pub fn all<R: Row + 'static>(out: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<R>>> {
-    Ok(parts::<R>(out)?.into_iter().flat_map(|part| rows(&part)))
+    Ok(shard_files::<R>(out)?.into_iter().flat_map(|shard_file| rows(&shard_file)))
 }
 
 /// The files that contain rows of one type, in the order of their shards. Those of the validation split come last.
-pub fn parts<R: Row>(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let mut parts = Vec::new();
+pub fn shard_files<R: Row>(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
     for folder in R::FOLDERS {
-        parts.extend(numbered_files(&out.join(folder), &["parquet", "jsonl"])?);
+        files.extend(numbered_files(&out.join(folder), &["parquet", "jsonl"])?);
     }
-    Ok(parts.into_iter().map(|(_, path)| path).collect())
+    Ok(files.into_iter().map(|(_, path)| path).collect())
 }
 
 /// Iterates over the rows of one shard file, in order. If the shard file cannot be opened, the iterator returns a
 /// single error.
-pub fn rows<R: Row + 'static>(part: &Path) -> impl Iterator<Item = anyhow::Result<R>> + use<R> {
-    let reading = format!("reading {}", part.display());
-    let rows = open(part).unwrap_or_else(|error| Box::new(std::iter::once(Err(error))));
+pub fn rows<R: Row + 'static>(shard_file: &Path) -> impl Iterator<Item = anyhow::Result<R>> + use<R> {
+    let reading = format!("reading {}", shard_file.display());
+    let rows = open(shard_file).unwrap_or_else(|error| Box::new(std::iter::once(Err(error))));
     rows.map(move |row| row.with_context(|| reading.clone()))
 }
 
 type RowIterator<R> = Box<dyn Iterator<Item = anyhow::Result<R>>>;
 
-fn open<R: Row + 'static>(part: &Path) -> anyhow::Result<RowIterator<R>> {
-    let file = File::open(part)?;
-    let is_parquet = part.extension().is_some_and(|extension| extension == "parquet");
+fn open<R: Row + 'static>(shard_file: &Path) -> anyhow::Result<RowIterator<R>> {
+    let file = File::open(shard_file)?;
+    let is_parquet = shard_file.extension().is_some_and(|extension| extension == "parquet");
     if is_parquet { parquet_rows(file) } else { Ok(json_rows(file)) }
 }
 

@@ -75,22 +75,22 @@ impl TableFiles {
 pub(super) fn in_folder<R: Row>(out: &Path) -> anyhow::Result<Vec<TableFile>> {
     let table =
         |path: PathBuf| TableFile::new(path.display().to_string(), move |options| tables::open_path(&path, options));
-    Ok(read::parts::<R>(out)?.into_iter().map(table).collect())
+    Ok(read::shard_files::<R>(out)?.into_iter().map(table).collect())
 }
 
 /// Chooses the shard files that a report reads. If there are too many, the chosen ones are spread evenly over all.
-pub fn parts_to_read<T>(parts: Vec<T>) -> Vec<T> {
-    let count = parts.len();
+pub fn shards_to_read<T>(shards: Vec<T>) -> Vec<T> {
+    let count = shards.len();
 
     // `index * MAX_TABLES` passes a multiple of `count` exactly `MAX_TABLES` times, at even distances. A shard file is
     // chosen whenever that happens.
     let is_chosen = |index: usize| (index * MAX_TABLES) % count < MAX_TABLES;
-    parts.into_iter().enumerate().filter(|(index, _)| is_chosen(*index)).map(|(_, part)| part).collect()
+    shards.into_iter().enumerate().filter(|(index, _)| is_chosen(*index)).map(|(_, shard)| shard).collect()
 }
 
 /// Passes the rows that a report reads to `visit`.
 pub(super) fn read_some<R: Row>(tables: &[TableFile], mut visit: impl FnMut(R)) -> anyhow::Result<()> {
-    let tables = parts_to_read(tables.iter().collect());
+    let tables = shards_to_read(tables.iter().collect());
     let mut rows_left = MAX_ROWS;
 
     for (index, table) in tables.iter().enumerate() {

@@ -100,11 +100,11 @@ impl ShardFiles {
 
 /// Adds the samples of one function to the shard file in `folder`.
 fn add_samples(
-    part: &mut ShardFileWriter<Sample>,
+    writer: &mut ShardFileWriter<Sample>,
     folder: &'static str,
     samples: Vec<Sample>,
     screen: &mut impl Screen,
 ) -> anyhow::Result<()> {
     screen.written(folder, Ok(&samples))?;
-    samples.into_iter().try_for_each(|sample| part.add(sample))
+    samples.into_iter().try_for_each(|sample| writer.add(sample))
 }

@@ -5,7 +5,9 @@ use std::{fs, path::Path};
 
 use anyhow::Result;
 use assemble::{AssembleSettings, Assembler};
-use dataset::output::{Format, Layout, ShardFileWriter, read::parts, read_rejections, read_samples, upgrade_parts};
+use dataset::output::{
+    Format, Layout, ShardFileWriter, read::shard_files, read_rejections, read_samples, upgrade_shards,
+};
 use records::Sample;
 use serde_json::{Map, Value};
 use tempfile::TempDir;
@@ -15,9 +17,9 @@ fn copy_of(release: &str, format: Format) -> Result<TempDir> {
     let out = TempDir::new()?;
     for (source, target) in [("data", "data"), ("data", "validation"), ("rejected", "rejected")] {
         fs::create_dir(out.path().join(target))?;
-        for part in from.join(source).read_dir()? {
-            let part = part?;
-            fs::copy(part.path(), out.path().join(target).join(part.file_name()))?;
+        for shard_file in from.join(source).read_dir()? {
+            let shard_file = shard_file?;
+            fs::copy(shard_file.path(), out.path().join(target).join(shard_file.file_name()))?;
         }
     }
     Ok(out)
@@ -38,16 +40,16 @@ fn upgraded_parts_are_like_new_parts_with_the_same_rows() -> Result<()> {
             let mut writer = ShardFileWriter::new(&new.path().join("data"), 0, Layout::of(assembler.settings()))?;
             samples[..samples.len() / 2].iter().try_for_each(|sample| writer.add(sample.clone()))?;
             writer.finish()?;
-            let mut expected = fs::read(&parts::<Sample>(new.path())?[0])?;
+            let mut expected = fs::read(&shard_files::<Sample>(new.path())?[0])?;
             if format == Format::Jsonl {
                 expected = String::from_utf8(expected)?.replace(r#""origin":null"#, r#""origin":"unknown""#).into();
             }
             for _ in 0..2 {
-                upgrade_parts(out.path(), Layout::of(assembler.settings()))?;
+                upgrade_shards(out.path(), Layout::of(assembler.settings()))?;
                 assert_eq!(read_samples(out.path())?, samples);
                 assert_eq!(read_rejections(out.path())?, rejections);
-                for part in parts::<Sample>(out.path())? {
-                    assert!(fs::read(part)? == expected, "{release} {format:?} {legacy_columns}");
+                for shard_file in shard_files::<Sample>(out.path())? {
+                    assert!(fs::read(shard_file)? == expected, "{release} {format:?} {legacy_columns}");
                 }
             }
         }
@@ -63,7 +65,7 @@ fn legacy_columns_have_every_value_of_the_first_release() -> Result<()> {
         text.lines().map(|line| Ok(serde_json::from_str(line)?)).collect()
     };
     let before = rows()?;
-    upgrade_parts(out.path(), Layout::of(assembler(Format::Jsonl, true)?.settings()))?;
+    upgrade_shards(out.path(), Layout::of(assembler(Format::Jsonl, true)?.settings()))?;
     for (old, mut new) in before.iter().zip(rows()?) {
         for example in new["examples"].as_array_mut().expect("examples") {
             assert_eq!(example.as_object_mut().and_then(|it| it.remove("origin")), Some(Value::from("unknown")));
@@ -77,14 +79,14 @@ fn legacy_columns_have_every_value_of_the_first_release() -> Result<()> {
 #[test]
 fn a_damaged_or_newer_part_stays_as_it_is() -> Result<()> {
     let out = copy_of("a76d395", Format::Jsonl)?;
-    let part = out.path().join("data/part-00000.jsonl");
-    let text = fs::read_to_string(&part)?;
+    let shard_file = out.path().join("data/part-00000.jsonl");
+    let text = fs::read_to_string(&shard_file)?;
     for (text, message) in [(format!("{text}{{\n"), "line "), (text.replacen('{', r#"{"new":1,"#, 1), "column `new`")] {
-        fs::write(&part, &text)?;
+        fs::write(&shard_file, &text)?;
         let error =
-            upgrade_parts(out.path(), Layout::of(assembler(Format::Jsonl, true)?.settings())).expect_err(message);
+            upgrade_shards(out.path(), Layout::of(assembler(Format::Jsonl, true)?.settings())).expect_err(message);
         assert!(format!("{error:#}").contains(message), "{error:#}");
-        assert_eq!(fs::read_to_string(&part)?, text);
+        assert_eq!(fs::read_to_string(&shard_file)?, text);
     }
     Ok(())
 }

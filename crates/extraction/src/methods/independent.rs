@@ -1,5 +1,5 @@
 //! Finds the *independent* methods, which are functions in all but name. They use `self` or `cls` only to call other
-//! independent methods. When functions are collected, these methods are checked like ordinary functions. They are not
+//! independent methods. With `--collect broad`, these methods are checked like ordinary functions. They are not
 //! rejected as getters, which are methods that only look values up.
 
 use foldhash::{HashMap, HashSet};

@@ -56,7 +56,7 @@ impl Excluded {
     /// # Errors
     /// [`Failure::Usage`] if a folder is not an output of case2code.
     pub fn read(settings: &CollectSettings) -> Result<Self, Failure> {
-        let mut excluded = Self { keeps_rejected_out: !settings.has_current_rules(), ..Self::default() };
+        let mut excluded = Self { keeps_rejected_out: !settings.is_after_0_9(), ..Self::default() };
 
         for (argument, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
             excluded
@@ -64,7 +64,7 @@ impl Excluded {
                 .map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", argument.display())))?;
         }
 
-        if settings.is_older() {
+        if settings.predates_0_8() {
             excluded.function_keys.clear();
         }
         excluded.rejections.sort();

@@ -62,10 +62,9 @@ impl KnownSecrets {
     /// Masks the known secrets in the detail and the record of a rejection.
     fn mask_repeats(&self, rejection: &mut Rejection, settings: &CollectSettings) {
         // Runs up to 0.9.0 look only for the secrets of other files, and search only the `content` of the record.
-        let has_current_rules = settings.has_current_rules();
-        let file_secrets: &[String] = if has_current_rules { &self.of_file } else { &[] };
-        let searched =
-            if has_current_rules { Some(&mut rejection.record) } else { rejection.record.get_mut("content") };
+        let is_after_0_9 = settings.is_after_0_9();
+        let file_secrets: &[String] = if is_after_0_9 { &self.of_file } else { &[] };
+        let searched = if is_after_0_9 { Some(&mut rejection.record) } else { rejection.record.get_mut("content") };
 
         let mask = |text: &mut String| {
             let secrets = self.in_text(text, file_secrets);

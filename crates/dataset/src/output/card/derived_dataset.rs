@@ -79,8 +79,8 @@ impl CardConfiguration {
     fn data_files(&self, out: &Path) -> anyhow::Result<String> {
         let mut entries = String::new();
         for (folder, split) in self.folders.iter().zip(["train", "validation"]) {
-            let parts = numbered_files(&out.join(folder), &["parquet", "jsonl"])?;
-            if !parts.is_empty() {
+            let shard_files = numbered_files(&out.join(folder), &["parquet", "jsonl"])?;
+            if !shard_files.is_empty() {
                 writeln!(entries, "  - split: {split}\n    path: {folder}/*")?;
             }
         }
