@@ -68,7 +68,7 @@ impl WriterSettings {
             && let Some((role, _)) = own_models.first()
         {
             return Err(Failure::Usage(format!(
-                "--{}: --writer builtin has no reviews; with --frugal, rules write most inputs",
+                "--{}: --writer builtin has no reviews; with --frugal, heuristics write most inputs",
                 role.name()
             )));
         }

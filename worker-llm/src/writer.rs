@@ -127,7 +127,7 @@ impl Writer {
     }
 
     fn writing_model(&self) -> &ModelWriter {
-        self.model(Role::Writer).expect("without a model, rules write all inputs")
+        self.model(Role::Writer).expect("without a model, heuristics write all inputs")
     }
 
     /// Adds changed copies of the inputs until there are as many as `--inputs` asks for.

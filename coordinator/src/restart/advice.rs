@@ -153,7 +153,7 @@ fn flags_of(samples: &AssembleSettings) -> Vec<String> {
 pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
     format!(
         "\nTo pay only for the new functions, and to merge them with the finished ones:\n{}\n\
-         There, --max-functions counts only new functions. The merge keeps all finished samples, unless you add --where.\n\
+         There, --max-functions and --max-samples count only what is new. The merge keeps all finished samples, unless you add --where.\n\
          The finished samples keep the licence that they had. If one has changed, start anew.",
         run_and_merge_commands(out, excluded)
     )

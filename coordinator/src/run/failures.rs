@@ -53,7 +53,7 @@ pub struct FailureGuard<C> {
     outcomes: C,
     admission: Arc<Admission>,
     monitor: RunMonitor,
-    rules: FailurePolicy,
+    policy: FailurePolicy,
     tally: FailureTally<FailedOutcome>,
     held_count_file: PathBuf,
     /// The guard stops the run by setting this to the reason.
@@ -112,7 +112,7 @@ impl<C: Consumer> FailureGuard<C> {
         outcomes: C,
         admission: Arc<Admission>,
         monitor: RunMonitor,
-        rules: FailurePolicy,
+        policy: FailurePolicy,
         shards: &Shards,
         alarm: Arc<SetOnce<String>>,
     ) -> anyhow::Result<Self> {
@@ -124,7 +124,7 @@ impl<C: Consumer> FailureGuard<C> {
         // corpus.
         let patience = 2 * held_at_last_stop;
         let tally = FailureTally::new(patience, resumed_functions);
-        Ok(Self { outcomes, admission, monitor, rules, tally, held_count_file, alarm })
+        Ok(Self { outcomes, admission, monitor, policy, tally, held_count_file, alarm })
     }
 
     /// Returns the delivery if it goes on to the sink now.
@@ -149,8 +149,8 @@ impl<C: Consumer> FailureGuard<C> {
         if is_under_way {
             self.monitor.count_failure();
         }
-        if self.rules.expected_failures > 0 {
-            self.rules.expected_failures -= 1;
+        if self.policy.expected_failures > 0 {
+            self.policy.expected_failures -= 1;
             return Some(delivery);
         }
         // A function that is not under way was begun by an earlier process. Its failure is not held, because nothing would
@@ -171,7 +171,7 @@ impl<C: Consumer> FailureGuard<C> {
     fn cause_of_failure(&self, message: &Message) -> Option<String> {
         let may_have_failed = match message.record_type {
             RecordType::Rejection => true,
-            RecordType::ExecutedFunction => self.rules.needs_verdicts,
+            RecordType::ExecutedFunction => self.policy.needs_verdicts,
             _ => false,
         };
         if !may_have_failed {

@@ -8,6 +8,7 @@ use dataset::output::{
     warnings,
 };
 use serde::Deserialize as _;
+use serde_json::json;
 
 use crate::{command::shell_word, progress::usage::RunUsage};
 
@@ -108,10 +109,13 @@ fn next_steps(run: &RunManifest, destination: &Path) -> Vec<String> {
         return Vec::new();
     }
 
-    if has_no_items && run.identity.settings().contains_key("exclude") {
-        let is_sampled = run.identity.settings().get("sample").is_some_and(|share| !share.is_null());
-        let advice = if is_sampled { " of this --sample; a larger one has further items" } else { "" };
+    let is_set = |name| run.identity.settings().get(name).is_some_and(|value| !value.is_null() && *value != json!([]));
+    if has_no_items && is_set("exclude") {
+        let advice = if is_set("sample") { " of this --sample; a larger one has further items" } else { "" };
         return vec![format!("nothing is new: the runs of --exclude have all items{advice}")];
+    }
+    if has_no_items && is_set("sample") {
+        return vec!["--sample takes whole files or rows, and this one has no items; give a larger share".to_owned()];
     }
 
     let report = destination.join("report.html");

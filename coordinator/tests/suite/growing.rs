@@ -79,6 +79,14 @@ fn exclude_and_select_give_each_function_of_a_new_run_once() {
 }
 
 #[test]
+fn an_empty_sample_is_not_blamed_on_exclude() {
+    let folder = tempfile::tempdir().expect("a folder");
+    write(&folder.path().join("corpus/a.py"), member(0, 0));
+    let said = expect_exit(0, folder.path(), &format!("run corpus --out out {FLAGS} --sample 0.0001"));
+    assert!(said.contains("give a larger share") && !said.contains("--exclude"), "{said}");
+}
+
+#[test]
 fn the_copy_of_a_finished_function_stays_out_in_another_part() {
     let temporary = tempfile::tempdir().expect("a folder");
     let folder = temporary.path();

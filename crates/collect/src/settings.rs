@@ -178,7 +178,7 @@ pub enum CollectorVersion {
     /// searched for only in the accepted Python files of a project.
     V4,
     /// 0.10.0: a value is copied unless a top-level statement changes it directly. A standard module or a builtin is
-    /// taken even if the project has its own of that name.
+    /// taken even if the project has its own of that name. The key `license` of `setup.cfg` must be in lower case.
     V5,
     /// The current version.
     #[default]
@@ -186,6 +186,10 @@ pub enum CollectorVersion {
 }
 
 impl CollectorVersion {
+    pub(crate) fn predates_0_8(self) -> bool {
+        self < Self::V3
+    }
+
     /// Returns the version with which a run began. The identity of a run of 0.6.0 or older does not name any.
     pub fn of_run(identity: &Identity) -> Self {
         match identity.settings().get(ITEM_RULES) {
@@ -225,7 +229,7 @@ impl CollectSettings {
 
     /// Whether the run began with 0.7.0 or earlier.
     pub fn predates_0_8(&self) -> bool {
-        self.item_rules < CollectorVersion::V3
+        self.item_rules.predates_0_8()
     }
 
     /// Whether the run began with a release after 0.9.0.

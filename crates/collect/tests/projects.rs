@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeMap, fs, path::Path, process::Command};
 
-use collect::{CollectSettings, Collector, Input, InputIdentity, run_filter};
+use collect::{CollectSettings, Collector, CollectorVersion, Input, InputIdentity, run_filter};
 use records::Meta;
 use runtime::manifest::Identity;
 use serde_json::json;
@@ -173,6 +173,7 @@ fn the_nearest_clear_statement_gives_the_licence() {
         ("conflict", "", vec![("LICENSE", text("ISC")), ("setup.py", "setup(license='BSD')")], "unknown"),
         ("poetry", "", vec![("pyproject.toml", "[tool.poetry]\nlicense = 'ISC'")], "ISC"),
         ("capitals", "", vec![("setup.cfg", "[metadata]\nLICENSE = GPL-3.0-only\n")], "GPL-3.0-only"),
+        ("described", "", vec![("setup.cfg", "[metadata]\nlicense = ISC\ndescription =\n License: see it")], "ISC"),
         ("config", "", vec![("setup.cfg", "[metadata]\r\nlicense = Apache 2.0\r\n")], "Apache-2.0"),
         ("classified", "", vec![("PKG-INFO", "Classifier: License :: OSI Approved :: BSD License")], "unknown"),
         ("silent", "", vec![("pyproject.toml", "[project]\nname = 'part'"), ("license.py", "")], "MIT"),
@@ -209,6 +210,20 @@ fn a_run_does_not_continue_with_another_licence() {
     };
     assert_eq!(identity_with(text("MIT")), identity_with("MIT License"));
     assert_ne!(identity_with(text("MIT")), identity_with(text("ISC")));
+}
+
+#[test]
+fn a_run_of_an_older_release_keeps_its_licences() {
+    let folder = tempfile::tempdir().expect("a folder");
+    write(folder.path(), "fees.py", FUNCTION);
+    let identity_with = |metadata: &str, item_rules| {
+        write(folder.path(), "setup.cfg", metadata);
+        let (arguments, settings) = ([folder.path().to_owned()], CollectSettings { item_rules, ..Default::default() });
+        let inputs = Input::discover(&arguments, &settings).expect("input");
+        InputIdentity::of(&arguments, &inputs, &settings).expect("an identity").0
+    };
+    let reads_capitals = |version| identity_with("[metadata]\nLICENSE = ISC", version) != identity_with("", version);
+    assert!(reads_capitals(CollectorVersion::V6) && !reads_capitals(CollectorVersion::V5));
 }
 
 #[test]

@@ -117,7 +117,7 @@ pub fn starts_with_any(text: &str, prefixes: &[&str]) -> bool {
     prefixes.iter().any(|prefix| text.starts_with(prefix))
 }
 
-/// Whether `text` contains one of the `answer_so_far`.
-pub fn contains_any(text: &str, answer_so_far: &[&str]) -> bool {
-    answer_so_far.iter().any(|section| text.contains(section))
+/// Whether `text` contains one of the `needles`.
+pub fn contains_any(text: &str, needles: &[&str]) -> bool {
+    needles.iter().any(|needle| text.contains(needle))
 }

@@ -22,7 +22,7 @@ use runtime::output_folder::numbered_files;
 use crate::{SelectionCounts, hashes::hash};
 
 /// The number of rows in a file. At this size, even 100 million samples need only 10,000 files.
-const PART_ROWS: u64 = 10_000;
+const SHARD_ROWS: u64 = 10_000;
 
 /// Writes the rows of one split to the numbered files of its folder.
 struct SplitWriter<R> {
@@ -41,11 +41,11 @@ impl<R: Row> SplitWriter<R> {
     fn add(&mut self, row: R) -> anyhow::Result<()> {
         let writer = match &mut self.writer {
             Some(writer) => writer,
-            none => none.insert(ShardFileWriter::new(&self.folder, self.rows / PART_ROWS, self.layout)?),
+            none => none.insert(ShardFileWriter::new(&self.folder, self.rows / SHARD_ROWS, self.layout)?),
         };
         writer.add(row)?;
         self.rows += 1;
-        if self.rows.is_multiple_of(PART_ROWS) { self.finish() } else { Ok(()) }
+        if self.rows.is_multiple_of(SHARD_ROWS) { self.finish() } else { Ok(()) }
     }
 
     fn finish(&mut self) -> anyhow::Result<()> {

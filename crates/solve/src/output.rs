@@ -37,7 +37,7 @@ pub struct Output<'a> {
 }
 
 /// A piece of work, in the order of the input. `T` is a sample before or after it is solved.
-enum PartEvent<'a, T> {
+enum ShardEvent<'a, T> {
     Sample(&'a InputShard, T),
     /// All samples of the shard have come.
     End(&'a InputShard),
@@ -49,7 +49,7 @@ struct UnsolvedSample {
     store: Rc<AnswerStore>,
 }
 
-type UnsolvedEvents<'a> = Box<dyn Iterator<Item = anyhow::Result<PartEvent<'a, UnsolvedSample>>> + 'a>;
+type UnsolvedEvents<'a> = Box<dyn Iterator<Item = anyhow::Result<ShardEvent<'a, UnsolvedSample>>> + 'a>;
 
 /// What has been written so far.
 struct WrittenShards {
@@ -62,7 +62,7 @@ struct WrittenShards {
     /// The outcomes of all finished shards.
     scoreboard: Scoreboard,
     /// The files of the shard that is being written. They are opened for its first sample.
-    open_part: Option<ShardFiles>,
+    open_shard: Option<ShardFiles>,
 }
 
 impl Output<'_> {
@@ -103,11 +103,11 @@ impl Output<'_> {
                     has_failed.set(true);
                     failure = Some(first);
                 }
-                Ok(PartEvent::Sample(shard, solved)) => {
+                Ok(ShardEvent::Sample(shard, solved)) => {
                     let (items, answers) = self.write_sample(&mut written, shard, solved, solver.attempts)?;
                     progress.update(items, total, format!("{answers} answers"));
                 }
-                Ok(PartEvent::End(shard)) => self.finish_shard(&mut written, shard)?,
+                Ok(ShardEvent::End(shard)) => self.finish_shard(&mut written, shard)?,
             }
         }
 
@@ -126,7 +126,7 @@ impl Output<'_> {
             finished_before: finished.len(),
             counts: SolveCounts::default(),
             scoreboard: Scoreboard::default(),
-            open_part: None,
+            open_shard: None,
         };
 
         for (shard, FinishedShard { counts, scoreboard }) in shards.iter().zip(finished) {
@@ -147,7 +147,7 @@ impl Output<'_> {
         solved: Solved,
         attempts: u32,
     ) -> Result<(u64, u64), Failure> {
-        let files = match &mut written.open_part {
+        let files = match &mut written.open_shard {
             Some(files) => files,
             none => none.insert(ShardFiles::new(self.folder.path(), self.layout, shard)?),
         };
@@ -166,7 +166,7 @@ impl Output<'_> {
 
     /// Closes the files of a shard, records it in the journal, and then deletes its stored answers.
     fn finish_shard(&self, written: &mut WrittenShards, shard: &InputShard) -> Result<(), Failure> {
-        let finished = match written.open_part.take() {
+        let finished = match written.open_shard.take() {
             Some(files) => files.finish()?,
             None => FinishedShard::default(),
         };
@@ -192,9 +192,9 @@ impl Output<'_> {
         };
 
         let samples = shard.samples().map(move |sample| {
-            Ok(PartEvent::Sample(shard, UnsolvedSample { sample: sample?, store: Rc::clone(&store) }))
+            Ok(ShardEvent::Sample(shard, UnsolvedSample { sample: sample?, store: Rc::clone(&store) }))
         });
-        Box::new(samples.chain([Ok(PartEvent::End(shard))]))
+        Box::new(samples.chain([Ok(ShardEvent::End(shard))]))
     }
 
     /// Rejects a sample that cannot be scored, or whose pass rate is not wanted.
@@ -226,17 +226,17 @@ impl Output<'_> {
 /// Solves the sample of an event. The end of a shard passes through.
 async fn solve_event<'a>(
     solver: &Solver<'_>,
-    event: anyhow::Result<PartEvent<'a, UnsolvedSample>>,
-) -> Result<PartEvent<'a, Solved>, Failure> {
+    event: anyhow::Result<ShardEvent<'a, UnsolvedSample>>,
+) -> Result<ShardEvent<'a, Solved>, Failure> {
     match event? {
-        PartEvent::Sample(shard, UnsolvedSample { sample, store }) => {
+        ShardEvent::Sample(shard, UnsolvedSample { sample, store }) => {
             let solved = if sample.is_episode() {
                 solver.play(&sample, &store).await?
             } else {
                 solver.solve(sample, &store).await?
             };
-            Ok(PartEvent::Sample(shard, solved))
+            Ok(ShardEvent::Sample(shard, solved))
         }
-        PartEvent::End(shard) => Ok(PartEvent::End(shard)),
+        ShardEvent::End(shard) => Ok(ShardEvent::End(shard)),
     }
 }

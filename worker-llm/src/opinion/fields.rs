@@ -32,8 +32,8 @@ pub fn fields(answer: &str) -> Vec<LabelledField> {
     let mut is_in_python_block = false;
 
     for line in answer.lines() {
-        // A closing fence looks like an opening one without a language.
-        let fence = OpeningFence::of(line.trim());
+        // A closing fence looks like an opening one without a language. Tildes may underline a heading in a docstring.
+        let fence = OpeningFence::of(line.trim()).filter(|_| line.contains('`'));
         if let Some(fence) = &fence {
             is_in_python_block = fence.language.starts_with("py");
         }

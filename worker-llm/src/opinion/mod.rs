@@ -183,6 +183,7 @@ mod tests {
                     "{\"drop\": [\"2\", \"3\", \"4\"], \"invalid\": [1]}",
                     "```json\n{\n \"drop\": [\n  2,\n  3,\n  4\n ],\n \"invalid\": [1]\n}\n```",
                     "| drop | 2, 3, 4 |",
+                    "drop: 2-4\ninvalid: 1\n```python\n~~~~\ndrop: 1\n```",
                     "<drop>2, 3, 4</drop>",
                     "2. drop: 2-4\n3. invalid: 1",
                     "drop:\n- 2: absurd\n  since it is odd\n- Call 3\n  - garbled\n- 4",

@@ -7,7 +7,7 @@ mod schema;
 mod values;
 
 use inputs::{Type, parameter_types};
-use markup::blocks::blocks;
+use markup::fences::OpeningFence;
 use records::{Function, WriteMethod, reason::Reason};
 use serde_json::{Map, Value, json};
 
@@ -77,9 +77,7 @@ impl InputsSchema {
     /// # Errors
     /// The reason for which the answer contains no inputs: [`Reason::UnparsableCompletion`] if it is no JSON.
     pub fn convert_answer(&self, answer: &str) -> Result<ExtractedInputs, Reason> {
-        let answer = answer.trim();
-        let fenced = answer.starts_with("```").then(|| blocks(answer).into_iter().next().unwrap_or_default());
-        let text = fenced.as_ref().map_or(answer, |block| block.text.trim());
+        let text = without_fence(answer.trim());
         if text.is_empty() {
             return Err(Reason::EmptyCompletion);
         }
@@ -117,6 +115,15 @@ impl InputsSchema {
     }
 }
 
+/// The content of the code block, if the answer begins with one. The closing fence may follow the JSON on its line.
+fn without_fence(text: &str) -> &str {
+    let (first_line, content) = text.split_once('\n').unwrap_or((text, ""));
+    if OpeningFence::of(first_line).is_none() {
+        return text;
+    }
+    content.split_once("```").map_or(content, |(content, _)| content).trim()
+}
+
 /// Parses the inputs that precede the cut in a truncated answer. `None` if the text is not JSON or contains no list.
 fn complete_inputs(text: &str) -> Option<Value> {
     if !text.starts_with(['{', '[']) {
@@ -137,6 +144,18 @@ fn complete_inputs(text: &str) -> Option<Value> {
                 rest = &rest[end..];
             }
             _ => return Some(inputs.into()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_may_stand_in_a_fence() {
+        for text in ["[1]", "```\n[1]```", "```json \n[1]\n```\nDone.", "```json title=a\n[1]\n```", "```json\n[1]"] {
+            assert_eq!(without_fence(text), "[1]", "{text}");
         }
     }
 }

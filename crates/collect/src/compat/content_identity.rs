@@ -9,7 +9,7 @@ use std::{
 use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Value, json};
 
-use crate::{CollectSettings, Input, Listing, listing::input::InputKind, numbering::excluded::parts_of};
+use crate::{CollectSettings, Input, Listing, listing::input::InputKind, numbering::excluded::shard_files_of};
 
 /// Returns the `identity` of a command in a form that can be compared with the `saved` one. If that is of format 1, all
 /// local files are read.
@@ -28,7 +28,7 @@ pub fn comparable(
 
     let mut excluded_files = Vec::new();
     for folder in &settings.exclude {
-        excluded_files.extend(parts_of(folder)?);
+        excluded_files.extend(shard_files_of(folder)?);
     }
 
     let inputs: Value =

@@ -98,7 +98,7 @@ impl Listing {
     pub(crate) fn unchecked(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Self, Failure> {
         let mut listed = InputsBuilder::default();
         let mut skipped = Skipped::default();
-        let mut origins = Origins::new(settings.threads(), settings.predates_0_8());
+        let mut origins = Origins::new(settings.threads(), settings.item_rules);
         if arguments.is_empty() {
             listed.push(Input::stdin());
         }

@@ -13,7 +13,7 @@ use super::input::FileVersion;
 use crate::{
     CollectSettings, Digests, Input, Inputs,
     compat::file_times,
-    numbering::excluded::parts_of,
+    numbering::excluded::shard_files_of,
     parsing::benchmark_tables::{MatchedFolders, tables_of},
     settings::CollectorVersion,
 };
@@ -100,7 +100,7 @@ impl InputIdentity {
     pub fn of_outputs(folders: &[PathBuf]) -> Result<Self, Failure> {
         let mut files = Vec::new();
         for folder in folders {
-            files.extend(parts_of(folder)?);
+            files.extend(shard_files_of(folder)?);
         }
         Ok(Self { arguments: as_texts(folders), ..Self::of_files(&files)? })
     }
@@ -160,7 +160,7 @@ impl CollectSettings {
         let mut hashed_tables = Vec::new();
         let mut sizes_of_rejections = Vec::new();
         for folder in self.excluded_paths() {
-            for table in parts_of(folder)? {
+            for table in shard_files_of(folder)? {
                 let metadata = fs::metadata(&table)?;
                 // Tables of rejections are large, and nothing else needs to read them. So only their sizes count.
                 let has_rejections = table.parent().is_some_and(|parent| parent.ends_with("rejected"));

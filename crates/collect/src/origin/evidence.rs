@@ -11,6 +11,7 @@ use super::{
     small_files::read,
     statement,
 };
+use crate::settings::CollectorVersion;
 
 /// A file with one of these words in its name is a licence file.
 const LICENSE_WORDS: [&str; 5] = ["license", "licence", "copying", "unlicense", "licenses"];
@@ -27,7 +28,8 @@ const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_
 const LICENSES_FOLDER: &str = "LICENSES";
 
 /// Returns the declarations of the licence files and metadata files among `names`, which are entries of `folder`.
-pub(super) fn declarations_in(folder: &Path, names: &[String], predates_0_8: bool) -> Vec<Declaration> {
+pub(super) fn declarations_in(folder: &Path, names: &[String], version: CollectorVersion) -> Vec<Declaration> {
+    let predates_0_8 = version.predates_0_8();
     let mut declarations: Vec<Declaration> =
         names.iter().filter_map(|name| of_license_file(folder, name, predates_0_8)).collect();
     if !predates_0_8 {
@@ -48,7 +50,8 @@ pub(super) fn declarations_in(folder: &Path, names: &[String], predates_0_8: boo
 
     for name in names.iter().filter(|name| metadata::FILES.contains(&name.as_str())) {
         let text = read(&folder.join(name)).unwrap_or_default();
-        declarations.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field, predates_0_8)));
+        let fields = metadata::licenses_in(name, &text, version);
+        declarations.extend(fields.iter().map(|field| of_text(field, predates_0_8)));
     }
     declarations
 }

@@ -22,6 +22,7 @@ use super::{
     small_files::read,
     statement,
 };
+use crate::settings::CollectorVersion;
 
 /// What a list says about one file.
 pub(super) struct ListedLicense<'l> {
@@ -239,9 +240,9 @@ fn declaration_of_package(metadata_folder: &Path) -> Declaration {
         let folders =
             [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
         for folder in folders {
-            // Runs that 0.7.0 began read no lists of files, so they never get here.
-            let predates_0_8 = false;
-            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), predates_0_8));
+            // Runs that 0.7.0 began never get here, and all later ones read these folders alike.
+            let version = CollectorVersion::default();
+            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), version));
         }
     }
 

@@ -21,6 +21,7 @@ use super::{
     names::Declaration,
     small_files,
 };
+use crate::settings::CollectorVersion;
 
 /// The code in such a folder is other people's, so the licence of the project around it does not hold. The names are in
 /// lower case, and without `_` and `-`.
@@ -42,14 +43,15 @@ struct FolderFacts {
 }
 
 impl FolderFacts {
-    fn read(path: &Path, predates_0_8: bool) -> Result<Self, Failure> {
+    fn read(path: &Path, version: CollectorVersion) -> Result<Self, Failure> {
+        let predates_0_8 = version.predates_0_8();
         let names = evidence::names_beside_code(path);
         let declarations = match &names {
             None => vec![Declaration::Unclear],
-            Some(names) if predates_0_8 => evidence::declarations_in(path, names, predates_0_8),
+            Some(names) if predates_0_8 => evidence::declarations_in(path, names, version),
             Some(names) => {
                 let about_folder: Vec<String> = names.iter().filter(|name| !is_sidecar(name)).cloned().collect();
-                evidence::declarations_in(path, &about_folder, predates_0_8)
+                evidence::declarations_in(path, &about_folder, version)
             }
         };
 
@@ -80,13 +82,12 @@ struct ParentFolder<'a> {
 pub(crate) struct Origins {
     folders: HashMap<PathBuf, FolderFacts>,
     threads: usize,
-    /// Whether the run reads licences as 0.7.0 did.
-    predates_0_8: bool,
+    version: CollectorVersion,
 }
 
 impl Origins {
-    pub fn new(threads: usize, predates_0_8: bool) -> Self {
-        Self { folders: HashMap::new(), threads, predates_0_8 }
+    pub fn new(threads: usize, version: CollectorVersion) -> Self {
+        Self { folders: HashMap::new(), threads, version }
     }
 
     /// Returns the origin of each of the `files`, which were found through an `argument` of the command.
@@ -115,9 +116,9 @@ impl Origins {
     fn read_folders<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) -> Result<(), Failure> {
         let unread: BTreeSet<&Path> = paths.into_iter().filter(|path| !self.folders.contains_key(*path)).collect();
         let threads = self.threads.min(unread.len());
-        let predates_0_8 = self.predates_0_8;
+        let version = self.version;
 
-        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path, predates_0_8))) {
+        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path, version))) {
             self.folders.insert(path.to_owned(), facts?);
         }
         Ok(())
@@ -138,7 +139,7 @@ impl Origins {
             }
         }
 
-        if self.predates_0_8 {
+        if self.version.predates_0_8() {
             return Ok(folder);
         }
         // The metadata of an installed package lies beside the package.
@@ -150,13 +151,13 @@ impl Origins {
         let paths = file.ancestors().skip(1).take_while(|folder| folder.starts_with(top));
         let mut parents: Vec<ParentFolder> =
             paths.map(|path| ParentFolder { path, facts: &self.folders[path] }).collect();
-        let mut origin = Origin::unknown(self.predates_0_8);
+        let mut origin = Origin::unknown(self.version.predates_0_8());
 
         if let Some((depth, tree)) = nearest_work_tree(&parents) {
             let clone = parents[depth].path;
             parents.truncate(depth + 1);
 
-            if self.predates_0_8 {
+            if self.version.predates_0_8() {
                 origin.checkout = tree.checkout.clone();
             } else if let Some(checkout) = tree.checkout_of(relative(file, clone)) {
                 origin.checkout = checkout;

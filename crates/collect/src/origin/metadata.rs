@@ -3,21 +3,27 @@
 use config::{Config, File, FileFormat};
 use python::syntax::{Nodes, last_name, text_of};
 
-use super::small_files::ini_entries;
+use super::small_files::{IniEntry, ini_entries};
+use crate::settings::CollectorVersion;
 
 /// The files that can have the metadata of a package.
 pub(super) const FILES: [&str; 4] = ["pyproject.toml", "setup.cfg", "setup.py", "PKG-INFO"];
 
 /// Returns the licence fields and licence classifiers in one of the [`FILES`]. A file that does not parse has none.
-pub(super) fn licenses_in(file: &str, text: &str) -> Vec<String> {
+pub(super) fn licenses_in(file: &str, text: &str, version: CollectorVersion) -> Vec<String> {
     let metadata = match file {
         "pyproject.toml" => of_pyproject(text).unwrap_or_default(),
         "setup.py" => of_setup(text).unwrap_or_default(),
-        "setup.cfg" => of_lines(text, "metadata", &["license"]),
+        "setup.cfg" => {
+            let ignores_case = |entry: &IniEntry| version > CollectorVersion::V5 && !entry.is_indented;
+            of_lines(text, "metadata", |entry| {
+                entry.key == "license" || ignores_case(entry) && entry.key.eq_ignore_ascii_case("license")
+            })
+        }
         _ => {
             // In `PKG-INFO`, the description of the package follows the first empty line.
             let headers = text.split("\n\n").next().unwrap_or_default();
-            of_lines(headers, "", &["License", "License-Expression"])
+            of_lines(headers, "", |entry| matches!(entry.key, "License" | "License-Expression"))
         }
     };
 
@@ -38,7 +44,8 @@ pub(super) fn licenses_of_package(text: &str) -> Vec<String> {
     const FOLD: &str = "\u{1}";
     let unfolded = text.replace("\n ", FOLD).replace("\n\t", FOLD);
 
-    licenses_in("PKG-INFO", &unfolded).into_iter().map(|field| field.replace(FOLD, "\n")).collect()
+    let licenses = licenses_in("PKG-INFO", &unfolded, CollectorVersion::default());
+    licenses.into_iter().map(|field| field.replace(FOLD, "\n")).collect()
 }
 
 #[derive(Default)]
@@ -81,12 +88,11 @@ fn of_setup(text: &str) -> Option<LicenseMetadata> {
     metadata.ok()
 }
 
-/// Reads the `license_keys` in one section of an INI file. Any line of the file may be a classifier.
-fn of_lines(text: &str, section: &str, license_keys: &[&str]) -> LicenseMetadata {
+/// Reads the licence fields in one section of an INI file. Any line of the file may be a classifier.
+fn of_lines(text: &str, section: &str, is_license: impl Fn(&IniEntry) -> bool) -> LicenseMetadata {
     let license_fields = ini_entries(text)
         .into_iter()
-        .filter(|entry| entry.section == section)
-        .filter(|entry| license_keys.iter().any(|key| key.eq_ignore_ascii_case(entry.key)))
+        .filter(|entry| entry.section == section && is_license(entry))
         .map(|entry| entry.value.to_owned())
         .collect();
     let possible_classifiers =

@@ -24,17 +24,21 @@ pub(super) struct IniEntry<'t> {
     pub section: &'t str,
     pub key: &'t str,
     pub value: &'t str,
+    /// An indented line may also be the rest of the value before it.
+    pub is_indented: bool,
 }
 
 pub(super) fn ini_entries(text: &str) -> Vec<IniEntry<'_>> {
     let mut section = "";
     let mut entries = Vec::new();
 
-    for line in text.lines().map(str::trim) {
+    for line in text.lines() {
+        let is_indented = line.starts_with([' ', '\t']);
+        let line = line.trim();
         if let Some(header) = line.strip_prefix('[') {
             section = header.split(']').next().unwrap_or_default();
         } else if let Some((key, value)) = line.split_once(['=', ':']) {
-            entries.push(IniEntry { section, key: key.trim(), value: value.trim().trim_matches('"') });
+            entries.push(IniEntry { section, key: key.trim(), value: value.trim().trim_matches('"'), is_indented });
         }
     }
     entries

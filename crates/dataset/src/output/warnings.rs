@@ -47,7 +47,7 @@ pub fn unread_input(items: u64, unread_items: u64, identity: &Identity) -> Optio
     (share > 0.0 && share < NEARLY_ALL).then(|| {
         format!(
             "A limit has ended the run after about {}% of its input, so the samples come only from the first files. A new \
-             run with --sample {} would spread the same work over all of it.",
+             run with --sample {} would spread the same work over all of it, if it has many files or rows.",
             in_two_digits(100.0 * share * sampled),
             in_two_digits(share * sampled)
         )

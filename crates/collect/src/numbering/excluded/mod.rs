@@ -78,7 +78,7 @@ impl Excluded {
         // Without it, rejected code is checked again in any case.
         let forgets_rejections = allows_further_imports(folder, settings)? && self.keeps_rejected_out;
 
-        let tables = parts_of(folder)?;
+        let tables = shard_files_of(folder)?;
         // Without `data/`, the argument may be any table or folder, so its content is checked.
         if let Some(first) = tables.first()
             && !folder.join("data").is_dir()
@@ -239,7 +239,7 @@ fn ensure_samples_or_rejections(table: &Path) -> anyhow::Result<()> {
 }
 
 /// Lists the files with the samples of a dataset, and then those with its rejections.
-pub(crate) fn parts_of(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
+pub(crate) fn shard_files_of(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let out = &remote::local_path(out, remote::Needed::Tables)?;
     let samples = SampleFiles::find(out);
     let rejections = numbered_files(&out.join("rejected"), &["parquet", "jsonl"])?;
