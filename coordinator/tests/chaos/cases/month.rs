@@ -186,7 +186,7 @@ impl Month<'_> {
         match fate {
             Fate::Undisturbed => {}
             Fate::Signalled(signal) => {
-                self.end_after(out, self.start(out, job, ""), lifetime, signal);
+                end_after(self.start_until_named(out, job, "")?, lifetime, signal);
                 std::thread::sleep(Duration::from_millis(random.between(0, 5_000) as u64));
             }
             Fate::Limited => match self.start(out, job, "--max-tokens-total 500").wait(DEADLINE) {
@@ -194,8 +194,8 @@ impl Month<'_> {
                 code => return Err(format!("exit code {code:?} at the limit")),
             },
             Fate::Doomed(field) => {
-                let doomed = self.start(out, job, &format!("--extra-body {{\"{field}\":1}} --startup-wait 5"));
-                self.end_after(out, doomed, 2 * lifetime, libc::SIGINT);
+                let flags = format!("--extra-body {{\"{field}\":1}} --startup-wait 5");
+                end_after(self.start_until_named(out, job, &flags)?, 2 * lifetime, libc::SIGINT);
                 return self.give_up(out);
             }
         }
@@ -208,14 +208,19 @@ impl Month<'_> {
         if self.log(out).contains("may be left") { self.give_up(out) } else { Ok(()) }
     }
 
-    fn end_after(&self, out: &str, mut run: Running, lifetime: Duration, signal: i32) {
-        wait_until("the run has its name", DEADLINE, || self.log(out).contains("name on the fleet is"));
-        let named = Instant::now();
-        let mut has_ended = || run.0.try_wait().expect("a child of ours").is_some();
-        wait_until("its time is over", DEADLINE, || named.elapsed() >= lifetime || has_ended());
-        if !has_ended() {
-            run.signal(signal);
-            run.wait(DEADLINE);
+    /// A run exits if a cut keeps it from the broker for all of its `--startup-wait`. It is then started again.
+    fn start_until_named(&self, out: &str, job: &Job, flags: &str) -> Result<Running, String> {
+        let is_named = || self.log(out).contains("name on the fleet is");
+        loop {
+            let mut run = self.start(out, job, flags);
+            wait_until("the run has its name", DEADLINE, || is_named() || has_ended(&mut run));
+            if is_named() {
+                return Ok(run);
+            }
+            if !self.log(out).lines().last().is_some_and(|line| line.contains("no broker at")) {
+                return Err("it has ended without a name".into());
+            }
+            println!("many-runs: {out} found no broker in time, and starts again");
         }
     }
 
@@ -228,5 +233,18 @@ impl Month<'_> {
             purged.status.success() || String::from_utf8_lossy(&purged.stderr).contains("there is no run")
         });
         Ok(())
+    }
+}
+
+fn has_ended(run: &mut Running) -> bool {
+    run.0.try_wait().expect("a child of ours").is_some()
+}
+
+fn end_after(mut run: Running, lifetime: Duration, signal: i32) {
+    let named = Instant::now();
+    wait_until("its time is over", DEADLINE, || named.elapsed() >= lifetime || has_ended(&mut run));
+    if !has_ended(&mut run) {
+        run.signal(signal);
+        run.wait(DEADLINE);
     }
 }
