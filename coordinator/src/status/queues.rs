@@ -101,7 +101,7 @@ async fn connect_for_purge(broker: &BrokerSettings) -> Result<Vec<RabbitQueue>, 
         Err(failure) => failure,
     };
 
-    let has_restored = restore_half_deleted(broker).await;
+    let has_restored = restore_half_deleted(broker).await?;
     if has_restored { connect(broker, "purge").await } else { Err(failure) }
 }
 
@@ -134,16 +134,14 @@ async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError
 
 /// Recreates the queues that an interrupted deletion has removed, so that the run can be deleted as a whole. Returns
 /// whether there were any.
-async fn restore_half_deleted(broker: &BrokerSettings) -> bool {
+async fn restore_half_deleted(broker: &BrokerSettings) -> Result<bool, Failure> {
     let mut has_restored = false;
     for part in broker.each_part() {
         // Connecting recreates the missing queues. The connection is needed for nothing else, and is closed at once.
-        if rabbitmq::is_half_deleted(&part).await.unwrap_or(false)
-            && let Ok(queue) = RabbitQueue::connect(&part, "purge").await
-        {
-            queue.close().await;
+        if rabbitmq::is_half_deleted(&part).await? {
+            RabbitQueue::connect(&part, "purge").await?.close().await;
             has_restored = true;
         }
     }
-    has_restored
+    Ok(has_restored)
 }
