@@ -25,6 +25,8 @@ has_new_workers() { [ "$(docker exec "$(running worker-llm)" worker-llm --versio
 
 step "$release with submit and a sink"
 install_release old-fleet
+# An installation from before the standing fleet lacks this line.
+sed -i '/^COMPOSE_FILE=/d' .env
 # This fleet begins all functions at once. Those that the model holds back must leave room for the first ones.
 sed -i 's/^concurrency.*/concurrency = 256/' settings.toml
 start_model inf
@@ -92,7 +94,6 @@ pull
 begin_fleet
 grep -q 'Using the images with which this run began' "$work/followed"
 if has_new_workers; then fail "the run has not kept its images"; fi
-set_in_env COMPOSE_FILE=compose.yaml:compose.standing.yaml
 compose up -d --build
 has_new_workers
 finishes demo
