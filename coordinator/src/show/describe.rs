@@ -137,8 +137,11 @@ fn stored_name(variant: impl serde::Serialize) -> String {
 
 /// A headline with facts about the sample, followed by its prompt and its completion.
 pub fn describe_sample(sample: &Sample) -> String {
+    // A question is about one call, so its other examples and its mutants test nothing.
+    let is_induction = sample.task == "induction";
+
     let mut text = sample.id.clone();
-    text += &describe_counts(sample);
+    text += &if is_induction { describe_counts(sample) } else { describe_question(sample) };
     text += &describe_traits(sample);
     if let Some(difficulty) = &sample.difficulty
         && let Some(rate) = difficulty.pass_rate
@@ -147,7 +150,9 @@ pub fn describe_sample(sample: &Sample) -> String {
     }
     text += "\n\n";
 
-    text += &describe_origins(sample);
+    if is_induction {
+        text += &describe_origins(sample);
+    }
     text += &format!("--- prompt\n{}\n", sample.prompt.trim_end());
     text += &format!("--- completion\n{}\n", sample.completion.trim_end());
     text
@@ -164,6 +169,11 @@ fn describe_counts(sample: &Sample) -> String {
         text += &format!(", {killed} of {mutants} mutants of the answer killed");
     }
     text
+}
+
+fn describe_question(sample: &Sample) -> String {
+    let steps = sample.measures.steps.map(|steps| format!(", {steps} steps")).unwrap_or_default();
+    format!(": {}{steps}", sample.task)
 }
 
 fn describe_traits(sample: &Sample) -> String {

@@ -69,6 +69,9 @@ fn questions_take_deep_and_different_paths_for_one_request() {
     // Two lines come before the loop, each round takes three, and two end the call.
     assert_eq!(Vec::from_iter(samples[..3].iter().map(|sample| sample.measures.steps)), [16, 16, 13].map(Some));
 
+    let shown = printed(scene.path(), &format!("show out {}", samples[0].id));
+    assert!(shown.contains(": deduction, 16 steps\n") && !shown.contains("held out"), "{shown}");
+
     assert_eq!(scene.asked("inputs").len(), 1);
     assert!(scene.asked("test").is_empty() && scene.asked("review").is_empty());
     assert!(samples.iter().all(|sample| sample.prompt.contains("code block")));
