@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use testing::script::{self, Course, Subject};
 use tokio::runtime::{Builder, Runtime};
 
-use crate::broker::free_port;
+use crate::{broker::free_port, context::DEADLINE, process::wait_until};
 
 /// The server refuses every request with this field, and fails on every request with that one.
 pub const REFUSED_FIELD: &str = "unknown_option";
@@ -168,7 +168,15 @@ impl Llm {
     /// Starts the server again on the same port.
     pub fn restart(&mut self) {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
-        let listener = runtime.block_on(tokio::net::TcpListener::bind(("127.0.0.1", self.port))).expect("our port");
+
+        // A process that another thread is starting holds a copy of the last listener until it runs its program.
+        let mut listener = None;
+        wait_until("our port is free", DEADLINE, || {
+            listener = runtime.block_on(tokio::net::TcpListener::bind(("127.0.0.1", self.port))).ok();
+            listener.is_some()
+        });
+        let listener = listener.expect("the wait has ended");
+
         let routes = Router::new().route("/v1/chat/completions", post(answer)).route("/v1/models", get(list_models));
         let app = routes.with_state(Arc::clone(&self.behaviour));
         runtime.spawn(axum::serve(listener, app).into_future());
