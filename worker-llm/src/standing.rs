@@ -3,7 +3,7 @@
 //! The worker follows the run's plan. It brings only its servers, and tells the run in an `Offer` which models they
 //! have.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 
 use llm::{
     Client,
@@ -19,7 +19,7 @@ use queue::{
 };
 use records::{
     RecordType,
-    fleet::{Report, WorkerState},
+    fleet::{Report, ServerLoad, WorkerState},
 };
 use runtime::{error::Failure, settings::flags_of};
 use serde::Deserialize as _;
@@ -130,6 +130,8 @@ pub(crate) struct RunSpending {
     budget: Mutex<Option<Budget>>,
     /// The servers on which it is spent.
     servers: OnceLock<SharedServers>,
+    /// The writer that is taking the review test, if one is.
+    examiner: Mutex<Weak<Writer>>,
 }
 
 impl RunSpending {
@@ -172,6 +174,9 @@ impl Resources for LlmResources {
 
         let servers = spending.servers.get_or_init(|| self.servers.for_run(&order.run.account));
         let writer = Writer::start_in_fleet(&settings, servers, budget, metrics.clone()).await?;
+        if order.is_examiner {
+            *spending.examiner.lock() = Arc::downgrade(&writer);
+        }
         let offer = self.make_offer(order, &writer).await?;
 
         Ok(Follower {
@@ -189,6 +194,12 @@ impl Resources for LlmResources {
 
     fn has_paid(spending: &RunSpending) -> bool {
         spending.total().tokens() > 0
+    }
+
+    fn servers_of_review_test(spending: &RunSpending) -> Vec<ServerLoad> {
+        let writer = spending.examiner.lock().upgrade();
+        let reviewer = writer.as_ref().and_then(|writer| writer.model(Role::Reviewer));
+        reviewer.map(|reviewer| reviewer.client().server_loads()).unwrap_or_default()
     }
 
     fn complete(spending: &RunSpending, stage: Option<&LlmWorker>, report: &mut Report) {

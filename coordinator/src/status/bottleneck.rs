@@ -83,6 +83,19 @@ pub fn find(admission: AdmissionState, backlogs: Backlogs, processes: &[ProcessS
     Some(in_llm_stage(processes, workers_have_room))
 }
 
+/// The bottleneck while a worker takes the review test, which can last minutes. No function begins until it has ended.
+pub fn in_review_test(processes: &[ProcessStatus]) -> Option<Bottleneck> {
+    let examiner = processes.iter().find(|process| process.resources.is_examiner)?;
+    let servers = Vec::from_iter(&examiner.resources.servers);
+    let urls = Vec::from_iter(servers.iter().map(|server| server.url.as_str())).join(", ");
+    let explanation = format!("the review test, which comes before all functions. A worker takes it on {urls}");
+
+    Some(match rate_limit(&servers) {
+        Some(limit) => Bottleneck::new(LimitingFactor::Rate, format!("{explanation}, and waits for {limit}")),
+        None => Bottleneck::new(LimitingFactor::Servers, explanation),
+    })
+}
+
 /// The number of functions that all workers of this program can work on at once.
 fn capacity_of(program: &str, processes: &[ProcessStatus]) -> u64 {
     let workers = processes.iter().filter(|process| process.program == program);

@@ -52,6 +52,18 @@ fn slow_servers_are_named_with_their_worker_and_the_longest_wait() {
 }
 
 #[test]
+fn a_slow_review_test_is_named_with_its_servers() {
+    let fleet = Fleet::new(scene_with(1));
+    let (url, _) = faulty(&fleet.scene, |step, _| (step == "test").then_some(Fault::Hang));
+    let _workers =
+        [fleet.worker("worker-llm", &format!("--model any --llm-url {url}")), fleet.worker("worker-exec", "--slots 1")];
+    let _run = fleet.start("run corpus --fleet --out out --writer openai --review auto");
+
+    let explanation = wait_for_limit(&fleet, "servers")["bottleneck"]["explanation"].to_string();
+    assert!(explanation.contains("the review test") && explanation.contains(&url), "{explanation}");
+}
+
+#[test]
 fn a_rate_limit_is_named_in_the_words_of_the_provider() {
     let fleet = Fleet::new(scene_with(200));
     let requests = Arc::new(AtomicUsize::new(0));

@@ -131,6 +131,9 @@ impl FleetStatus {
         if !self.is_running() {
             return None;
         }
+        if let Some(review_test) = bottleneck::in_review_test(&self.processes) {
+            return Some(review_test);
+        }
         let admission = self.sink.as_ref()?.fleet.as_ref()?.admission?;
 
         let mut backlogs = Backlogs::default();

@@ -53,6 +53,9 @@ pub struct WorkerResources {
     pub roles: Vec<String>,
     /// Its LLM servers.
     pub servers: Vec<ServerLoad>,
+    /// Whether it is taking the review test on these servers. It has no capacity and no roles meanwhile.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_examiner: bool,
 }
 
 /// Returns the name of this machine or container.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use prometheus::Registry;
 use records::{
     RecordType,
-    fleet::{Announcement, Report, ServersByRole},
+    fleet::{Announcement, Report, ServerLoad, ServersByRole},
 };
 use runtime::{error::Failure, permit::Permit};
 use serde_json::Value;
@@ -54,6 +54,11 @@ pub trait Resources: Send + Sync + 'static {
     /// Whether the assignment has paid for any answer.
     fn has_paid(_account: &Self::Account) -> bool {
         false
+    }
+
+    /// The servers on which the worker is taking the review test. Empty if it is not the examiner.
+    fn servers_of_review_test(_account: &Self::Account) -> Vec<ServerLoad> {
+        Vec::new()
     }
 
     /// Completes a report with the fields that only this kind of worker knows.

@@ -106,12 +106,16 @@ impl<R: Resources> AssignmentStatus<R> {
     }
 
     pub fn resources(&self) -> WorkerResources {
-        let Some(Follower { stage, concurrency, .. }) = self.follower.get() else { return WorkerResources::default() };
+        let Some(Follower { stage, concurrency, .. }) = self.follower.get() else {
+            let servers = R::servers_of_review_test(&self.account);
+            return WorkerResources { is_examiner: !servers.is_empty(), servers, ..WorkerResources::default() };
+        };
 
         WorkerResources {
             capacity: stage.capacity().min(*concurrency),
             roles: stage.roles(),
             servers: stage.server_loads(),
+            is_examiner: false,
         }
     }
 
