@@ -52,15 +52,22 @@ fn slow_servers_are_named_with_their_worker_and_the_longest_wait() {
 }
 
 #[test]
-fn a_slow_review_test_is_named_with_its_servers() {
+fn a_slow_review_test_is_named_and_goes_to_the_worker_with_the_most_capacity() {
     let fleet = Fleet::new(scene_with(1));
-    let (url, _) = faulty(&fleet.scene, |step, _| (step == "test").then_some(Fault::Hang));
-    let _workers =
-        [fleet.worker("worker-llm", &format!("--model any --llm-url {url}")), fleet.worker("worker-exec", "--slots 1")];
+    let servers = [(); 3].map(|()| faulty(&fleet.scene, |step, _| (step == "test").then_some(Fault::Hang)).0);
+    let _workers = Vec::from_iter(servers.iter().zip([1, 8, 1]).map(|(url, concurrency)| {
+        fleet.worker("worker-llm", &format!("--model any --llm-url {url} --concurrency {concurrency}"))
+    }));
     let _run = fleet.start("run corpus --fleet --out out --writer openai --review auto");
 
+    // The plan waits for a worker-exec. So that one starts when all others have made their offers.
+    wait_until("all have made their offers", DEADLINE, || {
+        fleet.stdout("status").matches("works on up to").count() == 3
+    });
+    let _exec = fleet.worker("worker-exec", "--slots 1");
+
     let explanation = wait_for_limit(&fleet, "servers")["bottleneck"]["explanation"].to_string();
-    assert!(explanation.contains("the review test") && explanation.contains(&url), "{explanation}");
+    assert!(explanation.contains("the review test") && explanation.contains(&servers[1]), "{explanation}");
 }
 
 #[test]

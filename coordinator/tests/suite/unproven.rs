@@ -7,7 +7,7 @@ use std::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use axum::{http::StatusCode, routing::get};
@@ -44,6 +44,36 @@ fn a_run_stops_if_no_server_makes_sense_and_keeps_none_of_the_answers() {
 
     expect_exit(0, scene.path(), &line(&scene.url));
     assert_eq!(counts(&scene.path().join("out"))["review"]["reviewed"], 3);
+}
+
+#[test]
+fn beside_a_sound_server_a_broken_one_gets_the_easy_requests_once() {
+    use_fast_timers();
+    let scene = scene_with(12);
+    let [real_requests, easy_requests_with_schema] = [(); 2].map(|()| Arc::new(AtomicUsize::new(0)));
+
+    let (real, easy) = (Arc::clone(&real_requests), Arc::clone(&easy_requests_with_schema));
+    let broken = chat::serve(async move |body: String| {
+        let is_real = body.contains("kept_");
+        real.fetch_add(is_real.into(), Ordering::SeqCst);
+        easy.fetch_add((!is_real && body.contains("response_format")).into(), Ordering::SeqCst);
+        chat::reply(NONSENSE)
+    });
+
+    // The sound server holds its answers back, so that functions keep coming to the broken one.
+    let complete = Arc::clone(&scene.complete);
+    let sound = chat::serve(async move |body: String| {
+        while body.contains("kept_") && real_requests.load(Ordering::SeqCst) < 8 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        complete(body)
+    });
+
+    let line =
+        format!("run corpus --out out --model any --llm-url {broken},{sound} --concurrency 2 {ONE_REQUEST_EACH}");
+    expect_exit(0, scene.path(), &line);
+    assert_eq!(counts(&scene.path().join("out"))["accepted"], 12);
+    assert_eq!(easy_requests_with_schema.load(Ordering::SeqCst), 4);
 }
 
 /// A server that answers 503 until it `has_loaded`.

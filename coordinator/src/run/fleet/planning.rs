@@ -220,18 +220,20 @@ fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> R
     }
 }
 
-/// Chooses a worker that has the reviewer's model on servers that have not spoiled a test.
+/// Chooses a worker that has the reviewer's model on servers that have not spoiled a test. The whole run waits for it, so
+/// the one with the most capacity wins.
 fn choose_examiner(link: &FleetLink<'_>, draft: &RunPlan, failed_tests: &FailedTests) -> Option<Examiner> {
     let reviewer = draft.writing.model_of(Role::Reviewer)?;
     let roster = link.roster();
 
-    roster.llm_offers().find_map(|(worker, offer)| {
+    let candidates = roster.llm_offers().filter_map(|(worker, offer)| {
         let has_model = offer.models.get(&Role::Reviewer).is_some_and(|model| model == reviewer);
         let server_group = roster.server_group_of(worker, Role::Reviewer).unwrap_or_default();
 
         let is_suitable = has_model && !failed_tests.server_groups.contains(&server_group);
         is_suitable.then(|| Examiner { worker: worker.clone(), server_group })
-    })
+    });
+    candidates.max_by_key(|examiner| roster.capacity_of(&examiner.worker))
 }
 
 /// Waits until the worker with the id `examiner` has ended the review test.

@@ -179,6 +179,11 @@ impl Roster {
         self.llm_reports().find(|report| report.worker == worker).map(|report| &report.state)
     }
 
+    /// How many records a worker-llm can use at once. A rate limit lowers this.
+    pub fn capacity_of(&self, worker: &str) -> usize {
+        self.llm_reports().find(|report| report.worker == worker).map_or(0, |report| report.capacity)
+    }
+
     /// Whether some worker does not know yet if it can serve the run. Its server may be loading a model.
     pub fn has_starting_worker(&self) -> bool {
         self.all_reports().any(|report| report.state == WorkerState::Starting)

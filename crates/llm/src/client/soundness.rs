@@ -69,9 +69,11 @@ impl Client {
         let server = lease.server;
         let asked_at = Instant::now();
 
-        // The requests that meet the same server meanwhile share one finding.
+        // The requests that meet the same server meanwhile share one finding. Beside a server that works, an older finding
+        // stands too, because further easy requests would delay this one and use up the rate limit.
         let mut last_failure = server.last_nonsense.lock().await;
-        let is_known = last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at);
+        let can_go_elsewhere = server.gives_nothing_usable() && self.pool.has_working_server();
+        let is_known = last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at || can_go_elsewhere);
         if !is_known {
             let Some(problem) = self.send_easy_requests(server, limit).await? else { return Ok(()) };
             *last_failure = Some((Instant::now(), problem));
