@@ -131,10 +131,10 @@ impl FleetStatus {
         if !self.is_running() {
             return None;
         }
-        if let Some(review_test) = bottleneck::in_review_test(&self.processes) {
-            return Some(review_test);
-        }
-        let admission = self.sink.as_ref()?.fleet.as_ref()?.admission?;
+        // A run admits functions only once its plan is fixed.
+        let Some(admission) = self.sink.as_ref()?.fleet.as_ref()?.admission else {
+            return bottleneck::in_review_test(&self.processes);
+        };
 
         let mut backlogs = Backlogs::default();
         for (name, queue) in work_queues().zip(&self.queues) {
