@@ -14,6 +14,10 @@ const WORKER_OF_SERVER: [&str; 3] = ["llm-0", "llm-0", "llm-1"];
 const LONG_HISTORY_PERIOD: u64 = 25;
 const LONG_FAULT_S: u64 = 33 * 60;
 
+/// Nonsense that ends before two health checks have met it counts as the model's own answer, and so changes the output.
+/// Under a rate limit, those checks wait for their turn.
+const MIN_NONSENSE_S: u64 = 70;
+
 /// The end of a fault that the run must do without.
 const NEVER_S: u64 = 1_000_000;
 
@@ -157,7 +161,7 @@ impl Schedule {
         for server in 0..self.worker_of_server.len() {
             let conditions = [Condition::Loading, Condition::Nonsense, *random.pick(&SERVER_CONDITIONS)];
             let kind = FaultKind::Server(server, *random.pick(&conditions));
-            self.faults.push(Fault { kind, start_s: 0, end_s: draw_length_s(random) });
+            self.faults.push(Fault { kind, start_s: 0, end_s: draw_length_s(kind, random) });
         }
     }
 
@@ -176,12 +180,13 @@ impl Schedule {
             Family::Restart => FaultKind::Repeated(Blow::Restart(role), period_s),
             Family::Pause => *random.pick(&[FaultKind::Frozen(role), FaultKind::Absent(role)]),
         };
-        *self.faults.push_mut(Fault { kind, start_s, end_s: start_s + draw_length_s(random) })
+        *self.faults.push_mut(Fault { kind, start_s, end_s: start_s + draw_length_s(kind, random) })
     }
 }
 
-fn draw_length_s(random: &mut Random) -> u64 {
-    *random.pick(&[10, 70, 130, 130, 220])
+fn draw_length_s(kind: FaultKind, random: &mut Random) -> u64 {
+    let length_s = *random.pick(&[10, 70, 130, 130, 220]);
+    if matches!(kind, FaultKind::Server(_, Condition::Nonsense)) { length_s.max(MIN_NONSENSE_S) } else { length_s }
 }
 
 impl fmt::Display for Schedule {

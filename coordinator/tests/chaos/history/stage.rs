@@ -180,7 +180,10 @@ fn flags_of(worker: &str, servers: &[Llm], schedule: &Schedule) -> String {
 fn set_conditions(servers: &[Llm], schedule: &Schedule, now: Duration) {
     let mut conditions = vec![Condition::Sound; servers.len()];
     for fault in schedule.faults.iter().filter(|fault| fault.is_active_at(now)) {
-        if let FaultKind::Server(server, condition) = fault.kind {
+        // Another fault does not cut nonsense short. `schedule::MIN_NONSENSE_S` says why.
+        if let FaultKind::Server(server, condition) = fault.kind
+            && conditions[server] != Condition::Nonsense
+        {
             conditions[server] = condition;
         }
     }
