@@ -100,15 +100,16 @@ impl FleetTransport {
     pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> Infallible {
         let mut idle_timer = BackoffTimer::with_shortest_wait();
         let mut declare_timer = BackoffTimer::with_shortest_wait();
-        let mut tokens_before = 0;
+        let mut steps_before = BTreeMap::new();
 
         loop {
             tokio::time::sleep(timers::REPORT_INTERVAL.get() / 2).await;
 
             let have_some_finished = self.drop_copies_of_finished() > 0;
-            let tokens = link.budget.total().tokens();
-            let are_workers_active = have_some_finished || tokens > tokens_before || link.roster().is_busy();
-            tokens_before = tokens;
+            // Only the tokens of steps show work. A worker that keeps restarting pays for a test of its server each time.
+            let steps = link.budget.total().steps;
+            let are_workers_active = have_some_finished || steps != steps_before || link.roster().is_busy();
+            steps_before = steps;
 
             if are_workers_active || self.admission.is_idle() || !self.are_queues_empty().await {
                 idle_timer.repeat_wait();

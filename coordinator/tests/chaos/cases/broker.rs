@@ -169,9 +169,11 @@ fn empty_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> 
     })
 }
 
-const LOST: Evidence = Evidence::LogContains("run", "the broker has lost functions");
+const LOST_WARNING: &str = "the broker has lost functions";
+const LOST: Evidence = Evidence::LogContains("run", LOST_WARNING);
 
-/// Deletes a queue with messages in it. The coordinator publishes their functions again.
+/// Deletes a queue with messages in it. The coordinator publishes their functions again, although a worker keeps
+/// restarting and spends a few tokens each time.
 fn full_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.run_with_fault(".inputs deleted with messages", &[LOST], |context, fleet, work| {
         let executors = ["exec-0", "exec-1"];
@@ -180,6 +182,12 @@ fn full_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> {
         wait_until(".inputs has messages", DEADLINE, || context.queue_status("inputs", "ready") > Some(0));
         context.broker.control(&["delete_queue", &format!("{}.inputs", context.name)]);
         executors.iter().for_each(|role| fleet.start_again(role));
+
+        wait_until("the loss is noticed", DEADLINE, || {
+            fleet.kill_and_wait("llm-1");
+            sleep_s(7);
+            fleet.log("run").contains(LOST_WARNING)
+        });
     })
 }
 
