@@ -130,7 +130,7 @@ pub(crate) struct RunSpending {
     budget: Mutex<Option<Budget>>,
     /// The servers on which it is spent.
     servers: OnceLock<SharedServers>,
-    /// The writer that is taking the review test, if one is.
+    /// Set if this worker is chosen for the review test, so that `status` can name the test's servers.
     examiner: Mutex<Weak<Writer>>,
 }
 

@@ -83,7 +83,7 @@ pub fn find(admission: AdmissionState, backlogs: Backlogs, processes: &[ProcessS
     Some(in_llm_stage(processes, workers_have_room))
 }
 
-/// The bottleneck while a worker takes the review test, which can last minutes. No function begins until it has ended.
+/// Names the review test as the bottleneck, if a worker is taking it. All functions wait for that test.
 pub fn in_review_test(processes: &[ProcessStatus]) -> Option<Bottleneck> {
     let examiner = processes.iter().find(|process| process.resources.is_examiner)?;
     let servers = Vec::from_iter(&examiner.resources.servers);

@@ -220,8 +220,8 @@ fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> R
     }
 }
 
-/// Chooses a worker that has the reviewer's model on servers that have not spoiled a test. The whole run waits for it, so
-/// the one with the most capacity wins.
+/// Chooses the worker for the review test. It needs the reviewer's model, on servers that have not failed to answer an
+/// earlier test. The whole run waits for the test, so the worker with the most capacity is chosen.
 fn choose_examiner(link: &FleetLink<'_>, draft: &RunPlan, failed_tests: &FailedTests) -> Option<Examiner> {
     let reviewer = draft.writing.model_of(Role::Reviewer)?;
     let roster = link.roster();

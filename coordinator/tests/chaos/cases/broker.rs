@@ -172,8 +172,9 @@ fn empty_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> 
 const LOST_WARNING: &str = "the broker has lost functions";
 const LOST: Evidence = Evidence::LogContains("run", LOST_WARNING);
 
-/// Deletes a queue with messages in it. The coordinator publishes their functions again, although a worker keeps
-/// restarting and spends a few tokens each time.
+/// Deletes a queue with messages in it. The coordinator must publish their functions again.
+///
+/// Meanwhile a worker keeps restarting. Each start costs a few tokens, which must not make the run look busy.
 fn full_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.run_with_fault(".inputs deleted with messages", &[LOST], |context, fleet, work| {
         let executors = ["exec-0", "exec-1"];
@@ -185,7 +186,7 @@ fn full_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> {
 
         wait_until("the loss is noticed", DEADLINE, || {
             fleet.kill_and_wait("llm-1");
-            sleep_s(7);
+            sleep_s(7); // long enough for the new worker to report its tokens
             fleet.log("run").contains(LOST_WARNING)
         });
     })

@@ -14,8 +14,8 @@ const WORKER_OF_SERVER: [&str; 3] = ["llm-0", "llm-0", "llm-1"];
 const LONG_HISTORY_PERIOD: u64 = 25;
 const LONG_FAULT_S: u64 = 33 * 60;
 
-/// Nonsense that ends before two health checks have met it counts as the model's own answer, and so changes the output.
-/// Under a rate limit, those checks wait for their turn.
+/// A server answers with nonsense for at least this long, so that it fails two health checks even under a rate limit.
+/// A shorter fault may be blamed on the model, and then changes the output. That is a known limit of the product.
 const MIN_NONSENSE_S: u64 = 70;
 
 /// The end of a fault that the run must do without.

@@ -53,7 +53,7 @@ pub struct WorkerResources {
     pub roles: Vec<String>,
     /// Its LLM servers.
     pub servers: Vec<ServerLoad>,
-    /// Whether it is taking the review test on these servers. It has no capacity and no roles meanwhile.
+    /// Whether the worker is taking the review test. If so, `servers` lists the test's servers, and `roles` is empty.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_examiner: bool,
 }

@@ -56,7 +56,7 @@ pub trait Resources: Send + Sync + 'static {
         false
     }
 
-    /// The servers on which the worker is taking the review test. Empty if it is not the examiner.
+    /// The servers on which the worker is taking the review test. Empty if it is not taking the test.
     fn servers_of_review_test(_account: &Self::Account) -> Vec<ServerLoad> {
         Vec::new()
     }
