@@ -106,7 +106,8 @@ impl FleetTransport {
             tokio::time::sleep(timers::REPORT_INTERVAL.get() / 2).await;
 
             let have_some_finished = self.drop_copies_of_finished() > 0;
-            // `steps` leaves out the tokens that test a server. Each start of a worker costs some, even in an idle run.
+            // `steps` leaves out the tokens that test a server. A `worker-llm` spends some at each start, even when
+            // the run is idle.
             let steps = link.budget.total().steps;
             let are_workers_active = have_some_finished || steps != steps_before || link.roster().is_busy();
             steps_before = steps;
