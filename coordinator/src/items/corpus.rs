@@ -101,9 +101,8 @@ impl Corpus {
 
     /// Estimates the items of the part, if no limit ends it and `--exclude` skips so many of the run. The estimate is from a
     /// few files, and does not depend on how far the collector is.
-    pub fn items_without_limit(&self, excluded: u64) -> u64 {
-        let settings = CollectSettings { max_functions: None, ..self.settings.clone() };
-        let items_of_run = collect::items_beyond(0, &self.inputs, &settings).unwrap_or(0).saturating_sub(excluded);
+    pub async fn items_without_limit(&self, excluded: u64) -> u64 {
+        let items_of_run = self.estimate_from_sample().await.saturating_sub(excluded);
         if self.share.is_some() { items_of_run / self.part.count } else { self.numbers.items_before(items_of_run) }
     }
 

@@ -93,15 +93,15 @@ impl PartRun<'_> {
             self.run_in_this_process(&input, shards).await
         };
         if matches!(result, Err(Failure::Limit(_))) {
-            self.note_share_of_input(&corpus, &setup.identity)?;
+            self.note_share_of_input(&corpus, &setup.identity).await?;
         }
         result
     }
 
     /// Says how much of the input a run has seen when its budget stops it, and saves that for `case2code report`.
-    fn note_share_of_input(&self, corpus: &Corpus, identity: &Identity) -> anyhow::Result<()> {
+    async fn note_share_of_input(&self, corpus: &Corpus, identity: &Identity) -> anyhow::Result<()> {
         let seen_items = self.monitor.reached_item.load(Ordering::Relaxed);
-        let unread_items = self.items_after(seen_items, corpus);
+        let unread_items = self.items_after(seen_items, corpus).await;
         if let Some(line) = warnings::unread_input(seen_items, unread_items, identity) {
             print_note!("{line}");
         }
@@ -111,9 +111,9 @@ impl PartRun<'_> {
     }
 
     /// Estimates the items that the part would have after its first `seen` ones, if no limit ended it.
-    fn items_after(&self, seen: u64, corpus: &Corpus) -> u64 {
+    async fn items_after(&self, seen: u64, corpus: &Corpus) -> u64 {
         let excluded = snapshot::counts_of_excluded(&self.args.collect).items;
-        corpus.items_without_limit(excluded).saturating_sub(seen)
+        corpus.items_without_limit(excluded).await.saturating_sub(seen)
     }
 
     /// Lists the input, and puts the run's identity together: the input and all settings that change the output.
@@ -229,7 +229,7 @@ impl PartRun<'_> {
         let shards = pipeline.process(&run, input.corpus, shards, destination, input.failure_rules).await?;
 
         let usage = models.usage(identity.model.clone().unwrap_or_default(), shards.total().accepted);
-        self.finish(input, CompletedWork { shards, identity, usage })
+        self.finish(input, CompletedWork { shards, identity, usage }).await
     }
 
     async fn run_on_fleet(&self, input: &StageInput<'_>, shards: Shards) -> Result<(), Failure> {
@@ -252,11 +252,11 @@ impl PartRun<'_> {
         };
 
         let work = coordinator.run(draft, shards).await?;
-        self.finish(input, work)
+        self.finish(input, work).await
     }
 
     /// Writes `run.json`, and tells the user how to try the failed functions again.
-    fn finish(&self, input: &StageInput<'_>, work: CompletedWork) -> Result<(), Failure> {
+    async fn finish(&self, input: &StageInput<'_>, work: CompletedWork) -> Result<(), Failure> {
         let RunArgs { out, retry, .. } = self.args;
         let CompletedWork { shards, identity, usage } = work;
         input.setup.listing.skipped.print();
@@ -273,7 +273,7 @@ impl PartRun<'_> {
 
         let has_reached_limit = is_filled || input.corpus.has_reached_max_functions();
         let finished = FinishedRun {
-            unread_items: if has_reached_limit { self.items_after(total.items, input.corpus) } else { 0 },
+            unread_items: if has_reached_limit { self.items_after(total.items, input.corpus).await } else { 0 },
             usage: json!(usage),
             identity,
             versions: shards.state().versions.clone(),

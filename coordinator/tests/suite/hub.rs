@@ -132,6 +132,23 @@ fn a_killed_run_on_a_flaky_hub_keeps_its_commit_and_equals_a_local_one() {
 }
 
 #[test]
+fn a_run_that_ends_at_a_limit_estimates_the_rest_of_the_input() {
+    let hub = Hub::start();
+    hub.commit("a/b", "one", &[("data/0.parquet", stack(0, 40))]);
+
+    for limit in ["max-functions", "max-samples"] {
+        let [local, remote] = [("local", "a/b/one/data"), ("remote", "hf://datasets/a/b/data")].map(|(name, input)| {
+            let out = format!("{name}-{limit}");
+            hub.expect(0, &format!("run {input} {RUN} --mutants 0 --{limit} 2 --out {out}"), &[]);
+            counts(&hub.path(&out))
+        });
+
+        assert!(remote["unread_items"].as_u64() > Some(0), "--{limit}: {remote}");
+        assert_eq!(remote, local, "--{limit}");
+    }
+}
+
+#[test]
 fn urls_name_files_folders_patterns_and_revisions() {
     let hub = Hub::start();
     hub.commit("a/b", "old", &[("data/0.parquet", stack(0, 3))]);

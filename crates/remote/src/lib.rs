@@ -43,7 +43,16 @@ fn tokio_runtime() -> RemoteResult<&'static Runtime> {
     RUNTIME.as_ref().map_err(ToString::to_string)
 }
 
-/// Runs requests and waits for their result. This must not be called from asynchronous code.
+/// Runs requests and waits for their result.
 fn wait<T>(requests: impl Future<Output = RemoteResult<T>>) -> RemoteResult<T> {
-    tokio_runtime()?.block_on(requests)
+    // Callers often cannot tell that an input is remote. Without `block_in_place`, a read in an async task would panic.
+    tokio::task::block_in_place(|| tokio_runtime()?.block_on(requests))
+}
+
+#[cfg(test)]
+mod tests {
+    #[tokio::test(flavor = "multi_thread")]
+    async fn an_async_task_may_wait_for_requests() {
+        assert_eq!(super::wait(async { Ok(1) }), Ok(1));
+    }
 }
