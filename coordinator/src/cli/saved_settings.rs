@@ -34,7 +34,7 @@ use crate::{
 /// The settings of the run that `command` continues, by the names of their flags. Empty for a new run.
 ///
 /// # Errors
-/// The run has a newer format. Nothing in its folder has been touched yet.
+/// The run has a newer format, or `retry` cannot read it. Nothing in its folder has been touched yet.
 pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, Failure> {
     if command == "eval"
         && let Some(out) = path_of(given, "out")
@@ -46,6 +46,8 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     let identity = match identity_to_continue(command, given) {
         Ok(Some(identity)) => identity,
         Err(newer_format @ Failure::Usage(_)) => return Err(newer_format),
+        // A second download might work, and the retry would then go on without the run's settings.
+        Err(failure) if command == "retry" => return Err(failure),
         // The command itself reports files that it cannot use.
         Ok(None) | Err(_) => return Ok(Map::new()),
     };

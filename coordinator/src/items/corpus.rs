@@ -7,6 +7,7 @@ use std::{
     fs::File,
     io::BufReader,
     path::{Path, PathBuf},
+    sync::Arc,
     time::Duration,
 };
 
@@ -15,11 +16,14 @@ use prometheus::Gauge;
 use records::SkippedRows;
 use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
+use tokio::sync::OnceCell;
 
 use crate::{part::Part, sharding::PartNumbers};
 
 /// How often the estimate of the number of items is updated.
 const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
+/// How long the end of a run waits for an estimate. Its last results are not uploaded yet, and the input may be down.
+const ESTIMATE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Items in the order of their numbers. Nothing comes after an error.
 pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
@@ -39,6 +43,8 @@ pub struct Corpus {
     share: Option<Share>,
     /// A file with a function on each line, which takes the place of the input.
     pub given_functions: Option<PathBuf>,
+    /// The first result of [`Self::estimate_from_sample`].
+    estimate: Arc<OnceCell<u64>>,
 }
 
 /// Identifies this build by its version and the size of its executable. Another build may find other items, so it must
@@ -65,6 +71,7 @@ impl Corpus {
             temp_folder: index_folder.parent().unwrap_or(index_folder).to_owned(),
             share: None,
             given_functions: None,
+            estimate: Arc::default(),
         })
     }
 
@@ -100,9 +107,18 @@ impl Corpus {
     }
 
     /// Estimates the items of the part, if no limit ends it and `--exclude` skips so many of the run. The estimate is from a
-    /// few files, and does not depend on how far the collector is.
+    /// few files, and does not depend on how far the collector is. Returns 0 if there is no estimate.
     pub async fn items_without_limit(&self, excluded: u64) -> u64 {
-        let items_of_run = self.estimate_from_sample().await.saturating_sub(excluded);
+        if self.given_functions.is_some() {
+            return 0;
+        }
+
+        let Ok(Some(estimate)) = tokio::time::timeout(ESTIMATE_TIMEOUT, self.estimate_from_sample()).await else {
+            tracing::warn!("the size of the input cannot be estimated, so it is unknown how much of it is left");
+            return 0;
+        };
+
+        let items_of_run = estimate.saturating_sub(excluded);
         if self.share.is_some() { items_of_run / self.part.count } else { self.numbers.items_before(items_of_run) }
     }
 
@@ -151,7 +167,7 @@ impl Corpus {
     pub async fn keep_estimating(&self, expected_items: &Gauge) -> Infallible {
         // A short run needs no estimate, and should not read a sample of the input for one.
         tokio::time::sleep(ESTIMATE_INTERVAL).await;
-        let estimate_from_sample = self.estimate_from_sample().await;
+        let estimate_from_sample = self.estimate_from_sample().await.unwrap_or(0);
 
         loop {
             expected_items.set(self.expected_items(estimate_from_sample) as f64);
@@ -159,15 +175,18 @@ impl Corpus {
         }
     }
 
-    /// Estimates the items of the whole input from a few of its files. Returns 0 if there is no estimate.
-    async fn estimate_from_sample(&self) -> u64 {
+    /// Estimates the items of the whole input from a few of its files.
+    async fn estimate_from_sample(&self) -> Option<u64> {
         // The sample ignores `--max-functions`, because `expected_items` applies that limit more accurately, with the
         // collector's real counts.
         let settings = CollectSettings { max_functions: None, ..self.settings.clone() };
         let inputs = self.inputs.clone();
 
-        let sampling = tokio::task::spawn_blocking(move || collect::items_beyond(0, &inputs, &settings));
-        sampling.await.ok().flatten().unwrap_or(0)
+        let sample = async || {
+            let sampling = tokio::task::spawn_blocking(move || collect::items_beyond(0, &inputs, &settings));
+            sampling.await.ok().flatten().ok_or(())
+        };
+        self.estimate.get_or_try_init(sample).await.ok().copied()
     }
 
     /// Estimates the items of this part from what has been collected so far, or else from `estimate_from_sample`.

@@ -56,6 +56,15 @@ struct StageInput<'a> {
     corpus: &'a Corpus,
     sample_settings: AssembleSettings,
     failure_rules: FailurePolicy,
+    /// The number of items in the runs of `--exclude`.
+    excluded_items: u64,
+}
+
+impl StageInput<'_> {
+    /// Estimates the items that the part would have after its first `seen` ones, if no limit ended it.
+    async fn items_after(&self, seen: u64) -> u64 {
+        self.corpus.items_without_limit(self.excluded_items).await.saturating_sub(seen)
+    }
 }
 
 impl PartRun<'_> {
@@ -77,15 +86,19 @@ impl PartRun<'_> {
         changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &args.writer.llm)?;
 
+        let excluded = snapshot::counts_of_excluded(&args.collect);
         let failure_rules = FailurePolicy {
-            expected_failures: match &args.retry {
-                Some(retry) => retry.count,
-                None => snapshot::counts_of_excluded(&args.collect).failed(),
-            },
+            expected_failures: args.retry.as_ref().map_or(excluded.failed(), |retry| retry.count),
             needs_verdicts: Assembler::new(&args.assemble, args.shared.seed)?.needs_verdicts(),
         };
         let sample_settings = args.assemble.with_names_of_run(&json!(setup.identity));
-        let input = StageInput { setup: &setup, corpus: &corpus, sample_settings, failure_rules };
+        let input = StageInput {
+            setup: &setup,
+            corpus: &corpus,
+            sample_settings,
+            failure_rules,
+            excluded_items: excluded.items,
+        };
 
         let result = if args.fleet.fleet {
             self.run_on_fleet(&input, shards).await
@@ -93,27 +106,21 @@ impl PartRun<'_> {
             self.run_in_this_process(&input, shards).await
         };
         if matches!(result, Err(Failure::Limit(_))) {
-            self.note_share_of_input(&corpus, &setup.identity).await?;
+            self.note_share_of_input(&input).await?;
         }
         result
     }
 
     /// Says how much of the input a run has seen when its budget stops it, and saves that for `case2code report`.
-    async fn note_share_of_input(&self, corpus: &Corpus, identity: &Identity) -> anyhow::Result<()> {
+    async fn note_share_of_input(&self, input: &StageInput<'_>) -> anyhow::Result<()> {
         let seen_items = self.monitor.reached_item.load(Ordering::Relaxed);
-        let unread_items = self.items_after(seen_items, corpus).await;
-        if let Some(line) = warnings::unread_input(seen_items, unread_items, identity) {
+        let unread_items = input.items_after(seen_items).await;
+        if let Some(line) = warnings::unread_input(seen_items, unread_items, &input.setup.identity) {
             print_note!("{line}");
         }
 
         let file = state_file(&self.places.destination.folder, INPUT_ITEMS_FILE);
         saved_state::replace(&file, (seen_items + unread_items).to_string().as_bytes())
-    }
-
-    /// Estimates the items that the part would have after its first `seen` ones, if no limit ended it.
-    async fn items_after(&self, seen: u64, corpus: &Corpus) -> u64 {
-        let excluded = snapshot::counts_of_excluded(&self.args.collect).items;
-        corpus.items_without_limit(excluded).await.saturating_sub(seen)
     }
 
     /// Lists the input, and puts the run's identity together: the input and all settings that change the output.
@@ -273,7 +280,7 @@ impl PartRun<'_> {
 
         let has_reached_limit = is_filled || input.corpus.has_reached_max_functions();
         let finished = FinishedRun {
-            unread_items: if has_reached_limit { self.items_after(total.items, input.corpus).await } else { 0 },
+            unread_items: if has_reached_limit { input.items_after(total.items).await } else { 0 },
             usage: json!(usage),
             identity,
             versions: shards.state().versions.clone(),

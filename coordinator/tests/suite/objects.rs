@@ -7,7 +7,10 @@ use std::{
     io::{self, BufRead as _, BufReader, Write as _},
     path::Path,
     process::{Output, Stdio},
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -251,6 +254,23 @@ fn objects_give_the_same_results_as_files() {
             );
         }
     }
+}
+
+#[test]
+fn a_retry_ends_if_it_cannot_download_the_settings_of_its_run() {
+    let has_refused = Arc::new(AtomicBool::new(false));
+    let url = serve_app(Router::new().fallback(move || async move {
+        let status = if has_refused.swap(true, Ordering::Relaxed) { 404 } else { 403 };
+        plain(status, "<Error></Error>")
+    }));
+    let folder = tempfile::tempdir().expect("a folder");
+
+    let mut retry = program("case2code");
+    retry.args(["retry", "s3://plain/run/", "--out"]).arg(folder.path().join("out")).envs(environment(&url));
+    let output = retry.output().expect("it starts");
+
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(3) && stderr.contains("access denied"), "{stderr}");
 }
 
 #[test]
