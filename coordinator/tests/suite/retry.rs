@@ -116,6 +116,22 @@ fn two_printed_retries_give_a_run_that_every_command_reads() {
 }
 
 #[test]
+fn it_warns_of_a_missing_table() {
+    let (scene, url, refused) = scene_refusing(&[14]);
+    let folder = scene.path();
+    expect_exit(0, folder, &run_line(&url, "out", ""));
+    refused.lock().expect("no panic").clear();
+
+    let retry = |out: &str| expect_exit(0, folder, &format!("retry out --llm-url {url} --out {out}"));
+    let said = retry("whole");
+    assert!(!said.contains("missing"), "{said}");
+
+    fs::remove_file(folder.join("out/data/part-00000.parquet")).expect("a table");
+    let said = retry("damaged");
+    assert!(said.contains("have changed since the run: 1, such as data/part-00000.parquet"), "{said}");
+}
+
+#[test]
 fn it_works_after_parts_without_stages_and_in_a_store() {
     let (scene, url, refused) = scene_refusing(&[14, 15]);
     let folder = scene.path();

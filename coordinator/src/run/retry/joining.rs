@@ -14,7 +14,7 @@ use dataset::{
     stages::{self, StageWriter},
 };
 use records::{RawRejection, message::ItemKey};
-use runtime::{manifest::Identity, output_folder::shard_manifest, parallel};
+use runtime::{manifest::Identity, output_folder::shard_manifest, parallel, print_note};
 
 use super::failed::{FailedFunctions, function_to_retry, shard_files};
 use crate::{
@@ -114,6 +114,26 @@ impl Joining {
         }
         manifest::publish(out, shard, &shard_manifest::encode(&head, &known, &items)?)
     }
+}
+
+/// Warns if files of the run in `from` are missing or changed. The joined output takes over the run's counts, which no
+/// longer fit them. `named` is the run as the user has named it.
+pub fn warn_of_changed_files(from: &Path, named: &Path) -> anyhow::Result<()> {
+    let mut changed = Vec::new();
+    for &shard in shard_files(from)?.keys() {
+        let Some(Manifest { head, .. }) = Manifest::open(&shard_manifest::path(from, shard))? else { continue };
+        changed.extend(head.files.keys().filter(|name| !head.has_unchanged(from, name)).cloned());
+    }
+
+    if let Some(first) = changed.first() {
+        print_note!(
+            "{}: files that are missing or have changed since the run: {}, such as {first}. The retry does not restore \
+             them, and its counts still include their old rows",
+            named.display(),
+            changed.len()
+        );
+    }
+    Ok(())
 }
 
 /// Copies a table of rejections without the functions that were tried again. Returns the hashes of their ids.

@@ -73,8 +73,12 @@ impl RetryArgs {
             folder.resume(&finished)?;
         } else {
             let failed = {
-                let (from, file) = (from.clone(), state_file(&work_folder, "failed.jsonl"));
-                run_blocking(move || Ok(FailedFunctions::read(&from, file)?), &context.stop).await?
+                let (from, named, file) = (from.clone(), self.from.clone(), state_file(&work_folder, "failed.jsonl"));
+                let read = move || {
+                    joining::warn_of_changed_files(&from, &named)?;
+                    Ok(FailedFunctions::read(&from, file)?)
+                };
+                run_blocking(read, &context.stop).await?
             };
             let inner_run = self.run_failed(&run, &from, &failed, &retry_of, &inner_folder, context).await?;
             let identity = joined_identity(&run.identity, inner_run.as_ref(), &retry_of)?;

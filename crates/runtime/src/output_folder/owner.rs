@@ -58,7 +58,7 @@ impl OutputFolder {
     /// a newer format, and leaves it as it is.
     pub fn open(path: &Path, command: Command) -> Result<Self, Failure> {
         if path.to_string_lossy().contains("://") {
-            return Err(refusal(path, "only `run` and `sink` can write to object storage; choose a folder"));
+            return Err(refusal(path, "only `run`, `retry` and `sink` can write to object storage; choose a folder"));
         }
 
         let contents = inspect(path, command)?;
