@@ -130,7 +130,7 @@ pub(crate) struct RunSpending {
     budget: Mutex<Option<Budget>>,
     /// The servers on which it is spent.
     servers: OnceLock<SharedServers>,
-    /// Set if this worker is chosen for the review test, so that `status` can name the test's servers.
+    /// The writer that takes the review test, if this worker was chosen for it. `status` shows that writer's servers.
     examiner: Mutex<Weak<Writer>>,
 }
 

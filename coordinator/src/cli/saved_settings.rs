@@ -46,7 +46,7 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     let identity = match identity_to_continue(command, given) {
         Ok(Some(identity)) => identity,
         Err(newer_format @ Failure::Usage(_)) => return Err(newer_format),
-        // A second download might work, and the retry would then go on without the run's settings.
+        // `retry` downloads the run again later. If only that download worked, it would run with default settings.
         Err(failure) if command == "retry" => return Err(failure),
         // The command itself reports files that it cannot use.
         Ok(None) | Err(_) => return Ok(Map::new()),

@@ -22,7 +22,8 @@ use crate::{part::Part, sharding::PartNumbers};
 
 /// How often the estimate of the number of items is updated.
 const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
-/// How long the end of a run waits for an estimate. Its last results are not uploaded yet, and the input may be down.
+/// How long a run that is ending waits for an estimate of its input's size. The input's server may be down, and the run
+/// uploads its last results only afterwards.
 const ESTIMATE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Items in the order of their numbers. Nothing comes after an error.
@@ -43,7 +44,7 @@ pub struct Corpus {
     share: Option<Share>,
     /// A file with a function on each line, which takes the place of the input.
     pub given_functions: Option<PathBuf>,
-    /// The first result of [`Self::estimate_from_sample`].
+    /// The result of [`Self::estimate_from_sample`], once it has succeeded.
     estimate: Arc<OnceCell<u64>>,
 }
 
@@ -106,9 +107,12 @@ impl Corpus {
         self.index.progress().is_at_limit
     }
 
-    /// Estimates the items of the part, if no limit ends it and `--exclude` skips so many of the run. The estimate is from a
-    /// few files, and does not depend on how far the collector is. Returns 0 if there is no estimate.
+    /// Estimates how many items the part would have without a limit. `excluded` is the number of items that `--exclude`
+    /// skips in the whole run. Returns 0 if there is no estimate.
+    ///
+    /// The result does not depend on the collector's progress, so it is the same after a restart.
     pub async fn items_without_limit(&self, excluded: u64) -> u64 {
+        // A retry gets a list of functions, and has no input files to estimate.
         if self.given_functions.is_some() {
             return 0;
         }
@@ -175,7 +179,7 @@ impl Corpus {
         }
     }
 
-    /// Estimates the items of the whole input from a few of its files.
+    /// Estimates the number of items in the whole input by reading a few of its files. Later calls reuse the result.
     async fn estimate_from_sample(&self) -> Option<u64> {
         // The sample ignores `--max-functions`, because `expected_items` applies that limit more accurately, with the
         // collector's real counts.

@@ -220,8 +220,9 @@ fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> R
     }
 }
 
-/// Chooses the worker for the review test. It needs the reviewer's model, on servers that have not failed to answer an
-/// earlier test. The whole run waits for the test, so the worker with the most capacity is chosen.
+/// Chooses the worker for the review test. The worker must have the reviewer's model, and is passed over if its servers
+/// gave no usable answer in an earlier test. The whole run waits for the test, so the worker with the most capacity is
+/// chosen.
 fn choose_examiner(link: &FleetLink<'_>, draft: &RunPlan, failed_tests: &FailedTests) -> Option<Examiner> {
     let reviewer = draft.writing.model_of(Role::Reviewer)?;
     let roster = link.roster();

@@ -116,8 +116,10 @@ impl Joining {
     }
 }
 
-/// Warns if files of the run in `from` are missing or changed. The joined output takes over the run's counts, which no
-/// longer fit them. `named` is the run as the user has named it.
+/// Warns if files of the run in the folder `from` are missing or changed. The retry copies the run's counts, so these
+/// would be wrong for the new output.
+///
+/// `named` is the path or URL that the user has given, for the message.
 pub fn warn_of_changed_files(from: &Path, named: &Path) -> anyhow::Result<()> {
     let mut changed = Vec::new();
     for &shard in shard_files(from)?.keys() {

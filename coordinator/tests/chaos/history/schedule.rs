@@ -15,7 +15,8 @@ const LONG_HISTORY_PERIOD: u64 = 25;
 const LONG_FAULT_S: u64 = 33 * 60;
 
 /// A server answers with nonsense for at least this long, so that it fails two health checks even under a rate limit.
-/// A shorter fault may be blamed on the model, and then changes the output. That is a known limit of the product.
+/// After a shorter fault, the run may take the nonsense for the model's own answers and reject their functions.
+/// docs/requests.md describes this limit.
 const MIN_NONSENSE_S: u64 = 70;
 
 /// The end of a fault that the run must do without.
