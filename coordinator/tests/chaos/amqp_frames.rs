@@ -63,6 +63,8 @@ pub struct FrameFilter {
     incomplete: Vec<u8>,
     /// The channel whose delivery is being dropped, and the rest of its body in bytes (`None` before the header).
     dropping: Option<(u16, Option<u64>)>,
+    /// Whether the broker confirms a published message in the bytes that [`Self::filter`] has returned last.
+    pub has_passed_confirm: bool,
 }
 
 const METHOD: u8 = 1;
@@ -87,6 +89,7 @@ impl FrameFilter {
     pub fn filter(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut received = std::mem::take(&mut self.incomplete);
         received.extend_from_slice(bytes);
+        self.has_passed_confirm = false;
         let (mut passed, mut taken) = (Vec::with_capacity(received.len()), 0);
         while let Some(frame) = first_frame(&received[taken..]) {
             taken += frame.len();
@@ -145,6 +148,7 @@ impl FrameFilter {
                     return true;
                 }
             }
+            (60, 80) => self.has_passed_confirm = true,
             (60, 50) => events.add(BrokerEvent::Returned),
             (60, 120) => events.add(BrokerEvent::Nacked),
             (60, 30) => events.add(BrokerEvent::ConsumerCancelled),

@@ -22,6 +22,8 @@ pub enum NetworkCondition {
     Normal,
     /// All data arrives later by this time.
     Delayed(Duration),
+    /// The broker's confirms arrive later by this time, as they do when its disk is busy.
+    LateConfirms(Duration),
     /// Each connection carries at most this many bytes per second in each direction.
     Throttled(u64),
     /// Nothing arrives, and no connection is closed. The data arrives afterwards, as TCP retransmits it.
@@ -174,7 +176,11 @@ async fn read(
             Err(_) => return,
         };
         let bytes = filter.filter(&buffer[..read]);
-        let delay = if let NetworkCondition::Delayed(delay) = *condition.borrow() { delay } else { Duration::ZERO };
+        let delay = match *condition.borrow() {
+            NetworkCondition::Delayed(delay) => delay,
+            NetworkCondition::LateConfirms(delay) if filter.has_passed_confirm => delay,
+            _ => Duration::ZERO,
+        };
         if sender.send((Instant::now() + delay, bytes)).await.is_err() {
             return;
         }

@@ -1,6 +1,6 @@
 //! Unusual records and messages must not disturb the fleet.
 
-use std::{fs, io::Write};
+use std::{fs, io::Write, time::Duration};
 
 use dataset::output::read_rejections;
 use lapin::{
@@ -16,6 +16,7 @@ use crate::{
     fleet::{Fleet, FleetPlan},
     oracle::expected_output,
     process::wait_until,
+    proxy::NetworkCondition,
     work::{Job, Work},
 };
 
@@ -38,6 +39,7 @@ pub const CASES: &[Case] = &[
         broker: BrokerNeeds::Any,
         run: |context| crashing_record(context, ["llm-0", "llm-1"], ONCE_MENDED),
     },
+    Case { name: "crashes-before-confirms", is_quick: false, broker: BrokerNeeds::Any, run: crashes_before_confirms },
     Case { name: "foreign-messages", is_quick: false, broker: BrokerNeeds::Any, run: foreign_messages },
     Case { name: "huge-records", is_quick: false, broker: BrokerNeeds::Any, run: huge_records },
 ];
@@ -64,6 +66,13 @@ fn crashing_record(
     expected_output(&work, &work.job).compare_except_poisoned(&fleet.out(), "000.py:1")?;
     assert_eq!(read_rejections(&fleet.out()).expect("rejections")[0].source(), crasher.source());
     Ok(report)
+}
+
+/// The broker confirms so late that workers die between publishing a record and acknowledging it. That makes copies of
+/// the killer, which must not multiply.
+fn crashes_before_confirms(context: &mut CaseContext) -> Result<CaseReport, String> {
+    context.proxy.set_condition(NetworkCondition::LateConfirms(Duration::from_millis(250)));
+    crashing_record(context, ["llm-0", "llm-1"], AS_COLLECTED)
 }
 
 /// Messages that no process of the run has sent must end as dead letters. The two of another plan are dropped.

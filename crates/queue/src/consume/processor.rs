@@ -58,11 +58,6 @@ impl<S: Stage> RecordProcessor<S> {
         if set_aside::is_due(&message.history, lost_deliveries) {
             return self.set_aside(message);
         }
-        if message.history.times_set_aside > 0 {
-            // This worker may have returned the record itself. If the record killed it before it has acknowledged the
-            // copy in the isolated queue, that copy would return too, and the killers would multiply.
-            self.finish.run_until_cancelled(sleep(timers::RETRY_PAUSE.get())).await;
-        }
 
         let deadline = tokio::time::Instant::now() + timers::ATTEMPT_DEADLINE.get();
         let mut earlier_failures = message.attempt;

@@ -9,19 +9,25 @@
 //! 3. A record that would be set aside for the 20th time fails as `poison`. An innocent record escapes a killer, or a
 //!    worker in a crash loop, about every second time. That fails only if the killer needs longer than the delay to
 //!    kill, and the innocent record longer still to finish.
+//!
+//! A worker that dies between publishing a record and acknowledging it leaves two copies. Copies of a killer would
+//! cause more such deaths, and so multiply. So a worker holds one copy of a record: the one that was set aside most.
 
 use std::{
-    hash::{BuildHasher as _, RandomState},
+    collections::HashMap,
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, RandomState},
+    mem,
     time::Duration,
 };
 
-use records::message::RetryHistory;
+use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
+use records::message::{Address, Message, RetryHistory, RunId};
 use runtime::timers;
 use tokio::time::sleep;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use super::route::Route;
-use crate::{Consumer as _, Delivery, Queue};
+use crate::{BoxFuture, Consumer as _, Delivery, Queue};
 
 /// A record fails when it would be set aside for this many times at one step.
 pub const MAX_TIMES_SET_ASIDE: u32 = 20;
@@ -38,28 +44,82 @@ pub(super) fn is_due(history: &RetryHistory, lost_deliveries: u64) -> bool {
 /// Returns the records that are set aside to their stage, until `finish` is cancelled.
 pub(super) async fn keep_returning<Q: Queue>(queue: Q, route: Route, finish: CancellationToken) {
     let mut consumer = queue.consume(route.isolated, PREFETCH);
+    let mut held = HeldRecords::default();
     let tasks = TaskTracker::new();
-    let give_up = CancellationToken::new();
 
-    while let Some(Some(delivery)) = finish.run_until_cancelled(consumer.next()).await {
-        tasks.spawn(return_after_delay(queue.clone(), route, delivery, give_up.clone()));
+    loop {
+        tokio::select! {
+            () = finish.cancelled() => break,
+            delivery = consumer.next() => {
+                let Some(delivery) = delivery else { break };
+                if let Some(spare_copy) = held.add(delivery) {
+                    tasks.spawn(spare_copy.receipt.ack());
+                }
+            }
+            Some(delivery) = held.next_due() => {
+                tasks.spawn(return_to_stage(queue.clone(), route, delivery));
+            }
+        }
     }
 
     // The consumer ends first, or the broker would deliver the dropped messages to it again.
     consumer.retire().await;
-    give_up.cancel();
+    drop(held);
     tasks.close();
     tasks.wait().await;
 }
 
-/// Whenever this ends without an acknowledgement, the broker delivers the message again.
-async fn return_after_delay(queue: impl Queue, route: Route, delivery: Delivery, give_up: CancellationToken) {
-    let has_waited = give_up.run_until_cancelled(sleep(random_delay())).await.is_some();
-    if !has_waited || delivery.receipt.is_lost() {
-        return;
+/// The records that wait in this worker for the end of their delay.
+#[derive(Default)]
+struct HeldRecords {
+    deliveries: HashMap<RecordKey, Delivery>,
+    /// Has one future for each delivery, which returns its key after its delay.
+    delays: FuturesUnordered<BoxFuture<'static, RecordKey>>,
+}
+
+impl HeldRecords {
+    /// Holds a record. If a copy of it is held already, returns the one of the two that is no longer needed.
+    fn add(&mut self, new: Delivery) -> Option<Delivery> {
+        let key = RecordKey::of(&new.message);
+        let Some(held) = self.deliveries.get_mut(&key) else {
+            self.deliveries.insert(key.clone(), new);
+            self.delays.push(Box::pin(sleep(random_delay()).map(|()| key)));
+            return None;
+        };
+
+        // With equal counts, the new one must stay. It may be the held message itself, which the broker delivers again
+        // after a lost connection.
+        let keeps_new = new.message.history.times_set_aside >= held.message.history.times_set_aside;
+        Some(if keeps_new { mem::replace(held, new) } else { new })
     }
 
-    if queue.publish(route.retry, &delivery.message).await.is_ok() {
+    /// Waits for the next record whose delay is over. Returns `None` if none is held. Cancelling loses nothing.
+    async fn next_due(&mut self) -> Option<Delivery> {
+        let key = self.delays.next().await?;
+        self.deliveries.remove(&key)
+    }
+}
+
+/// What all copies of a record have in common: their item, the receiver of their result, and their body.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct RecordKey {
+    run_id: RunId,
+    index: u64,
+    reply_to: Option<String>,
+    body_hash: u64,
+}
+
+impl RecordKey {
+    fn of(message: &Message) -> Self {
+        let Address { run_id, index, reply_to, .. } = message.address.clone();
+        let body_hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(&message.body);
+        Self { run_id, index, reply_to, body_hash }
+    }
+}
+
+/// Whenever this ends without an acknowledgement, the broker delivers the message again.
+async fn return_to_stage(queue: impl Queue, route: Route, delivery: Delivery) {
+    if !delivery.receipt.is_lost() && queue.publish(route.retry, &delivery.message).await.is_ok() {
         // If this fails, the record is processed twice, which changes no result.
         let _ = delivery.receipt.ack().await;
     }

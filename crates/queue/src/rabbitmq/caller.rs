@@ -255,7 +255,7 @@ impl ReplyReader {
         Ok(())
     }
 
-    /// A request that is set aside is not lost. If it kills workers, each copy of it would kill as many again.
+    /// A request that is set aside is not lost. If it kills workers, a copy of it would kill more.
     async fn has_requests_set_aside(&self) -> Result<bool, QueueError> {
         let isolated = QueueName::InputsIsolated;
         let is_held = |process: &ProcessStatus| process.unacknowledged.contains_key(isolated.as_str());
