@@ -69,7 +69,7 @@ fn crashing_record(
 }
 
 /// The broker confirms so late that workers die between publishing a record and acknowledging it. That makes copies of
-/// the killer, which must not multiply.
+/// the killer. If they multiply, the run never ends.
 fn crashes_before_confirms(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.proxy.set_condition(NetworkCondition::LateConfirms(Duration::from_millis(250)));
     crashing_record(context, ["llm-0", "llm-1"], AS_COLLECTED)

@@ -55,6 +55,10 @@ impl<S: Stage> RecordProcessor<S> {
     /// Processes a record. If the route asks for it, failed attempts are repeated here, and not through a queue. These
     /// attempts share one deadline, because the broker waits for the acknowledgement.
     pub async fn process_with_retries(&self, message: &Message, lost_deliveries: u64) -> Outgoing {
+        if message.history.times_set_aside >= MAX_TIMES_SET_ASIDE {
+            tracing::warn!(stage = S::NAME.as_str(), index = message.address.index, "a record keeps crashing workers");
+            return self.reject_as_poison(message);
+        }
         if set_aside::is_due(&message.history, lost_deliveries) {
             return self.set_aside(message);
         }
@@ -189,15 +193,10 @@ impl<S: Stage> RecordProcessor<S> {
         Outgoing::rejection(message, &rejection)
     }
 
-    /// Moves a record whose deliveries were lost to the isolated queue. Rejects it if that has happened too often.
+    /// Moves a record whose deliveries were lost to the isolated queue.
     fn set_aside(&self, message: &Message) -> Outgoing {
         let mut message = message.clone();
-        message.history.times_set_aside = message.history.times_set_aside.saturating_add(1);
-
-        if message.history.times_set_aside >= MAX_TIMES_SET_ASIDE {
-            tracing::warn!(stage = S::NAME.as_str(), index = message.address.index, "a record keeps crashing workers");
-            return self.reject_as_poison(&message);
-        }
+        message.history.times_set_aside += 1;
         Outgoing { to: self.route.isolated, message }
     }
 

@@ -6,12 +6,13 @@
 //!    each lost delivery sets it aside again.
 //! 2. Any worker holds it there without reading it, and returns it after a random delay. So the records that were lost
 //!    together do not come back together. Lost deliveries of the isolated queue do not count.
-//! 3. A record that would be set aside for the 20th time fails as `poison`. An innocent record escapes a killer, or a
-//!    worker in a crash loop, about every second time. That fails only if the killer needs longer than the delay to
-//!    kill, and the innocent record longer still to finish.
+//! 3. A record that returns for the 20th time fails as `poison`. An innocent record escapes a killer, or a worker in a
+//!    crash loop, about every second time. That fails only if the killer needs longer than the delay to kill, and the
+//!    innocent record longer still to finish.
 //!
 //! A worker that dies between publishing a record and acknowledging it leaves two copies. Copies of a killer would
-//! cause more such deaths, and so multiply. So a worker holds one copy of a record: the one that was set aside most.
+//! cause more such deaths, and so multiply. So of the copies that meet in a worker, only the one that was set aside
+//! most often stays. That is also why a record is set aside once more before it fails: it removes its earlier copy.
 
 use std::{
     collections::HashMap,
@@ -29,7 +30,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use super::route::Route;
 use crate::{BoxFuture, Consumer as _, Delivery, Queue};
 
-/// A record fails when it would be set aside for this many times at one step.
+/// A record fails when it has been set aside this many times at one step.
 pub const MAX_TIMES_SET_ASIDE: u32 = 20;
 
 /// The most records of one run that a worker holds while they are set aside.
@@ -87,9 +88,9 @@ impl HeldRecords {
             return None;
         };
 
-        // With equal counts, the new one must stay. It may be the held message itself, which the broker delivers again
-        // after a lost connection.
-        let keeps_new = new.message.history.times_set_aside >= held.message.history.times_set_aside;
+        // After a lost connection, the new delivery may be the only copy that is left.
+        let keeps_new =
+            held.receipt.is_lost() || new.message.history.times_set_aside >= held.message.history.times_set_aside;
         Some(if keeps_new { mem::replace(held, new) } else { new })
     }
 

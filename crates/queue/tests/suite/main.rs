@@ -7,6 +7,7 @@ mod permissions;
 mod rabbitmq;
 mod repairs;
 mod set_aside;
+mod set_aside_copies;
 mod settings;
 
 use testing::broker;

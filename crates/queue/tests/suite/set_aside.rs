@@ -1,9 +1,6 @@
 //! A record whose deliveries are lost is set aside for a while, and fails only if that keeps happening.
 
-use std::{
-    collections::{BTreeSet, HashSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use queue::{
     Consumer as _, Queue as _, QueueName,
@@ -17,12 +14,12 @@ use records::{
     reason::StageName,
 };
 use runtime::timers;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::{broker::Broker, rabbitmq};
 
-struct PassingStage;
+pub struct PassingStage;
 
 impl Stage for PassingStage {
     type Input = Function;
@@ -34,7 +31,7 @@ impl Stage for PassingStage {
     }
 }
 
-fn message(index: u64) -> Message {
+pub fn message(index: u64) -> Message {
     let function = Function {
         id: index.to_string(),
         name: "f".into(),
@@ -94,48 +91,6 @@ async fn a_record_that_was_often_set_aside_still_gets_its_attempt() {
     let result = result_after(0, MAX_TIMES_SET_ASIDE - 1, QueueName::Inputs).await;
     assert_eq!(result.record_type, RecordType::Function);
     assert_eq!(result.history.times_set_aside, 0, "the next step counts anew");
-}
-
-/// Sets `records` aside, and returns those that a worker then sends back to their stage.
-async fn returned_from(records: &[Message]) -> HashSet<Message> {
-    let queue = MemoryQueue::with_capacities(|_| 1_000);
-    for record in records {
-        queue.publish(QueueName::FunctionsIsolated, record).await.expect("room");
-    }
-
-    let route = Route { from: &[QueueName::Functions], ..Route::WRITE_INPUTS };
-    let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("a fresh registry");
-    tokio::spawn(consume(Arc::new(PassingStage), queue.clone(), route, 1, metrics, CancellationToken::new()));
-
-    let mut consumer = queue.consume(route.retry, 1_000);
-    let mut returned = HashSet::new();
-    while let Ok(Some(delivery)) = timeout(2 * timers::MAX_SET_ASIDE_DELAY.get(), consumer.next()).await {
-        assert!(returned.insert(delivery.message), "a copy has returned too");
-        delivery.receipt.ack().await.expect("acknowledged");
-    }
-    returned
-}
-
-#[tokio::test(start_paused = true)]
-async fn of_all_copies_only_the_one_that_was_set_aside_most_returns() {
-    let copy = |times_set_aside| {
-        let mut record = message(0);
-        record.history.times_set_aside = times_set_aside;
-        record
-    };
-
-    assert_eq!(returned_from(&[3, 7, 7, 5].map(copy)).await, HashSet::from([copy(7)]));
-}
-
-#[tokio::test(start_paused = true)]
-async fn records_that_only_resemble_each_other_all_return() {
-    let mut records = [0; 5].map(message);
-    records[1].address.index = 1;
-    records[2].address.run_id = RunId("another".into());
-    records[3].address.reply_to = Some("a caller".into());
-    records[4].body = message(1).body;
-
-    assert_eq!(returned_from(&records).await, HashSet::from(records));
 }
 
 #[tokio::test(start_paused = true)]
