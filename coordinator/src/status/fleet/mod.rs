@@ -136,19 +136,24 @@ impl FleetStatus {
             return bottleneck::in_review_test(&self.processes);
         };
 
-        let mut backlogs = Backlogs::default();
-        for (name, queue) in work_queues().zip(&self.queues) {
-            let backlog = match name {
-                QueueName::Dead => continue,
-                QueueName::Outcomes => &mut backlogs.sink,
-                QueueName::FunctionsIsolated | QueueName::InputsIsolated => &mut backlogs.set_aside,
-                QueueName::Inputs | QueueName::InputsRetry => &mut backlogs.exec,
-                _ => &mut backlogs.llm,
-            };
-            *backlog += queue.messages();
-        }
-        bottleneck::find(admission, backlogs, &self.processes)
+        bottleneck::find(admission, backlogs(&self.queues), &self.processes)
     }
+}
+
+fn backlogs(queues: &[QueueStatus]) -> Backlogs {
+    let mut backlogs = Backlogs::default();
+    for (name, queue) in work_queues().zip(queues) {
+        let backlog = match name {
+            // Records in the retry queue wait for their delay to end, so more workers would not help them.
+            QueueName::Dead | QueueName::InputsRetry => continue,
+            QueueName::Outcomes => &mut backlogs.sink,
+            QueueName::FunctionsIsolated | QueueName::InputsIsolated => &mut backlogs.set_aside,
+            QueueName::Inputs => &mut backlogs.exec,
+            _ => &mut backlogs.llm,
+        };
+        *backlog += queue.messages();
+    }
+    backlogs
 }
 
 /// The queues that the status shows, in its order.
@@ -212,5 +217,25 @@ fn phase(connected: ConnectedProcesses, sink: Option<&RunStatus>) -> RunPhase {
         // The sink of the old fleet publishes no phase.
         None if sink.is_finished() => RunPhase::Finished,
         None => RunPhase::Stopped,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn records_that_wait_for_a_retry_are_no_backlog_of_the_sandboxes() {
+        let status = |name: QueueName| {
+            let ready = match name {
+                QueueName::Inputs => 2,
+                QueueName::InputsRetry => 40,
+                _ => 0,
+            };
+            QueueStatus { queue: name.as_str(), depth: Depth { ready, consumers: 1 }, unacknowledged: 0 }
+        };
+
+        let Backlogs { llm, exec, sink, set_aside } = backlogs(&Vec::from_iter(work_queues().map(status)));
+        assert_eq!([llm, exec, sink, set_aside], [0, 2, 0, 0]);
     }
 }

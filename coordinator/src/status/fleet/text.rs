@@ -86,8 +86,8 @@ impl FleetStatus {
         }
 
         if self.set_aside > 0 {
-            let cause = "whose workers have crashed or lost their connections";
-            text += &line("set aside", format_args!("{} functions, {cause}", self.set_aside));
+            let cause = "because workers have crashed or lost their connections";
+            text += &line("set aside", format_args!("{} of the functions, {cause}", self.set_aside));
         }
 
         text += &line("state", self.state);

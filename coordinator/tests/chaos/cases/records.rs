@@ -65,6 +65,8 @@ fn crashing_record(
     let report = context.finish_without_comparison(&mut fleet, &work, "a record that crashes its worker", &evidence)?;
     expected_output(&work, &work.job).compare_except_poisoned(&fleet.out(), "000.py:1")?;
     assert_eq!(read_rejections(&fleet.out()).expect("rejections")[0].source(), crasher.source());
+    let names_crasher = |line: &str| line.contains("keeps crashing workers") && line.contains("000.py:1");
+    assert!(workers.iter().any(|role| fleet.log(role).lines().any(names_crasher)), "no log names the function");
     Ok(report)
 }
 

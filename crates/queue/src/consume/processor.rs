@@ -56,7 +56,9 @@ impl<S: Stage> RecordProcessor<S> {
     /// attempts share one deadline, because the broker waits for the acknowledgement.
     pub async fn process_with_retries(&self, message: &Message, lost_deliveries: u64) -> Outgoing {
         if message.history.times_set_aside >= MAX_TIMES_SET_ASIDE {
-            tracing::warn!(stage = S::NAME.as_str(), index = message.address.index, "a record keeps crashing workers");
+            let (stage, index) = (S::NAME.as_str(), message.address.index);
+            let id = message.function().map(|function| function.id);
+            tracing::warn!(stage, index, id, "a record keeps crashing workers");
             return self.reject_as_poison(message);
         }
         if set_aside::is_due(&message.history, lost_deliveries) {
