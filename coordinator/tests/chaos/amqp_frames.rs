@@ -23,6 +23,8 @@ pub enum BrokerEvent {
     /// The broker ended a consumer.
     ConsumerCancelled,
     ChannelClosed,
+    /// The broker has declared an exchange. A coordinator does that again when nothing finishes.
+    ExchangeDeclared,
     /// The broker told publishers to wait.
     ConnectionBlocked,
     /// A delivery was dropped here, before it reached the client.
@@ -153,6 +155,7 @@ impl FrameFilter {
             (60, 120) => events.add(BrokerEvent::Nacked),
             (60, 30) => events.add(BrokerEvent::ConsumerCancelled),
             (20, 40) => events.add(BrokerEvent::ChannelClosed),
+            (40, 11) => events.add(BrokerEvent::ExchangeDeclared),
             (10, 60) => events.add(BrokerEvent::ConnectionBlocked),
             _ => {}
         }

@@ -98,12 +98,15 @@ impl FleetTransport {
 
     /// Republishes the functions that the broker has lost or has moved to its dead-letter queue.
     pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> Infallible {
+        let pause = timers::REPORT_INTERVAL.get() / 2;
         let mut idle_timer = BackoffTimer::with_shortest_wait();
         let mut declare_timer = BackoffTimer::with_shortest_wait();
         let mut steps_before = BTreeMap::new();
 
         loop {
-            tokio::time::sleep(timers::REPORT_INTERVAL.get() / 2).await;
+            tokio::time::sleep(pause).await;
+            idle_timer.waited += pause;
+            declare_timer.waited += pause;
 
             let have_some_finished = self.drop_copies_of_finished() > 0;
             // `steps` leaves out the tokens that test a server. A `worker-llm` spends some at each start, even when
@@ -191,23 +194,25 @@ impl FleetTransport {
 
 /// Says when a remedy is due. Its user lengthens `wait` each time that the remedy does not help.
 struct BackoffTimer {
-    started_at: Instant,
+    /// The sum of the pauses between checks. Calls to a slow broker do not count, because nobody watches the workers
+    /// meanwhile.
+    waited: Duration,
     wait: Duration,
 }
 
 impl BackoffTimer {
     /// Starts a timer with the shortest wait.
     fn with_shortest_wait() -> Self {
-        Self { started_at: Instant::now(), wait: timers::LOST_WHEN_IDLE.get() }
+        Self { waited: Duration::ZERO, wait: timers::LOST_WHEN_IDLE.get() }
     }
 
     /// Lets the current wait begin again.
     fn repeat_wait(&mut self) {
-        self.started_at = Instant::now();
+        self.waited = Duration::ZERO;
     }
 
     fn has_expired(&self) -> bool {
-        self.started_at.elapsed() >= self.wait
+        self.waited >= self.wait
     }
 }
 

@@ -1,11 +1,15 @@
 //! Faults in the broker: it ends, refuses messages, or loses queues.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::{
     amqp_frames::BrokerEvent,
-    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome},
+    context::{
+        BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome, wait_until_working,
+    },
+    fleet::{Fleet, FleetPlan},
     process::wait_until,
+    proxy::NetworkCondition,
     work::Work,
 };
 
@@ -26,6 +30,7 @@ pub const CASES: &[Case] = &[
     Case { name: "bindings-removed", is_quick: false, broker: BrokerNeeds::Any, run: bindings_removed },
     Case { name: "queue-deleted", is_quick: false, broker: BrokerNeeds::Any, run: empty_queue_deleted },
     Case { name: "queue-deleted-full", is_quick: false, broker: BrokerNeeds::Any, run: full_queue_deleted },
+    Case { name: "slow-to-declare", is_quick: false, broker: BrokerNeeds::Any, run: slow_to_declare },
     Case { name: "broker-reset", is_quick: false, broker: BrokerNeeds::Configured(""), run: reset },
     Case { name: "broker-and-llm-killed", is_quick: false, broker: BrokerNeeds::Any, run: killed_with_workers },
 ];
@@ -190,6 +195,27 @@ fn full_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> {
             fleet.log("run").contains(LOST_WARNING)
         });
     })
+}
+
+/// While nothing finishes, a coordinator declares its queues again. However long that takes, no function counts as lost.
+fn slow_to_declare(context: &mut CaseContext) -> Result<CaseReport, String> {
+    let work = Work::usual();
+    let plan = FleetPlan::new(&work, context.name, &context.proxy.url(), context.folder).with_fast_timers();
+    let mut fleet = Fleet::start(plan, &[]);
+    wait_until_working(&fleet);
+
+    let declared = || context.proxy.broker_events().count(BrokerEvent::ExchangeDeclared);
+    // Each of the two runs declares its two exchanges three times.
+    let enough = declared() + 12;
+    context.proxy.set_condition(NetworkCondition::Delayed(Duration::from_millis(25)));
+    wait_until("the queues are declared again", DEADLINE, || declared() >= enough);
+    context.proxy.set_condition(NetworkCondition::Normal);
+
+    let report = context.finish(&mut fleet, &work, "each call takes 50 ms", &[])?;
+    if ["run", "neighbour"].iter().any(|role| fleet.log(role).contains(LOST_WARNING)) {
+        return Err("functions that workers held were published again".into());
+    }
+    Ok(report)
 }
 
 /// The broker loses all queues, and with them the plans. New workers must learn them all the same.
