@@ -17,7 +17,7 @@ use std::{
 use crate::{
     context::DEADLINE,
     llm::Llm,
-    process::{WithFastTimers as _, handles_sigterm, program, wait_until},
+    process::{FAST_TIMERS, handles_sigterm, program, wait_until},
     work::{Job, Work},
 };
 
@@ -30,7 +30,8 @@ pub struct FleetPlan {
     /// The program and the arguments of each role.
     commands: BTreeMap<&'static str, (&'static str, String)>,
     folder: PathBuf,
-    has_fast_timers: bool,
+    /// How many times as fast the timers of all processes run.
+    timer_speed: u32,
 }
 
 impl FleetPlan {
@@ -51,7 +52,7 @@ impl FleetPlan {
         commands.extend(["llm-0", "llm-1"].map(|role| (role, ("worker-llm", work.llm.flags()))));
         commands.extend(["exec-0", "exec-1"].map(|role| (role, ("worker-exec", work.sandbox_flags()))));
         commands.values_mut().for_each(|(_, arguments)| *arguments += &common);
-        Self { commands, folder: folder.to_owned(), has_fast_timers: false }
+        Self { commands, folder: folder.to_owned(), timer_speed: 1 }
     }
 
     /// Standing workers without a run. Each worker-llm has a server of its own.
@@ -69,11 +70,15 @@ impl FleetPlan {
     pub fn of_roles(roles: Vec<(&'static str, &'static str, String)>, amqp_url: &str, folder: &Path) -> Self {
         let common = format!("--amqp-url {amqp_url} --startup-wait 600");
         let commands = roles.into_iter().map(|(role, program, flags)| (role, (program, format!("{flags} {common}"))));
-        Self { commands: commands.collect(), folder: folder.to_owned(), has_fast_timers: false }
+        Self { commands: commands.collect(), folder: folder.to_owned(), timer_speed: 1 }
     }
 
     pub fn with_fast_timers(self) -> Self {
-        Self { has_fast_timers: true, ..self }
+        self.with_timer_speed(FAST_TIMERS)
+    }
+
+    pub fn with_timer_speed(self, timer_speed: u32) -> Self {
+        Self { timer_speed, ..self }
     }
 }
 
@@ -316,8 +321,6 @@ fn spawn(plan: &FleetPlan, role: &str, failpoint: &str) -> Child {
     let stderr = log.try_clone().expect("a log");
     let mut command = program(name);
     command.args(arguments.split_whitespace()).current_dir(&plan.folder).env("CASE2CODE_FAILPOINT", failpoint);
-    if plan.has_fast_timers {
-        command.with_fast_timers();
-    }
+    command.env(runtime::timers::SPEED_VARIABLE, plan.timer_speed.to_string());
     command.stdout(Stdio::from(log)).stderr(Stdio::from(stderr)).spawn().expect("it starts")
 }

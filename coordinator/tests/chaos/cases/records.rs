@@ -44,6 +44,9 @@ pub const CASES: &[Case] = &[
     Case { name: "huge-records", is_quick: false, broker: BrokerNeeds::Any, run: huge_records },
 ];
 
+/// With faster timers, workers on a busy machine cannot connect before their runs seem silent.
+const TIMER_SPEED: u32 = 4;
+
 const AS_COLLECTED: &str = r#"deliver:"name":"mended_99"=1"#;
 const ONCE_MENDED: &str = r#"deliver:"original":{"function":{"id":"000.py:1","name":"mended_99"=1"#;
 
@@ -58,7 +61,7 @@ fn crashing_record(
     let subjects =
         [crasher, Course::Kept.numbered(10), Course::Rewritten.numbered(11), Course::Questioned.numbered(12)];
     let work = Work { job: Job::of(subjects.map(|subject| subject.source()).into()), ..Work::usual() };
-    let plan = FleetPlan::new(&work, context.name, &context.proxy.url(), context.folder).with_fast_timers();
+    let plan = FleetPlan::new(&work, context.name, &context.proxy.url(), context.folder).with_timer_speed(TIMER_SPEED);
     let mut fleet = Fleet::start(plan, &workers);
     workers.iter().for_each(|role| fleet.start_with_failpoint(role, failpoint));
     let evidence = [Evidence::Restarts(3)];
@@ -73,7 +76,7 @@ fn crashing_record(
 /// The broker confirms so late that workers die between publishing a record and acknowledging it. That makes copies of
 /// the killer. If they multiply, the run never ends.
 fn crashes_before_confirms(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.proxy.set_condition(NetworkCondition::LateConfirms(Duration::from_millis(250)));
+    context.proxy.set_condition(NetworkCondition::LateConfirms(Duration::from_millis(500)));
     crashing_record(context, ["llm-0", "llm-1"], AS_COLLECTED)
 }
 
