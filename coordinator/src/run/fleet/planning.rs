@@ -249,8 +249,9 @@ async fn wait_for_test(link: &FleetLink<'_>, examiner: &str) -> ReviewTestEnd {
             Some(WorkerState::Starting) if is_budget_overrun(link) => return ReviewTestEnd::Abandoned,
             Some(WorkerState::Starting) => {}
             Some(WorkerState::Halted(reason)) => return ReviewTestEnd::Halted(reason.clone()),
-            // The examiner may not have answered the announcement yet.
-            None if asked_at.elapsed() < 2 * timers::REPORT_INTERVAL.get() => {}
+            // The examiner may not have answered the announcement yet. A new one would make all workers connect again,
+            // so on a busy fleet the next examiner would be late too.
+            None if asked_at.elapsed() < timers::WORKER_SILENCE.get() => {}
             _ => {
                 let grade = roster.llm_offers().find_map(|(_, offer)| offer.grade);
                 return grade.map_or(ReviewTestEnd::Abandoned, ReviewTestEnd::Graded);

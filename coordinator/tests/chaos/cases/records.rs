@@ -44,7 +44,7 @@ pub const CASES: &[Case] = &[
     Case { name: "huge-records", is_quick: false, broker: BrokerNeeds::Any, run: huge_records },
 ];
 
-/// With faster timers, workers on a busy machine cannot connect before their runs seem silent.
+/// Workers restart all the time here. On a busy machine, faster timers would leave them too little time to connect.
 const TIMER_SPEED: u32 = 4;
 
 const AS_COLLECTED: &str = r#"deliver:"name":"mended_99"=1"#;
