@@ -23,7 +23,7 @@ pub enum BrokerEvent {
     /// The broker ended a consumer.
     ConsumerCancelled,
     ChannelClosed,
-    /// The broker has declared an exchange. A coordinator does that again when nothing finishes.
+    /// The broker has declared an exchange. Coordinators repeat their declarations while no function finishes.
     ExchangeDeclared,
     /// The broker told publishers to wait.
     ConnectionBlocked,
@@ -65,7 +65,7 @@ pub struct FrameFilter {
     incomplete: Vec<u8>,
     /// The channel whose delivery is being dropped, and the rest of its body in bytes (`None` before the header).
     dropping: Option<(u16, Option<u64>)>,
-    /// Whether the broker confirms a published message in the bytes that [`Self::filter`] has returned last.
+    /// Whether the last result of [`Self::filter`] contains a publisher confirm.
     pub has_passed_confirm: bool,
 }
 

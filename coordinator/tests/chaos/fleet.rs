@@ -30,7 +30,7 @@ pub struct FleetPlan {
     /// The program and the arguments of each role.
     commands: BTreeMap<&'static str, (&'static str, String)>,
     folder: PathBuf,
-    /// How many times as fast the timers of all processes run.
+    /// The factor by which the timers of all processes are sped up. 1 is real time.
     timer_speed: u32,
 }
 

@@ -22,7 +22,7 @@ pub enum NetworkCondition {
     Normal,
     /// All data arrives later by this time.
     Delayed(Duration),
-    /// The broker's confirms arrive later by this time, as they do when its disk is busy.
+    /// Publisher confirms are delayed by this time, as if the broker's disk were busy.
     LateConfirms(Duration),
     /// Each connection carries at most this many bytes per second in each direction.
     Throttled(u64),

@@ -105,7 +105,7 @@ pub const RUN_STATUS_INTERVAL: Timer = seconds(2);
 pub const OWNER_PING_INTERVAL: Timer = seconds(2);
 /// A ping that comes back proves the ownership for this long after it was sent.
 pub const OWNER_LEASE: Timer = seconds(10);
-/// The functions under way count as lost if no queue and no worker has had any of them for this long.
+/// The functions under way count as lost if no queue and no worker has had any of them for at least this long.
 pub const LOST_WHEN_IDLE: Timer = seconds(15);
 /// In a busy run, a function counts as lost once it has been under way for this long, while very many later ones have
 /// finished.

@@ -6,13 +6,14 @@
 //!    each lost delivery sets it aside again.
 //! 2. Any worker holds it there without reading it, and returns it after a random delay. So the records that were lost
 //!    together do not come back together. Lost deliveries of the isolated queue do not count.
-//! 3. A record that returns for the 20th time fails as `poison`. An innocent record escapes a killer, or a worker in a
-//!    crash loop, about every second time. That fails only if the killer needs longer than the delay to kill, and the
-//!    innocent record longer still to finish.
+//! 3. A record that returns for the 20th time fails as `poison`. A sound record gets through about every second time,
+//!    even if another record keeps killing its worker. It can still fail if it takes so long that its worker always
+//!    dies first.
 //!
-//! A worker that dies between publishing a record and acknowledging it leaves two copies. Copies of a killer would
-//! cause more such deaths, and so multiply. So of the copies that meet in a worker, only the one that was set aside
-//! most often stays. That is also why a record is set aside once more before it fails: it removes its earlier copy.
+//! A worker that dies between publishing a record and acknowledging it leaves two copies. If the record kills workers,
+//! its copies would multiply. So a worker that holds two copies drops the one that was set aside less often, or the one
+//! whose connection is lost. A record is set aside once more before it fails, so that its earlier copy is dropped too.
+//! Copies in different workers are not merged.
 
 use std::{
     collections::HashMap,
@@ -74,7 +75,7 @@ pub(super) async fn keep_returning<Q: Queue>(queue: Q, route: Route, finish: Can
 #[derive(Default)]
 struct HeldRecords {
     deliveries: HashMap<RecordKey, Delivery>,
-    /// Has one future for each delivery, which returns its key after its delay.
+    /// One timer for each held record. When it ends, it gives the record's key.
     delays: FuturesUnordered<BoxFuture<'static, RecordKey>>,
 }
 
@@ -118,7 +119,7 @@ impl RecordKey {
     }
 }
 
-/// Whenever this ends without an acknowledgement, the broker delivers the message again.
+/// Sends a record back to its stage. If that fails, the record stays in the isolated queue.
 async fn return_to_stage(queue: impl Queue, route: Route, delivery: Delivery) {
     if !delivery.receipt.is_lost() && queue.publish(route.retry, &delivery.message).await.is_ok() {
         // If this fails, the record is processed twice, which changes no result.

@@ -255,7 +255,7 @@ impl ReplyReader {
         Ok(())
     }
 
-    /// A request that is set aside is not lost. If it kills workers, a copy of it would kill more.
+    /// Whether some request is set aside. It is not lost, and publishing it again could crash more workers.
     async fn has_requests_set_aside(&self) -> Result<bool, QueueError> {
         let isolated = QueueName::InputsIsolated;
         let is_held = |process: &ProcessStatus| process.unacknowledged.contains_key(isolated.as_str());
