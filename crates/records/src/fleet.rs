@@ -120,7 +120,7 @@ pub enum WorkerState {
     /// Further requests to the worker's servers would be useless, for this reason. The run ends if no other worker can
     /// serve it.
     Halted(String),
-    /// The worker has stopped.
+    /// The worker has ended its work on this announcement.
     Gone,
 }
 

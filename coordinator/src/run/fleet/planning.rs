@@ -17,7 +17,10 @@ use tokio::time::sleep;
 use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
 
-use super::link::{FleetLink, PlanStage};
+use super::{
+    link::{FleetLink, PlanStage},
+    roster::Roster,
+};
 use crate::{destination::names::PLAN_NOTE, progress::review_test, run::admission::headroom};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
@@ -173,7 +176,7 @@ struct Examiner {
 /// How a review test has ended.
 enum ReviewTestEnd {
     Graded(Grade),
-    /// The examiner has gone, or the budget is spent.
+    /// The examiner has given no grade, or the budget is spent.
     Abandoned,
     /// The examiner has halted for this reason.
     Halted(String),
@@ -243,19 +246,25 @@ async fn wait_for_test(link: &FleetLink<'_>, examiner: &str) -> ReviewTestEnd {
     loop {
         sleep(CHECK_INTERVAL).await;
 
-        let roster = link.roster();
-        match roster.state_of(examiner) {
-            // The examiner says that it is starting for as long as it takes the test.
-            Some(WorkerState::Starting) if is_budget_overrun(link) => return ReviewTestEnd::Abandoned,
-            Some(WorkerState::Starting) => {}
-            Some(WorkerState::Halted(reason)) => return ReviewTestEnd::Halted(reason.clone()),
-            // The examiner may not have answered the announcement yet. A new one would make all workers connect again,
-            // so on a busy fleet the next examiner would be late too.
-            None if asked_at.elapsed() < timers::WORKER_SILENCE.get() => {}
-            _ => {
-                let grade = roster.llm_offers().find_map(|(_, offer)| offer.grade);
-                return grade.map_or(ReviewTestEnd::Abandoned, ReviewTestEnd::Graded);
-            }
+        if let Some(end) = end_of_test(&link.roster(), examiner, asked_at.elapsed(), is_budget_overrun(link)) {
+            return end;
+        }
+    }
+}
+
+/// How the review test has ended, or `None` while it goes on. `waited` is the time since the examiner was asked.
+fn end_of_test(roster: &Roster, examiner: &str, waited: Duration, is_budget_overrun: bool) -> Option<ReviewTestEnd> {
+    match roster.state_of(examiner) {
+        // The examiner says that it is starting for as long as it takes the test.
+        Some(WorkerState::Starting) => is_budget_overrun.then_some(ReviewTestEnd::Abandoned),
+        Some(WorkerState::Halted(reason)) => Some(ReviewTestEnd::Halted(reason.clone())),
+        // The examiner has not answered yet, or has stopped before it could. A new announcement would make all workers
+        // connect again, so on a busy fleet the next examiner would be late too.
+        None if !roster.has_heard_from(examiner) && waited < timers::WORKER_SILENCE.get() => None,
+        // The examiner has finished, refuses, has signed off, or has been silent for too long.
+        _ => {
+            let grade = roster.llm_offers().find_map(|(_, offer)| offer.grade);
+            Some(grade.map_or(ReviewTestEnd::Abandoned, ReviewTestEnd::Graded))
         }
     }
 }
@@ -263,4 +272,44 @@ async fn wait_for_test(link: &FleetLink<'_>, examiner: &str) -> ReviewTestEnd {
 /// Whether the usage is so far beyond the limit that the workers begin no further request.
 fn is_budget_overrun(link: &FleetLink<'_>) -> bool {
     headroom(link.budget, &link.budget.total()) == Some(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use records::{RecordType, fleet::Report};
+
+    use super::*;
+
+    const EXAMINER: &str = "examiner";
+
+    fn roster_with(worker: &str, state: WorkerState) -> Roster {
+        let mut roster = Roster::default();
+        roster.enter(RecordType::LlmReport, Report { worker: worker.into(), state, ..Report::default() });
+        roster
+    }
+
+    #[test]
+    fn a_late_examiner_has_as_long_to_answer_as_any_worker() {
+        let roster = roster_with("another worker", WorkerState::Gone);
+        let silence = timers::WORKER_SILENCE.get();
+
+        assert!(end_of_test(&roster, EXAMINER, silence - CHECK_INTERVAL, false).is_none());
+        assert!(matches!(end_of_test(&roster, EXAMINER, silence, false), Some(ReviewTestEnd::Abandoned)));
+    }
+
+    #[test]
+    fn the_run_does_not_wait_for_an_examiner_that_has_signed_off() {
+        let roster = roster_with(EXAMINER, WorkerState::Gone);
+
+        assert!(matches!(end_of_test(&roster, EXAMINER, Duration::ZERO, false), Some(ReviewTestEnd::Abandoned)));
+    }
+
+    #[test]
+    fn a_slow_review_test_goes_on_until_the_budget_is_overrun() {
+        let roster = roster_with(EXAMINER, WorkerState::Starting);
+        let waited = 100 * timers::WORKER_SILENCE.get();
+
+        assert!(end_of_test(&roster, EXAMINER, waited, false).is_none());
+        assert!(matches!(end_of_test(&roster, EXAMINER, waited, true), Some(ReviewTestEnd::Abandoned)));
+    }
 }

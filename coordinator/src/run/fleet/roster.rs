@@ -179,6 +179,11 @@ impl Roster {
         self.llm_reports().find(|report| report.worker == worker).map(|report| &report.state)
     }
 
+    /// Whether the roster has a report of this worker, even if the worker has gone since.
+    pub fn has_heard_from(&self, worker: &str) -> bool {
+        self.latest_reports.values().any(|received| received.report.worker == worker)
+    }
+
     /// How many records a worker-llm can use at once. A rate limit lowers this.
     pub fn capacity_of(&self, worker: &str) -> usize {
         self.llm_reports().find(|report| report.worker == worker).map_or(0, |report| report.capacity)
