@@ -17,7 +17,7 @@ PROGRAM = $(or $(CARGO_TARGET_DIR),target)/debug/case2code
 DEMO_WRITER = $(if $(LLM_URL),$(if $(MODEL),--model '$(MODEL)'),--writer builtin)
 DEMO_FUNCTION = digit_sum
 RUN_TESTS = python3 -Bu .ci/run_tests.py $(if $(COMPLETE),--complete) $(ONLY)
-MACHETE_VERSION = 0.9.1
+MACHETE_VERSION = 0.10.1
 MACHETE = target/machete-$(MACHETE_VERSION)/bin/cargo-machete
 MDBOOK_VERSION = 0.5.2
 MDBOOK = target/mdbook-$(MDBOOK_VERSION)/bin/mdbook
@@ -111,7 +111,7 @@ program: cargo
 	cargo build --locked -p coordinator
 
 cargo:
-	@command -v cargo >/dev/null || { echo "make: this needs Rust 1.95 or newer, which https://rustup.rs installs"; exit 1; }
+	@command -v cargo >/dev/null || { echo "make: this needs Rust 1.100 or newer, which https://rustup.rs installs"; exit 1; }
 	@command -v cc >/dev/null || { echo "make: this needs a C compiler, such as the package gcc"; exit 1; }
 
 python:

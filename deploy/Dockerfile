@@ -2,7 +2,7 @@
 #   docker build -f deploy/Dockerfile --target worker-exec -t case2code/worker-exec .
 # To use binaries that are already built, put case2code, worker-llm and worker-exec into dist/ and add
 #   --build-arg BINARIES=prebuilt --build-arg RUST=debian:trixie-slim
-ARG RUST=rust:1.95-slim-trixie
+ARG RUST=rust:1.100-slim-trixie
 ARG DEBIAN=debian:trixie-slim
 ARG PYTHON=python:3.13-slim-trixie
 

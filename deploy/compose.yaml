@@ -78,7 +78,7 @@ services:
       target: coordinator
       args:
         BINARIES: "${BINARIES:-compiled}"
-        RUST: "${RUST_IMAGE:-rust:1.95-slim-trixie}"
+        RUST: "${RUST_IMAGE:-rust:1.100-slim-trixie}"
         PACKAGES: "${PACKAGES:-}"
 
   submit:

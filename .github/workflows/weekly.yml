@@ -12,7 +12,7 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
-      - uses: dtolnay/rust-toolchain@1.95.0
+      - uses: dtolnay/rust-toolchain@1.100.1
       - uses: mamba-org/setup-micromamba@v2
       - name: Make room for images and models
         run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
@@ -28,4 +28,4 @@ jobs:
       - uses: actions/checkout@v4
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          rust-version: "1.95.0"
+          rust-version: "1.100.1"

@@ -122,7 +122,7 @@ impl PromptTemplate {
             Some(text) => text.clone(),
             None => builtin_text(name)?.to_owned(),
         };
-        let sha256 = format!("{:x}", Sha256::digest(text.as_bytes()));
+        let sha256 = hex::encode(Sha256::digest(text.as_bytes()));
         let environment = compile(name, text).map_err(|error| invalid_template(name, error))?;
 
         let template = Self { name: name.to_owned(), sha256, own_text, environment };

@@ -3,7 +3,6 @@
 //! A corpus gives only the items of its own part, and numbers them from 0.
 
 use std::{
-    convert::Infallible,
     fs::File,
     io::BufReader,
     path::{Path, PathBuf},
@@ -168,7 +167,7 @@ impl Corpus {
     }
 
     /// Keeps the metric `expected_items` at an estimate of the number of this part's items.
-    pub async fn keep_estimating(&self, expected_items: &Gauge) -> Infallible {
+    pub async fn keep_estimating(&self, expected_items: &Gauge) -> ! {
         // A short run needs no estimate, and should not read a sample of the input for one.
         tokio::time::sleep(ESTIMATE_INTERVAL).await;
         let estimate_from_sample = self.estimate_from_sample().await.unwrap_or(0);

@@ -2,8 +2,6 @@
 //!
 //! Each process publishes a [`Statement`] with its settings on the broker. A [`SettingsWatch`] compares the statements.
 
-use std::convert::Infallible;
-
 use queue::legacy::{
     settings_watch::SettingsWatch,
     statement::{Statement, WorkerSettings},
@@ -43,7 +41,7 @@ pub fn worker_settings(workers: &[String]) -> Vec<WorkerSettings> {
 }
 
 /// Publishes the sink's statement again when its run opens, and whenever the run has a new worker.
-pub async fn keep_statement_current(watch: &SettingsWatch, monitor: &RunMonitor) -> Infallible {
+pub async fn keep_statement_current(watch: &SettingsWatch, monitor: &RunMonitor) -> ! {
     let mut updates = monitor.run.subscribe();
     loop {
         let latest = updates.borrow_and_update().clone();

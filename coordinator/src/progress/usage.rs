@@ -1,6 +1,6 @@
 //! What a run has spent on its model. It is saved, so that limits apply to all processes of a run together.
 
-use std::{collections::BTreeMap, convert::Infallible, path::Path, time::Duration};
+use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use llm::{
     budget::{Budget, StepUsage, Usage},
@@ -97,7 +97,7 @@ pub fn save(out: &Path, budget: &Budget) {
 }
 
 /// Saves the usage at short intervals, so that a process that is killed leaves it to the next one.
-pub async fn keep_saving(out: &Path, budget: &Budget) -> Infallible {
+pub async fn keep_saving(out: &Path, budget: &Budget) -> ! {
     loop {
         tokio::time::sleep(SAVE_INTERVAL).await;
         save(out, budget);

@@ -2,7 +2,7 @@
 //!
 //! The stages ask the model for inputs, execute the functions, and save the results.
 
-use std::{convert::Infallible, path::Path, sync::Arc, time::Duration};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use assemble::AssembleSettings;
 use llm::budget::Budget;
@@ -187,7 +187,7 @@ impl<'a> LocalPipeline<'a> {
 
 /// Renews the permit that each request to a model needs. The permit is revoked when the run is stopped, and it allows
 /// no requests once the usage is far beyond the budget's limit.
-async fn keep_permitting(budget: &Budget, admission: &Admission, stop: &CancellationToken) -> Infallible {
+async fn keep_permitting(budget: &Budget, admission: &Admission, stop: &CancellationToken) -> ! {
     while !stop.is_cancelled() {
         let total = budget.total();
         let max_tokens = admission.headroom(&total).map(|headroom| total.tokens().saturating_add(headroom));

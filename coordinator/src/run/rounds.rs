@@ -5,7 +5,6 @@
 //! round begins. A killed run loses the temporary file, and makes the records again from the stored answers.
 
 use std::{
-    convert::Infallible,
     fs::File,
     io::{BufRead, BufReader, Seek, Write},
     path::Path,
@@ -79,7 +78,7 @@ impl<'a> BatchRounds<'a> {
     }
 
     /// Moves deferred messages from their queue into the file. It ends only with an error.
-    pub async fn keep_deferred(&self, queue: &MemoryQueue) -> anyhow::Result<Infallible> {
+    pub async fn keep_deferred(&self, queue: &MemoryQueue) -> anyhow::Result<!> {
         let mut consumer = queue.consume(QueueName::Deferred, u16::MAX);
         while let Some(delivery) = consumer.next().await {
             self.append_to_file(&delivery.message)?;

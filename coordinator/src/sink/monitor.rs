@@ -1,7 +1,6 @@
 //! Shows how far a run is while its sink works: in the progress line, the metrics and `case2code status`.
 
 use std::{
-    convert::Infallible,
     path::Path,
     sync::{
         Arc,
@@ -258,7 +257,7 @@ impl RunMonitor {
         }
     }
 
-    pub async fn keep_publishing(&self, queue: &RabbitQueue) -> Infallible {
+    pub async fn keep_publishing(&self, queue: &RabbitQueue) -> ! {
         loop {
             tokio::time::sleep(timers::RUN_STATUS_INTERVAL.get()).await;
             self.publish(queue).await;
@@ -269,12 +268,7 @@ impl RunMonitor {
     ///
     /// With a `budget`, the line also shows the model's usage, and the service that the run is waiting for. `waits_for`
     /// returns the name of that service, if there is one.
-    pub async fn watch(
-        &self,
-        out: &Path,
-        budget: Option<&Budget>,
-        waits_for: impl Fn() -> Option<&'static str>,
-    ) -> Infallible {
+    pub async fn watch(&self, out: &Path, budget: Option<&Budget>, waits_for: impl Fn() -> Option<&'static str>) -> ! {
         let unit = if self.counts_functions() { "functions" } else { "outcomes" };
         let mut progress = ProgressDisplay::start(unit);
         loop {

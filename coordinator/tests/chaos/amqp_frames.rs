@@ -143,7 +143,7 @@ impl FrameFilter {
                 // It ends with the routing key. Plans and reports are repeated anyway.
                 let is_work = payload.ends_with(b".inputs") || payload.ends_with(b".repairs");
                 if is_work
-                    && events.deliveries_to_drop.fetch_update(Ordering::SeqCst, Ordering::SeqCst, decrement).is_ok()
+                    && events.deliveries_to_drop.try_update(Ordering::SeqCst, Ordering::SeqCst, decrement).is_ok()
                 {
                     events.add(BrokerEvent::DeliveryDropped);
                     self.dropping = Some((channel, None));

@@ -244,7 +244,7 @@ fn benchmarks_test_sets_and_samples_come_from_the_hub() {
 #[test]
 fn blobs_are_fetched_on_request_and_checked() {
     let hub = Hub::start();
-    let id_of = |code: &[u8]| format!("{:x}", Sha1::digest(code));
+    let id_of = |code: &[u8]| hex::encode(Sha1::digest(code));
     let mut rows = Vec::new();
     for k in 0..1000 {
         let code = [format!("def f(n):\n    return n + {k} # ").as_bytes(), b"\xe9\n"].concat();

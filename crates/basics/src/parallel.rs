@@ -1,6 +1,6 @@
 //! Runs jobs on all cores and returns the results in the order of the jobs.
 
-use std::{collections::VecDeque, convert::Infallible, sync::mpsc};
+use std::{collections::VecDeque, sync::mpsc};
 
 use parking_lot::Mutex;
 
@@ -90,7 +90,7 @@ pub fn map<J: Send, R: Send>(
     let mut results = Vec::new();
     let take = |result| {
         results.push(result);
-        Ok::<(), Infallible>(())
+        Ok::<(), !>(())
     };
     let Ok(()) = for_each_in_order_on(Some(threads), || jobs.next(), work, take);
     results

@@ -4,7 +4,7 @@
 //! `INSTA_UPDATE=always cargo test --workspace --test collect` updates it. Check the diff before you commit it.
 
 use std::{
-    fs,
+    assert_matches, fs,
     io::Write,
     path::{Path, PathBuf},
     sync::Arc,
@@ -442,7 +442,7 @@ fn a_file_that_changes_during_a_run_is_an_error() -> TestResult {
     let inputs = Input::discover(&[folder.path().to_owned()], &settings)?;
     fs::write(folder.path().join("c.py"), "def helper(x):\n    return x + 1\n")?;
     let items: Vec<Result<Item, Failure>> = Collector::from_inputs(inputs, &settings)?.collect();
-    assert!(matches!(&items[..], [Err(failure)] if failure.to_string().contains("it changed")), "{items:?}");
+    assert_matches!(&items[..], [Err(failure)] if failure.to_string().contains("it changed"));
 
     // The same applies to a file that changes while it is being read.
     let path = folder.path().join("rows.jsonl");

@@ -161,7 +161,7 @@ pub fn token_sequences(module: &Module) -> std::collections::HashSet<u64> {
     let mut follows_dot = false;
     for token in (0..module.statements.len()).flat_map(|index| code_tokens(module, index)) {
         let text = &module.source[token.range()];
-        let keeps_text = token.kind() == TokenKind::Name && (follows_dot || stdlib::is_builtin(text));
+        let keeps_text = token.kind() == TokenKind::Identifier && (follows_dot || stdlib::is_builtin(text));
         tokens.push((token.kind() as u8, if keeps_text { text } else { "" }));
         follows_dot = token.kind() == TokenKind::Dot;
     }
@@ -188,7 +188,7 @@ fn structure_with<'s>(
 
     for token in code_tokens(module, index).filter(|token| !is_layout(token)) {
         let text = &module.source[token.range()];
-        let is_variable = token.kind() == TokenKind::Name && !follows_dot;
+        let is_variable = token.kind() == TokenKind::Identifier && !follows_dot;
         let is_chosen_name = is_variable && !stdlib::is_builtin(text) && !kept_names.contains(&text);
 
         if is_chosen_name {

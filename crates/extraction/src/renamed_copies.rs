@@ -45,7 +45,7 @@ pub fn unnamed_code(
             }
 
             let text = if is_layout(token) { "" } else { &module.source[token.range()] };
-            let is_chosen_name = token.kind() == TokenKind::Name && !follows_dot && chosen_names.contains(text);
+            let is_chosen_name = token.kind() == TokenKind::Identifier && !follows_dot && chosen_names.contains(text);
             if is_chosen_name || field_offsets.contains(&token.start()) {
                 let next_number = name_numbers.len();
                 let number = name_numbers.entry(text).or_insert(next_number);

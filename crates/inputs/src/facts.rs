@@ -58,15 +58,14 @@ impl ProgramFacts {
 
     /// Notes whether a comparison checks a length or a sign.
     fn note_comparison(&mut self, compare: &ExprCompare) {
-        let operands = || compare.comparators.iter().chain([&*compare.left]);
-        if operands().any(|operand| called_name(operand) == "len") {
+        if compare.operands.iter().any(|operand| called_name(operand) == "len") {
             self.checks_lengths = true;
             return;
         }
 
         // A comparison such as `x < 0` or `x >= -1` checks a sign.
         let is_order = compare.ops.iter().any(|operator| matches!(operator.as_str(), "<" | "<=" | ">" | ">="));
-        let mut numbers = operands().filter_map(|operand| number(&Literal::of(operand)?));
+        let mut numbers = compare.operands.iter().filter_map(|operand| number(&Literal::of(operand)?));
         self.checks_signs |= is_order && numbers.any(|number| number <= 0.0);
     }
 }

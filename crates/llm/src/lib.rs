@@ -24,6 +24,8 @@
 //!   works with these settings.
 //! - A function is the Python function that some requests are about.
 
+#![expect(clippy::result_large_err, reason = "moving a `RequestError` costs nothing beside its HTTP request")]
+
 mod answer;
 pub mod batch;
 pub mod batch_mode;

@@ -4,7 +4,6 @@
 
 use std::{
     collections::BTreeSet,
-    convert::Infallible,
     sync::{
         Arc, Weak,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -48,7 +47,7 @@ pub struct Servers {
     /// Locked while circuits are added, so that two clients of one model get the same ones.
     adding_circuits: Mutex<()>,
     /// The tasks that adjust the slots and show the health. They end when this value is dropped.
-    _tasks: JoinSet<Infallible>,
+    _tasks: JoinSet<!>,
 }
 
 impl Servers {
@@ -203,7 +202,7 @@ impl SlotDemand {
 #[derive(Debug)]
 struct ProbedCircuit {
     circuit: Arc<Circuit>,
-    _task: JoinSet<Infallible>,
+    _task: JoinSet<!>,
 }
 
 impl ProbedCircuit {
@@ -333,7 +332,7 @@ impl SharedServer {
         }
     }
 
-    async fn keep_showing_health(self: Arc<Self>) -> Infallible {
+    async fn keep_showing_health(self: Arc<Self>) -> ! {
         let mut was_resting = false;
         loop {
             self.forget_unused_models();
@@ -350,7 +349,7 @@ impl SharedServer {
         }
     }
 
-    async fn keep_adjusting_limit(self: Arc<Self>) -> Infallible {
+    async fn keep_adjusting_limit(self: Arc<Self>) -> ! {
         let mut has_ever_reported_queue = false;
         let mut ask_again_at = Instant::now();
         loop {

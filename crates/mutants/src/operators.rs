@@ -141,13 +141,11 @@ impl SiteFinder<'_, '_> {
 
     /// Adds mutants with other operators for each link of a comparison such as `a < b <= c`.
     fn change_comparison(&mut self, whole: &Expr, compare: &ast::ExprCompare) {
-        let mut left = &*compare.left;
-        for (operator, right) in compare.ops.iter().zip(&compare.comparators) {
+        for (left, operator, right) in compare.iter() {
             let edit = self.operator_between(left, right);
             for other in other_comparisons(*operator, left, right) {
                 self.add(Kind::Comparison, whole, edit, other.as_str());
             }
-            left = right;
         }
     }
 

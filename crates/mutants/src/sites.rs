@@ -157,7 +157,7 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
 /// The expressions that the program uses as sets of characters.
 fn character_sets<'e>(expressions: &[&'e Expr]) -> Vec<&'e Expr> {
     let sets = expressions.iter().copied().filter_map(|expression| match expression {
-        Expr::Compare(test) if matches!(&test.ops[..], [CmpOp::In | CmpOp::NotIn]) => test.comparators.first(),
+        Expr::Compare(test) if matches!(&test.ops[..], [CmpOp::In | CmpOp::NotIn]) => Some(test.second_operand()),
         Expr::Call(call) if matches!(last_name(expression), "strip" | "lstrip" | "rstrip" | "set" | "frozenset") => {
             call.arguments.args.first()
         }

@@ -74,8 +74,8 @@ impl<'a> LineLayout<'a> {
         for token in module.tokens.iter().filter(|token| !token.kind().is_any_newline()) {
             let first_line = layout.line_index(token.start());
             let last_line = layout.line_index(token.end());
-            for index in first_line + 1..=last_line {
-                layout.lines[index].is_in_string = true;
+            for line in layout.lines.iter_mut().take(last_line + 1).skip(first_line + 1) {
+                line.is_in_string = true;
             }
         }
         layout

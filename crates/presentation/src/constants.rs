@@ -118,7 +118,7 @@ pub fn vocabulary(source: &str) -> String {
                 TokenKind::Int | TokenKind::Float if !text.bytes().all(|byte| byte.is_ascii_digit()) => {
                     words.extend(Literal::parse(text).map(|number| number.source() + " "));
                 }
-                TokenKind::Int | TokenKind::Name | TokenKind::String | TokenKind::FStringMiddle => {
+                TokenKind::Int | TokenKind::Identifier | TokenKind::String | TokenKind::FStringMiddle => {
                     words.extend([text, " "]);
                 }
                 _ => {}

@@ -200,16 +200,16 @@ fn operands_that_are_only_read(expression: &Expr) -> Vec<&Expr> {
     match expression {
         Expr::Subscript(item) if item.ctx.is_load() => vec![&*item.value],
         Expr::Attribute(method) if READING_METHODS.contains(&method.attr.as_str()) => vec![&*method.value],
-        Expr::Compare(comparison) => comparison.comparators.iter().collect(),
+        Expr::Compare(comparison) => comparison.comparators().iter().collect(),
         Expr::Call(call) if READING_FUNCTIONS.split(' ').any(|name| name == last_name(expression)) => {
             call.arguments.args.iter().collect()
         }
         Expr::ListComp(ExprListComp { generators, .. })
         | Expr::SetComp(ExprSetComp { generators, .. })
-        | Expr::DictComp(ExprDictComp { generators, .. })
         | Expr::Generator(ExprGenerator { generators, .. }) => {
             generators.iter().map(|generator| &generator.iter).collect()
         }
+        Expr::DictComp(ExprDictComp { generators, .. }) => generators.iter().map(|generator| &generator.iter).collect(),
         _ => Vec::new(),
     }
 }

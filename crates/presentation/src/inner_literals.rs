@@ -123,7 +123,7 @@ fn searched_operand(expression: &Expr) -> Option<&Expr> {
         Expr::Subscript(item) => Some(&item.value),
         Expr::Attribute(method) if matches!(method.attr.as_str(), "index" | "find" | "rfind") => Some(&method.value),
         Expr::Compare(comparison) if matches!(&comparison.ops[..], [CmpOp::In | CmpOp::NotIn]) => {
-            comparison.comparators.first()
+            Some(comparison.second_operand())
         }
         Expr::Call(call)
             if matches!(last_name(expression), "enumerate" | "set" | "frozenset" | "zip" | "maketrans") =>

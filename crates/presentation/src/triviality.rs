@@ -154,7 +154,7 @@ fn is_operator_on_variables(expression: &Expr) -> bool {
         Expr::UnaryOp(unary) => unary.operand.is_name_expr(),
         Expr::BoolOp(boolean) => matches!(&boolean.values[..], [Expr::Name(_), Expr::Name(_)]),
         Expr::Compare(comparison) => {
-            comparison.left.is_name_expr() && matches!(&comparison.comparators[..], [Expr::Name(_)])
+            matches!(&comparison.operands[..], [Expr::Name(_), Expr::Name(_)])
         }
         _ => false,
     }

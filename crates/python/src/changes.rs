@@ -74,5 +74,5 @@ impl<'a> Visitor<'a> for ChangeVisitor<'a> {
 fn is_main_check(test: &Expr) -> bool {
     let Expr::Compare(comparison) = test else { return false };
     let is_module_name = |operand: &Expr| matches!(operand, Expr::Name(name) if name.id.as_str() == "__name__");
-    is_module_name(&comparison.left) || comparison.comparators.iter().any(is_module_name)
+    comparison.operands.iter().any(is_module_name)
 }

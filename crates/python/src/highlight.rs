@@ -50,7 +50,7 @@ pub fn of_code(source: &str) -> Vec<Piece<'_>> {
 
 fn kind_of_piece(token: TokenKind, follows_def_or_class: bool) -> &'static str {
     match token {
-        TokenKind::Name if follows_def_or_class => "name",
+        TokenKind::Identifier if follows_def_or_class => "name",
         TokenKind::Comment => "comment",
         TokenKind::Int | TokenKind::Float | TokenKind::Complex => "number",
         TokenKind::String | TokenKind::FStringStart | TokenKind::FStringMiddle | TokenKind::FStringEnd => "string",

@@ -87,10 +87,10 @@ fn has_backticks(code: &str, tokens: &[TokenKind]) -> bool {
 
 /// Whether the line has a parameter as in `def f((a, b))` or `lambda (a, b)`.
 fn has_tuple_parameter(code: &str, tokens: &[TokenKind]) -> bool {
-    use TokenKind::{Comma, Def, Lpar, Name};
+    use TokenKind::{Comma, Def, Identifier, Lpar};
 
-    let is_in_def =
-        tokens.first() == Some(&Def) && tokens.windows(3).any(|three| matches!(three, [Lpar | Comma, Lpar, Name]));
+    let is_in_def = tokens.first() == Some(&Def)
+        && tokens.windows(3).any(|three| matches!(three, [Lpar | Comma, Lpar, Identifier]));
     is_in_def || code.contains("lambda (") || code.contains("lambda(")
 }
 

@@ -127,7 +127,7 @@ impl Module<'_> {
             // A token with the function's name that is neither a use nor an attribute means something else: a
             // parameter, an assigned variable or the keyword of an argument.
             let has_other_meaning = text == name && !follows_dot && !uses.found.contains(&token.range());
-            if token.kind() == TokenKind::Name && (text == new_name || has_other_meaning) {
+            if token.kind() == TokenKind::Identifier && (text == new_name || has_other_meaning) {
                 return None;
             }
             follows_dot = token.kind() == TokenKind::Dot;

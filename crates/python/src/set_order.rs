@@ -146,8 +146,8 @@ fn iterated_by<'a>(expression: &'a Expr, own_names: &OwnNames) -> Vec<&'a Expr> 
     match expression {
         Expr::ListComp(ast::ExprListComp { generators, .. })
         | Expr::SetComp(ast::ExprSetComp { generators, .. })
-        | Expr::DictComp(ast::ExprDictComp { generators, .. })
         | Expr::Generator(ast::ExprGenerator { generators, .. }) => generators.iter().map(|it| &it.iter).collect(),
+        Expr::DictComp(comprehension) => comprehension.generators.iter().map(|it| &it.iter).collect(),
         Expr::Starred(starred) if starred.ctx.is_load() => vec![&starred.value],
         Expr::YieldFrom(yielded) => vec![&yielded.value],
         Expr::Call(call) => iterated_by_call(call, own_names),

@@ -173,12 +173,11 @@ pub fn text_length(expression: &Expr) -> usize {
 /// Returns `(x, true)` for `x is None` and `None is x`. Returns `(x, false)` for the same comparisons with `is not`.
 pub fn compared_with_none(expression: &Expr) -> Option<(&Expr, bool)> {
     let comparison = expression.as_compare_expr()?;
-    let [operator @ (CmpOp::Is | CmpOp::IsNot)] = &comparison.ops[..] else { return None };
-    let [right] = &comparison.comparators[..] else { return None };
+    let (left, operator @ (CmpOp::Is | CmpOp::IsNot), right) = comparison.as_single()? else { return None };
 
     let other_side = if right.is_none_literal_expr() {
-        &*comparison.left
-    } else if comparison.left.is_none_literal_expr() {
+        left
+    } else if left.is_none_literal_expr() {
         right
     } else {
         return None;
@@ -256,7 +255,7 @@ pub struct NameToken<'a> {
 /// Returns the names in a range of the source, except those of attributes.
 pub fn name_tokens<'a>(module: &Module<'a>, range: TextRange) -> Vec<NameToken<'a>> {
     let source = module.source;
-    let names = module.tokens.in_range(range).iter().filter(|token| token.kind() == TokenKind::Name);
+    let names = module.tokens.in_range(range).iter().filter(|token| token.kind() == TokenKind::Identifier);
     names
         .filter(|token| !source[..token.start().to_usize()].ends_with('.'))
         .map(|token| NameToken { name: &source[token.range()], range: token.range() })

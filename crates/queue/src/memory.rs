@@ -76,7 +76,7 @@ impl MemoryChannel {
     /// Gives up the space of one message. No space becomes free while the queue exceeds its capacity.
     fn release_space(&self) {
         let decrement = |count: usize| count.checked_sub(1);
-        let decremented = self.messages_over_capacity.fetch_update(Ordering::SeqCst, Ordering::SeqCst, decrement);
+        let decremented = self.messages_over_capacity.try_update(Ordering::SeqCst, Ordering::SeqCst, decrement);
 
         let was_within_capacity = decremented.is_err();
         if was_within_capacity {

@@ -13,6 +13,7 @@ pub const CERTIFICATE_ADVICE: &str = "to trust a private certificate authority, 
 
 /// Chooses the library `ring`, which lapin uses as well. Must be called before an HTTP client is built; further calls
 /// do nothing.
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but AWS-LC is a large C library to build")]
 pub fn use_ring() {
     let _ = rustls::crypto::ring::default_provider().install_default(); // fails if there is a provider already
 }

@@ -286,7 +286,7 @@ fn respond(status: StatusCode, reply: impl Into<Reply>) -> Response {
     // The closure owns the permit, so the memory stays reserved until the last piece is sent.
     let send = move |piece| {
         let _permit = &memory;
-        Ok::<_, std::convert::Infallible>(piece)
+        Ok::<_, !>(piece)
     };
     let mut response = Response::new(Body::from_stream(stream::iter(pieces).map(send)));
     response.headers_mut().insert(header::CONTENT_LENGTH, length.into());

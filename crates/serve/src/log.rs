@@ -131,7 +131,7 @@ impl EpisodeLog {
 }
 
 /// Logs the rewards of each minute that had some.
-pub(super) async fn keep_summarizing(metrics: &ServeMetrics) -> std::convert::Infallible {
+pub(super) async fn keep_summarizing(metrics: &ServeMetrics) -> ! {
     let mut before = metrics.answers();
     loop {
         tokio::time::sleep(SUMMARY_INTERVAL).await;

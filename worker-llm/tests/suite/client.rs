@@ -1,6 +1,7 @@
 //! How the writer behaves when a server fails, refuses requests, or sends unusual replies.
 
 use std::{
+    assert_matches,
     sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
 };
@@ -232,13 +233,13 @@ async fn a_request_that_fails_on_a_busy_server_counts_as_failed() {
     let mut poisoned = function("poisoned");
     poisoned.code.push_str("# POISONED\n");
     let others = async {
-        for n in 0.. {
+        for n in 0..u32::MAX {
             record_of(writer.process(task(&n.to_string()), 7).await);
         }
     };
     tokio::select! {
         result = writer.process(WriteTask::Write(poisoned), 7) => {
-            assert!(matches!(result, Err(StageError::Unanswered(_))), "{result:?}");
+            assert_matches!(result, Err(StageError::Unanswered(_)));
         }
         () = others => {}
     }
@@ -270,7 +271,7 @@ async fn a_function_is_not_blamed_for_a_rate_limit() {
         let (url, _) = serve(ONE_MODEL, &vec![Reply::RateLimit("500"); rate_limits]).await;
         let writer = start_impatient_writer(&url, &[]).await;
         let result = writer.process(task("x"), 7).await;
-        assert!(matches!(result, Err(StageError::Unavailable(_))), "{result:?}");
+        assert_matches!(result, Err(StageError::Unavailable(_)));
     }
 }
 
@@ -280,7 +281,7 @@ async fn all_requests_for_a_function_share_one_deadline() {
     let (url, _) = serve(ONE_MODEL, &[Reply::RateLimit("1"), Reply::Text(BLOCK)].repeat(20)).await;
     let writer = start_impatient_writer(&url, &["--rounds", "20"]).await;
     let result = writer.process(task("x"), 7).await;
-    assert!(matches!(result, Err(StageError::Unavailable(_))), "{result:?}");
+    assert_matches!(result, Err(StageError::Unavailable(_)));
 }
 
 /// An attempt may end at its deadline although the server works. The next one must not pay for the same answers again.
@@ -297,7 +298,7 @@ async fn a_function_that_comes_back_keeps_its_answers() {
     settings.llm.max_wait = Some(Duration::ZERO);
     let writer = Writer::start(&settings, settings.budget(Usage::default()).expect("there is no limit")).await;
     let result = writer.expect("the server runs").process(task("x"), 7).await;
-    assert!(matches!(result, Err(StageError::Unavailable(_))), "{result:?}");
+    assert_matches!(result, Err(StageError::Unavailable(_)));
     assert_eq!(request_count(&script), 3, "a request was sent after the deadline");
 }
 
@@ -307,7 +308,7 @@ async fn answers_without_inputs_reject_the_function() {
     for (text, reason) in cases {
         let (result, script) = write_with(&[Reply::Text(text); 3], &["--repair", "0"]).await;
         assert_eq!(request_count(&script), 3);
-        assert!(matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason), "{result:?}");
+        assert_matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason);
     }
 }
 
@@ -316,12 +317,12 @@ async fn answers_without_inputs_reject_the_function() {
 async fn only_a_server_that_works_can_give_an_empty_answer() {
     let (url, _) = serve_failing_on(&[("", Reply::Text(""))]).await;
     let result = start_impatient_writer(&url, &[]).await.process(task("x"), 7).await;
-    assert!(matches!(&result, Err(StageError::Unavailable(why)) if why.contains("empty answers")), "{result:?}");
+    assert_matches!(&result, Err(StageError::Unavailable(why)) if why.contains("empty answers"));
 
     let (url, _) = serve_failing_on(&[("def f", Reply::Text(""))]).await;
     let result = start_writer(&url, &["--repair", "0"]).await.expect("the server runs").process(task("x"), 7).await;
     let reason = Reason::EmptyCompletion;
-    assert!(matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason), "{result:?}");
+    assert_matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason);
 }
 
 /// Whether later functions are asked for with a schema depends on the server alone.
@@ -335,7 +336,7 @@ async fn schemas_are_switched_off_only_if_the_server_refuses_all() {
         let mut first = function("x");
         first.code.push_str("# POISONED\n");
         let result = writer.process(WriteTask::Write(first), 7).await;
-        assert!(matches!(result, Ok(_) | Err(StageError::Refused(_))), "{result:?}");
+        assert_matches!(result, Ok(_) | Err(StageError::Refused(_)));
         let before = request_count(&script);
         let record = record_of(writer.process(task("y"), 7).await);
         assert_eq!(record.generation.prompt, next_prompt, "{refused_text}");

@@ -1,6 +1,9 @@
 //! The writer works with servers that have the habits of real providers.
 
-use std::sync::{Arc, Mutex};
+use std::{
+    assert_matches,
+    sync::{Arc, Mutex},
+};
 
 use axum::http::{HeaderMap, StatusCode, Uri};
 use queue::stage::{Stage, StageDecision, StageError};
@@ -185,7 +188,7 @@ async fn only_thoughts_about_the_first_function_reject_only_that_one() {
         serve(move |body| if is_hard(body) { answer("<think>Hm", "length") } else { refuse_if(false) }).await;
     let writer = start_writer(&url, &MODEL).await.expect("it starts");
     let verdict = writer.process(task("x"), 7).await;
-    assert!(matches!(&verdict, Ok(StageDecision::Reject(it)) if it.detail.contains("--max-tokens")), "{verdict:?}");
+    assert_matches!(&verdict, Ok(StageDecision::Reject(it)) if it.detail.contains("--max-tokens"));
     assert!(writer.budget().failure().is_none());
 }
 

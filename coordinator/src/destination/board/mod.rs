@@ -5,7 +5,6 @@
 mod status;
 
 use std::{
-    convert::Infallible,
     path::{Path, PathBuf},
     sync::{Arc, OnceLock},
     time::Duration,
@@ -45,7 +44,7 @@ pub struct PartBoard {
     /// The identity (the input and the settings) of the first part that had a status file when this process started.
     pub earlier_identity: Option<Identity>,
     /// The task that rewrites the status file. It ends when this value is dropped.
-    _heartbeat: JoinSet<Infallible>,
+    _heartbeat: JoinSet<!>,
 }
 
 impl PartBoard {
@@ -199,7 +198,7 @@ struct StatusFile {
 }
 
 impl StatusFile {
-    async fn keep_rewriting(self: Arc<Self>) -> Infallible {
+    async fn keep_rewriting(self: Arc<Self>) -> ! {
         loop {
             tokio::time::sleep(HEARTBEAT_INTERVAL).await;
             self.write_if_exists(|_| {}).await;

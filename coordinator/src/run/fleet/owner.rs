@@ -2,7 +2,6 @@
 //! the run to the workers, and publishes the run's progress.
 
 use std::{
-    convert::Infallible,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -86,7 +85,7 @@ impl RunOwner {
     }
 
     /// Publishes the run's status at intervals, but only while this process is the owner.
-    pub async fn keep_publishing(&self, monitor: &RunMonitor) -> Infallible {
+    pub async fn keep_publishing(&self, monitor: &RunMonitor) -> ! {
         loop {
             sleep(timers::RUN_STATUS_INTERVAL.get()).await;
             self.ownership.held().await;

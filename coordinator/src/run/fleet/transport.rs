@@ -5,7 +5,6 @@
 
 use std::{
     collections::BTreeMap,
-    convert::Infallible,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -97,7 +96,7 @@ impl FleetTransport {
     }
 
     /// Republishes the functions that the broker has lost or has moved to its dead-letter queue.
-    pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> Infallible {
+    pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> ! {
         let pause = timers::REPORT_INTERVAL.get() / 2;
         let mut idle_timer = BackoffTimer::with_shortest_wait();
         let mut declare_timer = BackoffTimer::with_shortest_wait();

@@ -3,7 +3,7 @@
 //! The queues are first in, first out. With more functions under way, each step of a begun function would wait behind all
 //! new functions, and no sample would be finished until nearly all are paid for.
 
-use std::{collections::VecDeque, convert::Infallible, time::Duration};
+use std::{collections::VecDeque, time::Duration};
 
 use super::{link::FleetLink, transport::FleetTransport};
 use crate::{run::admission::Admission, sink::monitor::RunMonitor};
@@ -19,7 +19,7 @@ pub async fn keep_sizing(
     admission: &Admission,
     transport: &FleetTransport,
     monitor: &RunMonitor,
-) -> Infallible {
+) -> ! {
     // The history has the number of finished functions at each tick of the last `TRANSIT_TIME`, oldest first.
     let ticks_in_transit = TRANSIT_TIME.div_duration_f64(INTERVAL) as usize;
     let mut finished_history = VecDeque::from(vec![0; ticks_in_transit]);

@@ -5,10 +5,7 @@
 
 mod until_filled;
 
-use std::{
-    convert::Infallible,
-    sync::{Arc, atomic::Ordering},
-};
+use std::sync::{Arc, atomic::Ordering};
 
 use collect::Item;
 use queue::{Consumer as _, Queue, QueueName};
@@ -88,7 +85,7 @@ impl<Q: Queue> ItemFlow<'_, Q> {
                 }
             }
             // The sink decides when the run is finished, so the feed ends only with a failure.
-            std::future::pending::<Result<Infallible, Failure>>().await
+            std::future::pending::<Result<!, Failure>>().await
         };
 
         let failure = tokio::select! {

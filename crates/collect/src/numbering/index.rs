@@ -325,8 +325,9 @@ pub(crate) struct List {
 
 impl List {
     fn numbers(&self) -> impl DoubleEndedIterator<Item = u64> {
-        let read_number = |bytes: &[u8]| bytes.iter().rev().fold(0, |number, byte| (number << 8) | u64::from(*byte));
-        self.bytes.chunks_exact(NUMBER_BYTES).map(read_number)
+        let read_number =
+            |bytes: &[u8; NUMBER_BYTES]| bytes.iter().rev().fold(0, |number, byte| (number << 8) | u64::from(*byte));
+        self.bytes.as_chunks().0.iter().map(read_number)
     }
 
     /// The numbers in the list that are smaller than `limit`.

@@ -57,7 +57,7 @@ pub(crate) fn signature(word_hashes: &[u64]) -> Signature {
 
 /// Returns one hash for each band of a signature. The number of the band is part of that hash.
 pub(crate) fn band_hashes(signature: &Signature) -> impl Iterator<Item = u64> {
-    let numbered_bands = signature.chunks_exact(HASHES_PER_BAND).zip(1..);
+    let numbered_bands = signature.as_chunks::<HASHES_PER_BAND>().0.iter().zip(1..);
     numbered_bands.map(|(band, number)| band.iter().fold(mixed(number), |key, hash| mixed(key ^ u64::from(*hash))))
 }
 

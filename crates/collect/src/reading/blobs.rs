@@ -103,7 +103,7 @@ impl BlobFetcher {
         if bytes.len() as u64 > self.max_bytes {
             return Ok(Err((Reason::TooLarge, format!("the blob {id} is over --max-line-bytes {}", self.max_bytes))));
         }
-        if format!("{:x}", Sha1::digest(&bytes)) != id {
+        if hex::encode(Sha1::digest(&bytes)) != id {
             return Ok(unreadable(&id, "does not match its id"));
         }
         Ok(decode(&id, &bytes, encoding.as_deref()))

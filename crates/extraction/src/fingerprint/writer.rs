@@ -200,8 +200,8 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
         let mut pending_text = String::new();
         for part in string.value.iter() {
             let elements = match part {
-                ast::FStringPart::FString(f_string) => &f_string.elements,
-                ast::FStringPart::Literal(literal) => {
+                ast::FStringPartRef::FString(f_string) => &f_string.elements,
+                ast::FStringPartRef::Literal(literal) => {
                     pending_text += &literal.value;
                     continue;
                 }

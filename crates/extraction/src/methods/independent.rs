@@ -143,7 +143,7 @@ impl<'a> UsedNames<'a> {
 
         let mut uses = Self::default();
         let tokens = module.tokens.in_range(def.range());
-        for (position, token) in tokens.iter().enumerate().filter(|(_, token)| token.kind() == TokenKind::Name) {
+        for (position, token) in tokens.iter().enumerate().filter(|(_, token)| token.kind() == TokenKind::Identifier) {
             let name = &module.source[token.range()];
             // Python renames `__x` to `_Class__x` inside a class, so it would mean something else in a function.
             if name.starts_with("__") && !name.ends_with("__") {

@@ -84,7 +84,7 @@ impl<'a> Walker<'a> {
             }
             Expr::Compare(comparison) => {
                 // `in` uses up an iterator.
-                for operand in comparison.comparators.iter().chain([&*comparison.left]) {
+                for operand in comparison.comparators().iter().chain([comparison.first_operand()]) {
                     self.read(operand);
                 }
                 None

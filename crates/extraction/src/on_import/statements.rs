@@ -337,9 +337,8 @@ fn truth_on_import(test: &Expr) -> Option<bool> {
         return Some(false);
     }
 
-    let comparison = test.as_compare_expr()?;
-    let ([operator], [right]) = (&comparison.ops[..], &comparison.comparators[..]) else { return None };
-    let sides = [&*comparison.left, right];
+    let (left, operator, right) = test.as_compare_expr()?.as_single()?;
+    let sides = [left, right];
     let has_name = sides.iter().any(|side| variable(side) == Some("__name__"));
     let has_main = sides.iter().any(|side| text_of(side).as_deref() == Some("__main__"));
 

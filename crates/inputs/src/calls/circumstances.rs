@@ -89,7 +89,9 @@ pub(super) fn is_plain(statement: &Stmt) -> bool {
 pub(super) fn is_self_contained(statement: &Stmt) -> bool {
     match statement {
         Stmt::With(_) => true,
-        Stmt::If(choice) => choice.test.as_compare_expr().is_some_and(|it| variable(&it.left) == Some("__name__")),
+        Stmt::If(choice) => {
+            choice.test.as_compare_expr().is_some_and(|it| variable(it.first_operand()) == Some("__name__"))
+        }
         _ => false,
     }
 }

@@ -13,8 +13,8 @@ pub(super) enum ExpectedValue<'a> {
 /// Returns each expression of which an asserted condition expects something, with the expected value.
 pub(super) fn of_condition(condition: &Expr) -> Vec<(&Expr, ExpectedValue<'_>)> {
     match condition {
-        Expr::Compare(comparison) => match (&comparison.ops[..], &comparison.comparators[..]) {
-            ([CmpOp::Eq | CmpOp::Is], [right]) => of_equation(&comparison.left, right),
+        Expr::Compare(comparison) => match comparison.as_single() {
+            Some((left, CmpOp::Eq | CmpOp::Is, right)) => of_equation(left, right),
             _ => Vec::new(),
         },
         Expr::UnaryOp(negation) if negation.op == UnaryOp::Not => {

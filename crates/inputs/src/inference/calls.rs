@@ -92,7 +92,9 @@ impl<'a> Evaluator<'a> {
         while let Some(operand) = operands.pop() {
             match operand {
                 Expr::BinOp(operation) => operands.extend([&*operation.left, &*operation.right]),
-                Expr::Compare(compare) => operands.extend(compare.comparators.iter().chain([&*compare.left])),
+                Expr::Compare(compare) => {
+                    operands.extend(compare.comparators().iter().chain([compare.first_operand()]))
+                }
                 Expr::Name(name) if let Some(value) = self.names.get(name.id.as_str()) => {
                     self.graph.vote(*value, &[ValueKind::Array], 8);
                 }

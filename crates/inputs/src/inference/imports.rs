@@ -38,7 +38,7 @@ fn import_lines(imports: &[(&str, &str)]) -> String {
 /// Whether the function's program parses, and uses this name nowhere.
 fn is_unused_name(function: &Function, name: &str) -> bool {
     let uses_name = |module: &Module| {
-        module.tokens.iter().any(|token| token.kind() == TokenKind::Name && &module.source[token.range()] == name)
+        module.tokens.iter().any(|token| token.kind() == TokenKind::Identifier && &module.source[token.range()] == name)
     };
     with_module(&function.program(), uses_name) == Ok(false)
 }

@@ -76,8 +76,8 @@ impl<'a> Evaluator<'a> {
     /// Collects the evidence of each link in a comparison such as `a < b <= c`, and returns its result.
     pub fn result_of_comparison(&mut self, compare: &'a ast::ExprCompare) -> ValueId {
         let is_membership = |operator: &CmpOp| matches!(operator, CmpOp::In | CmpOp::NotIn);
-        let mut first = &*compare.left;
-        let mut others = &compare.comparators[..];
+        let mut first = compare.first_operand();
+        let mut others = compare.comparators();
 
         // `0 < x` says the same as `x > 0`, so a literal moves to the right.
         if let ([operator], [second]) = (&compare.ops[..], others)

@@ -39,7 +39,7 @@ pub(super) fn names_with_fixed_entries(program: &str) -> BTreeSet<String> {
                 Expr::Subscript(item) if item.slice.is_number_literal_expr() => {
                     entry_reads.extend(variable(&item.value))
                 }
-                Expr::Compare(test) => match (&*test.left, &test.ops[..], &test.comparators[..]) {
+                Expr::Compare(test) => match (test.first_operand(), &test.ops[..], test.comparators()) {
                     (left, [CmpOp::In | CmpOp::NotIn], [list]) if left.is_literal_expr() => {
                         entry_reads.extend(variable(list))
                     }

@@ -11,7 +11,6 @@ mod listing;
 mod probes;
 
 use std::{
-    convert::Infallible,
     sync::{
         Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
@@ -136,7 +135,7 @@ impl Circuit {
     }
 
     /// Sends the probes that are due. Pings and tests run side by side, so that a slow test does not hold up the pings.
-    pub async fn keep_probing(self: Arc<Self>) -> Infallible {
+    pub async fn keep_probing(self: Arc<Self>) -> ! {
         // The prober reads the list of models once at the start, so that it can notice later if the model disappears.
         let read_first_list = async {
             self.prober.listing_of(&self.model).await;
@@ -150,7 +149,7 @@ impl Circuit {
         }
     }
 
-    async fn keep_pinging(&self) -> Infallible {
+    async fn keep_pinging(&self) -> ! {
         // These pings have taken too long. If a slow server still answers one of them, that is a sign of life.
         let mut late_pings = FuturesUnordered::new();
         loop {
@@ -194,7 +193,7 @@ impl Circuit {
         }
     }
 
-    async fn keep_testing(&self) -> Infallible {
+    async fn keep_testing(&self) -> ! {
         loop {
             self.wait_until(|breaker| breaker.wants_test(Instant::now(), self.model.is_proven())).await;
 

@@ -110,7 +110,7 @@ impl Precision {
 /// Whether an expression only asks for the type of a value, as in `a.dtype == np.float16`.
 fn is_type_test(expression: &Expr) -> bool {
     match expression {
-        Expr::Compare(comparison) => last_name(&comparison.left) == "dtype",
+        Expr::Compare(comparison) => last_name(comparison.first_operand()) == "dtype",
         Expr::Call(call) => matches!(last_name(&call.func), "isinstance" | "issubdtype"),
         _ => false,
     }

@@ -21,10 +21,9 @@ fn tests_identity(expression: &Expr) -> bool {
     // `x is None` and `x is True` are harmless, because each of these values exists only once.
     let is_singleton = |value: &Expr| value.is_none_literal_expr() || value.is_boolean_literal_expr();
     match expression {
-        Expr::Compare(comparison) => {
-            let mut pairs = comparison.ops.iter().zip(&comparison.comparators);
-            pairs.any(|(operator, right)| matches!(operator, CmpOp::Is | CmpOp::IsNot) && !is_singleton(right))
-        }
+        Expr::Compare(comparison) => comparison
+            .iter()
+            .any(|(_, operator, right)| matches!(operator, CmpOp::Is | CmpOp::IsNot) && !is_singleton(right)),
         Expr::Attribute(attribute) => matches!(attribute.attr.as_str(), "is_" | "is_not"),
         other => matches!(variable(other), Some("id" | "is_" | "is_not")),
     }

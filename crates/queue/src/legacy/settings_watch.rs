@@ -10,7 +10,6 @@
 //! A process *refuses* if it does no work because its settings differ.
 
 use std::{
-    convert::Infallible,
     sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant, UNIX_EPOCH},
 };
@@ -210,7 +209,7 @@ impl SettingsWatch {
     }
 
     /// Publishes and compares every few seconds. A worker that agrees with its run does both less often.
-    pub async fn keep_comparing(&self) -> Infallible {
+    pub async fn keep_comparing(&self) -> ! {
         let started = Instant::now();
         let mut round: u64 = 0;
         loop {

@@ -2,7 +2,7 @@
 //!
 //! Each part of a run has its own queues, so the worker has one loop for each part.
 
-use std::{convert::Infallible, pin::pin, sync::Arc};
+use std::{pin::pin, sync::Arc};
 
 use futures_util::future::{join_all, select_all};
 use parking_lot::Mutex;
@@ -153,14 +153,13 @@ impl<'a> SingleRunWorker<'a> {
         &self,
         problem: impl Fn() -> Option<String>,
         failing_servers: impl Fn() -> Vec<String>,
-    ) -> Result<Infallible, Failure> {
+    ) -> Result<!, Failure> {
         let program = &self.process.name;
         let reporting = self.parts().await?.iter().map(|part| {
             Box::pin(part.keep_reporting_servers(program, &problem, &failing_servers, WorkerResources::default))
         });
 
-        let (never, ..) = select_all(reporting).await;
-        Ok(never)
+        select_all(reporting).await.0
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::{
     collections::BTreeMap,
-    convert::Infallible,
     time::{Duration, Instant},
 };
 
@@ -97,7 +96,7 @@ impl Announcements {
     }
 
     /// Reads the stream for ever, and keeps `live_runs` up to date.
-    pub async fn keep_reading(&self, live_runs: &watch::Sender<LiveRuns>) -> Infallible {
+    pub async fn keep_reading(&self, live_runs: &watch::Sender<LiveRuns>) -> ! {
         let mut heard = HeardRuns::default();
         loop {
             let Err(error) = self.read_until_silent(&mut heard, live_runs).await else { continue };

@@ -6,7 +6,7 @@
 //!
 //! A guest *invites* the standing workers by announcing its queues as if they were those of a run.
 
-use std::{convert::Infallible, time::Duration};
+use std::time::Duration;
 
 use records::fleet::Announcement;
 use runtime::{error::Failure, timers};
@@ -35,7 +35,7 @@ pub struct Guest {
     pub queue: RabbitQueue,
     amqp_url: String,
     /// Keeps inviting workers, and publishing the status of this process.
-    background_task: AbortOnDropHandle<Infallible>,
+    background_task: AbortOnDropHandle<!>,
 }
 
 impl Guest {
@@ -123,7 +123,7 @@ fn invitation_to(queue: &RabbitQueue) -> Announcement {
     Announcement { run: name.clone(), name, ..Announcement::default() }
 }
 
-async fn keep_inviting(queue: &RabbitQueue, announcements: &Announcements) -> Infallible {
+async fn keep_inviting(queue: &RabbitQueue, announcements: &Announcements) -> ! {
     loop {
         // If `submit` has claimed the name, its run has workers of its own, and no standing worker is invited.
         let is_known_to_be_unclaimed = matches!(claim::is_claimed(queue).await, Ok(false));

@@ -7,10 +7,7 @@
 //! An exclusive queue would be a simpler lock. But it lives on one node, and nobody can take it while that node is
 //! down. The queue `.owner` is replicated.
 
-use std::{
-    convert::Infallible,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use futures_util::StreamExt as _;
 use lapin::{
@@ -52,7 +49,7 @@ pub struct Ownership {
     held_until: watch::Receiver<Instant>,
     /// The end of the lease of the latest ping that the broker has confirmed, whoever has received it.
     confirmed_until: watch::Receiver<Instant>,
-    task: AbortOnDropHandle<Infallible>,
+    task: AbortOnDropHandle<!>,
 }
 
 impl Ownership {
@@ -117,7 +114,7 @@ struct OwnerCandidate {
 }
 
 impl OwnerCandidate {
-    async fn keep_seeking(self) -> Infallible {
+    async fn keep_seeking(self) -> ! {
         let mut is_resubscribing = false;
         loop {
             if let Err(error) = self.subscribe_once(is_resubscribing).await {
@@ -187,7 +184,7 @@ impl OwnerCandidate {
         if ping.token == self.token { Some(ping) } else { None }
     }
 
-    async fn keep_pinging(self) -> Infallible {
+    async fn keep_pinging(self) -> ! {
         loop {
             let sent_at = Instant::now();
             // `confirmed_until` is updated only after the pause. By then our own ping has come back if we own the run,

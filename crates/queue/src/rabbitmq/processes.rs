@@ -3,7 +3,7 @@
 //! The broker does not tell its clients which process holds messages, or why. So each process publishes its status to
 //! the queue `.processes`, where it expires soon.
 
-use std::{collections::BTreeMap, convert::Infallible};
+use std::collections::BTreeMap;
 
 use lapin::BasicProperties;
 use records::fleet::ServerLoad;
@@ -69,7 +69,7 @@ pub fn host() -> String {
 impl RabbitQueue {
     /// Publishes the status of this process every few seconds. `problem` says why the process cannot work, if it
     /// cannot.
-    pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
+    pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> ! {
         self.keep_reporting_servers(program, problem, Vec::new, WorkerResources::default).await
     }
 
@@ -80,7 +80,7 @@ impl RabbitQueue {
         problem: impl Fn() -> Option<String>,
         failing_servers: impl Fn() -> Vec<String>,
         resources: impl Fn() -> WorkerResources,
-    ) -> Infallible {
+    ) -> ! {
         loop {
             let status = ProcessStatus {
                 problem: problem(),

@@ -1,12 +1,9 @@
 //! The status of an assignment. The coordinator gets this status as a report, and `case2code status` gets it as part of
 //! the status of the process.
 
-use std::{
-    convert::Infallible,
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicBool, Ordering},
-    },
+use std::sync::{
+    Arc, OnceLock,
+    atomic::{AtomicBool, Ordering},
 };
 
 use records::fleet::{Report, WorkerState};
@@ -80,7 +77,7 @@ impl<R: Resources> AssignmentStatus<R> {
     }
 
     /// Publishes a report every [`timers::REPORT_INTERVAL`], and whenever the state changes.
-    pub async fn keep_reporting(&self, queue: &RunQueue, ending: &Ending) -> Infallible {
+    pub async fn keep_reporting(&self, queue: &RunQueue, ending: &Ending) -> ! {
         let mut state_changes = self.state.subscribe();
         loop {
             let queues_are_deleted = matches!(queue.publish_report().await, Err(QueueError::Unknown(_)));

@@ -7,7 +7,6 @@
 //! has made its choice.
 
 use std::{
-    convert::Infallible,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
@@ -167,7 +166,7 @@ impl<R: Resources> StandingWorker<R> {
 
     /// Ends the assignment when the process is told to stop. Once all paid requests are answered, the unfinished
     /// records have only a short time. Paid results wait for the broker as long as the worker would wait for an answer.
-    async fn end_after_stop(&self, assignment: &Assignment, account: &R::Account, broker: &RabbitQueue) -> Infallible {
+    async fn end_after_stop(&self, assignment: &Assignment, account: &R::Account, broker: &RabbitQueue) -> ! {
         self.stop.cancelled().await;
         let deadline = Instant::now() + timers::LONGEST_REQUEST.get();
         assignment.end();

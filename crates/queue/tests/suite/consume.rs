@@ -1,6 +1,7 @@
 //! Runs a stage that fails in different ways, with the consume loop on in-memory queues and as a filter.
 
 use std::{
+    assert_matches,
     collections::BTreeMap,
     fs::File,
     sync::{Arc, Mutex},
@@ -340,7 +341,7 @@ async fn a_filter_writes_started_records_when_a_service_stays_unavailable() {
         None,
     );
     let ended = tokio::time::timeout(Duration::from_secs(300), working).await.expect("it ends");
-    assert!(matches!(&ended, Err(Failure::Unavailable(reason)) if reason == "the limit is reached"), "{ended:?}");
+    assert_matches!(&ended, Err(Failure::Unavailable(reason)) if reason == "the limit is reached");
     let written = String::from_utf8_lossy(&output);
     let written: Vec<&str> = written.lines().collect();
     assert!(written.len() >= 2 && written[0] == lines[0] && written[1] == lines[2], "{written:?}");

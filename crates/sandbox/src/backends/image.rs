@@ -6,7 +6,8 @@ use anyhow::Context;
 use bollard::{
     Docker as Engine,
     errors::Error,
-    query_parameters::{BuildImageOptionsBuilder, CreateImageOptionsBuilder},
+    models::ImageInspect,
+    query_parameters::{BuildImageOptionsBuilder, CreateImageOptionsBuilder, InspectImageOptions},
 };
 use futures_util::TryStreamExt;
 
@@ -26,6 +27,10 @@ pub struct SandboxImage {
     pub digest: String,
 }
 
+async fn inspect(engine: &Engine, image: &str) -> Result<ImageInspect, Error> {
+    engine.inspect_image(image, None::<InspectImageOptions>).await
+}
+
 /// Returns the sandbox image on top of `base`. Pulls the base image and builds the sandbox image if they are missing.
 ///
 /// # Errors
@@ -33,17 +38,17 @@ pub struct SandboxImage {
 pub async fn ensure(engine: &Engine, base: &str) -> anyhow::Result<SandboxImage> {
     let patient_engine = engine.clone().with_timeout(BUILD_DEADLINE);
 
-    let mut inspected = engine.inspect_image(base).await;
+    let mut inspected = inspect(engine, base).await;
     if inspected.as_ref().is_err_and(is_not_found) {
         pull(&patient_engine, base).await?;
-        inspected = engine.inspect_image(base).await;
+        inspected = inspect(engine, base).await;
     }
     let base_image = inspected.context("the engine cannot look up an image")?;
     let base_id = base_image.id.unwrap_or_default();
 
     let hash = blake3::hash(&[DOCKERFILE.as_bytes(), SANDBOX_INIT, base.as_bytes(), base_id.as_bytes()].concat());
     let tag = format!("{NAME}:{}", &hash.to_hex()[..16]);
-    if engine.inspect_image(&tag).await.as_ref().is_err_and(is_not_found) {
+    if inspect(engine, &tag).await.as_ref().is_err_and(is_not_found) {
         build(&patient_engine, base, &tag).await?;
     }
 

@@ -1,7 +1,7 @@
 //! Announces the run to the workers: its plan, the servers that may answer its requests, and each worker's allowance,
 //! which is the total of tokens at which the worker stops sending requests.
 
-use std::{collections::BTreeMap, convert::Infallible, time::Instant};
+use std::{collections::BTreeMap, time::Instant};
 
 use queue::unique_id;
 use records::fleet::{Announcement, Plan, ServersByRole};
@@ -53,7 +53,7 @@ impl FleetLink<'_> {
     }
 
     /// Sends the announcement at intervals, and also when it changes or a worker needs a new allowance.
-    pub(super) async fn keep_announcing(&self) -> Infallible {
+    pub(super) async fn keep_announcing(&self) -> ! {
         let mut changes = self.announcement.subscribe();
         loop {
             self.ownership.held().await;

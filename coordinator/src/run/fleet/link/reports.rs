@@ -3,10 +3,7 @@
 //!
 //! A report is acknowledged only once its usage is saved in the output, so a crash loses no usage.
 
-use std::{
-    convert::Infallible,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use queue::{Consumer as _, Delivery, Queue as _, QueueName, Receipt, unique_id};
@@ -25,7 +22,7 @@ const PREFETCH: u16 = u16::MAX;
 const MAX_UNSAVED_REPORTS: usize = PREFETCH as usize / 2;
 
 impl FleetLink<'_> {
-    pub(super) async fn keep_reading_reports(&self) -> Infallible {
+    pub(super) async fn keep_reading_reports(&self) -> ! {
         let mut reports = self.queue.consume(QueueName::Reports, PREFETCH);
         while let Some(Delivery { message, receipt, .. }) = reports.next().await {
             self.unsaved_receipts.borrow_mut().push(receipt);
@@ -69,7 +66,7 @@ impl FleetLink<'_> {
         }
     }
 
-    pub(super) async fn keep_saving_usage(&self) -> Infallible {
+    pub(super) async fn keep_saving_usage(&self) -> ! {
         let log_throttle = LogThrottle::default();
         let mut next_upload = Instant::now();
 

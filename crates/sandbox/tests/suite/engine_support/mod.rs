@@ -6,7 +6,7 @@ use std::{
     collections::HashMap,
     fs,
     io::{BufReader, Write},
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::{Child, Command, ExitStatus, Stdio},
     sync::{
         Arc, Mutex, PoisonError,
@@ -28,7 +28,7 @@ pub use proxy::{Proxy, SOCKET};
 /// A direct connection to the engine, without the proxy.
 pub fn engine() -> Docker {
     testing::need(testing::Need::Docker);
-    Docker::connect_with_unix(SOCKET, 60, bollard::API_DEFAULT_VERSION).expect("this test needs a Docker engine")
+    Docker::connect_with_host(&format!("unix://{SOCKET}")).expect("this test needs a Docker engine")
 }
 
 /// Waits until a condition holds. Fails the test after the deadline.
@@ -225,8 +225,6 @@ impl Drop for Run {
 /// Path of an example of this package. Cargo builds the examples together with the tests.
 fn example(name: &str) -> PathBuf {
     let this = std::env::current_exe().expect("this test's own path");
-    let target = this.parent().and_then(Path::parent).expect("target/debug/deps/");
-    let path = target.join("examples").join(name);
-    assert!(path.exists(), "{} is not built: run `cargo test -p worker-exec`", path.display());
-    path
+    let found = this.ancestors().map(|folder| folder.join("examples").join(name)).find(|path| path.exists());
+    found.unwrap_or_else(|| panic!("the example {name} is not built: run `cargo test -p sandbox`"))
 }
