@@ -155,6 +155,16 @@ def test_total():
 "#;
 
     #[test]
+    fn class_patterns_tell_families_apart() {
+        let family = |pattern: &str| {
+            family_of(&format!("def f(v):\n    match v:\n        case {pattern}:\n            return 1\n"), "f")
+        };
+        let patterns = ["Point(x, y=0)", "[Point(x, y=0)]", "[int()]", "[]"];
+        let families: std::collections::HashSet<String> = patterns.into_iter().filter_map(family).collect();
+        assert_eq!(families.len(), patterns.len());
+    }
+
+    #[test]
     fn a_method_with_logic_is_a_seed_without_its_prose() -> Result<(), python::SyntaxError> {
         let seeds = with_module(SOURCE, seeds)?;
         let found: Vec<_> = seeds.iter().map(|seed| (seed.name.as_str(), seed.line, seed.is_boilerplate)).collect();

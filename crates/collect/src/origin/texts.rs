@@ -117,9 +117,9 @@ fn align(text: &str, words: &Words, reference: &Reference) -> Option<LicenseMatc
     Some(LicenseMatch { declaration, range })
 }
 
-/// Returns the runs that a diff finds, in order.
+/// Returns the runs that the shortest diff finds, in order. `Algorithm::Myers` would give up some of them to save time.
 fn equal_runs(reference: &[Cow<str>], text: &[Cow<str>]) -> Vec<Pairing> {
-    let mut runs: Vec<Pairing> = similar::capture_diff_slices(Algorithm::Myers, reference, text)
+    let mut runs: Vec<Pairing> = similar::capture_diff_slices(Algorithm::RawMyers, reference, text)
         .into_iter()
         .filter(|step| matches!(step, DiffOp::Equal { len: MIN_RUN.., .. }))
         .map(|step| Pairing { in_reference: step.old_range(), in_text: step.new_range() })
