@@ -117,7 +117,8 @@ fn align(text: &str, words: &Words, reference: &Reference) -> Option<LicenseMatc
     Some(LicenseMatch { declaration, range })
 }
 
-/// Returns the runs that the shortest diff finds, in order. `Algorithm::Myers` would give up some of them to save time.
+/// Returns the runs of words that both texts share, in order. `RawMyers` finds the shortest diff. `Myers` is faster,
+/// but may miss shared words.
 fn equal_runs(reference: &[Cow<str>], text: &[Cow<str>]) -> Vec<Pairing> {
     let mut runs: Vec<Pairing> = similar::capture_diff_slices(Algorithm::RawMyers, reference, text)
         .into_iter()

@@ -29,8 +29,8 @@ pub const ROW_GROUP_ROWS: usize = 1_000;
 /// The largest compressed size of a row group. The writer keeps a row group in memory until it is complete.
 const ROW_GROUP_BYTES: usize = 128 << 20;
 
-/// The name of the writer in the metadata of Parquet files. It changes only with the schema, so that a release's number
-/// does not change the bytes.
+/// The name of the writer in the metadata of Parquet files. It changes only with the schema. It leaves out the version
+/// of this program, because that would change every file with each release.
 const CREATED_BY: &str = "case2code version 1";
 
 /// Writes a file `part-NNNNN`. The same rows always give the same bytes.
