@@ -11,7 +11,6 @@ import sys
 from pathlib import Path
 
 import cycles
-import legacy
 
 SANDBOX_INIT = Path("crates/sandbox/sandbox-init")
 # These programs are input for the product. Many are wrong on purpose.
@@ -70,7 +69,7 @@ def clippy(files: list[Path]) -> bool:
 
 
 def imports(_: list[Path]) -> bool:
-    return all([cycles.report(), legacy.report()])
+    return cycles.report()
 
 
 def main() -> None:

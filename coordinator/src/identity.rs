@@ -93,7 +93,7 @@ fn count_or_flag(text: &str) -> Result<u32, &'static str> {
     }
 }
 
-/// Lists the input files. Also returns the part of the identity that `submit` and `run` have in common.
+/// Lists the input files. Also returns the part of the identity that decides on the items.
 ///
 /// This changes `settings`: each input on the Hugging Face Hub is pinned to one commit. A `saved` run keeps the commits
 /// that it had.

@@ -11,7 +11,6 @@
 //! - `progress` knows how far a run is, and what it has cost.
 //! - `status` and `show` are commands that look at a run. `snapshot` lets commands read an unfinished run.
 //! - `compat` reads what older releases have stored.
-//! - `legacy` has `submit` and `sink`, the commands of the old fleet.
 
 pub mod cli;
 mod command;
@@ -20,7 +19,6 @@ mod compat;
 mod destination;
 mod identity;
 mod items;
-mod legacy;
 mod part;
 mod progress;
 mod restart;

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use assemble::AssembleSettings;
 use queue::stage::{Stage, StageDecision, StageError};
 use records::reason::StageName;
 use review::{Event, Phase, Record};
@@ -15,7 +16,6 @@ use crate::{
     messages::{ExecResult, ExecTask},
     metrics::CheckMetrics,
     review_driver::ReviewDriver,
-    review_machine::SampleSettings,
 };
 
 /// The stage of worker-exec. It drives reviews, and runs the programs of evaluations.
@@ -27,7 +27,7 @@ pub struct ExecWorker {
 
 impl ExecWorker {
     /// Creates a stage that works in the sandboxes of `executor`.
-    pub fn new(executor: &Arc<Executor>, sample_settings: SampleSettings, metrics: CheckMetrics) -> Self {
+    pub fn new(executor: &Arc<Executor>, sample_settings: AssembleSettings, metrics: CheckMetrics) -> Self {
         let review_driver = ReviewDriver::new(executor, sample_settings, metrics.clone());
         Self { executor: Arc::clone(executor), review_driver, metrics }
     }

@@ -11,26 +11,24 @@
 //! - [`messages`]: the records that this stage receives and returns
 //! - `review_driver`: **the loop that drives the review** of one function
 //! - `sandbox_steps`: carries out one step of a review in the sandboxes
-//! - [`review_machine`]: builds the machine for the settings of a run
+//! - `review_machine`: builds the machine for the settings of a run
 //! - [`metrics`]: counts what the reviews have found
 //!
 //! The program around that stage:
 //!
 //! - [`process`]: the program `worker-exec`
 //! - [`plan`]: the settings that a run prescribes for this worker
-//! - `standing`: without `--run`, the worker follows the plan of every run on its broker
-//! - `legacy`: with `--run`, the worker serves one run of the old fleet
+//! - `standing`: the worker follows the plan of every run on its broker
 //!
 //! Apart from all that, [`execute_filter`] **only serves the filter command** `case2code execute`, which has no review.
 
 pub mod execute_filter;
 pub mod fleet_stage;
-mod legacy;
 pub mod messages;
 pub mod metrics;
 pub mod plan;
 pub mod process;
 mod review_driver;
-pub mod review_machine;
+mod review_machine;
 mod sandbox_steps;
 mod standing;

@@ -9,8 +9,7 @@ use serde::{Deserialize, Serialize};
 /// All settings that change the results of worker-exec. A plan cannot name a sandbox, an image or an interpreter.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExecutionPlan {
-    /// The minor version of Python, such as `3.11`. `None` until a worker has offered a version. In a plan of release
-    /// 0.8.0, this is the exact version.
+    /// The minor version of Python, such as `3.11`. `None` until a worker has offered a version.
     python: Option<String>,
     /// The exact version of Python with which the run began. Other workers may have another patch release, so each
     /// sample also names the version that ran it.

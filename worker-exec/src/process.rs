@@ -5,13 +5,13 @@ use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
 use clap::{Args, Command};
 use queue::worker_process::WorkerProcess;
-use runtime::{error::Failure, profile::ProfileArg, settings::flags_of};
+use runtime::error::Failure;
 use sandbox::{
     Executor, backends,
-    settings::{CheckArgs, ExecSettings, ImportsArg},
+    settings::{ExecSettings, ImportsArg},
 };
 
-use crate::{legacy, standing::WorkerSandboxes};
+use crate::standing::WorkerSandboxes;
 
 /// Runs the program.
 #[tokio::main]
@@ -37,37 +37,20 @@ fn folder_of_sandbox_command() -> Option<PathBuf> {
 
 /// Returns the command with the flags that only this worker has.
 pub fn command() -> Command {
-    let command = ProfileArg::augment_args(Command::new("worker-exec"));
-    let command = ImportsArg::augment_args(command);
-    let command = ExecSettings::augment_args(command);
+    let command = ImportsArg::augment_args(Command::new("worker-exec"));
 
     // The description comes last, because each group of settings replaces it with its own doc comment.
-    CheckArgs::augment_args(command).about("Fleet worker: runs functions in sandboxes")
+    ExecSettings::augment_args(command).about("Fleet worker: runs functions in sandboxes")
 }
 
+/// Serves every run that announces itself.
 async fn work(process: WorkerProcess) -> Result<(), Failure> {
-    let settings = read_settings(&process)?;
-
-    if process.own_run().is_some() {
-        legacy::serve(&process, settings).await
-    } else {
-        serve_all_runs(&process, settings).await
-    }
-}
-
-fn read_settings(process: &WorkerProcess) -> Result<ExecSettings, Failure> {
-    let settings = process.settings::<ExecSettings>()?.with_checks(process.settings()?);
-    let settings = settings.under(process.settings::<ProfileArg>()?.profile);
-    Ok(settings.with_imports(&process.settings::<ImportsArg>()?.imports))
-}
-
-async fn serve_all_runs(process: &WorkerProcess, settings: ExecSettings) -> Result<(), Failure> {
+    let settings = process.settings::<ExecSettings>()?.with_imports(&process.settings::<ImportsArg>()?.imports);
     let executor = Arc::new(process.start(|| Executor::start(&settings)).await?);
     process.register(executor.metrics().collectors())?;
 
     let sandboxes = WorkerSandboxes { executor: Arc::clone(&executor), settings };
-    let planned_flags = flags_of::<CheckArgs>();
-    let result = process.serve_all_runs(sandboxes, planned_flags).await;
+    let result = process.serve_all_runs(sandboxes).await;
 
     executor.shutdown().await;
     result

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use assemble::AssembleSettings;
 use queue::stage::{StageDecision, StageError};
 use records::{
     ExecutedFunction, ItemOutcome,
@@ -18,24 +19,24 @@ use variants::{Lab, Workshop, review::Next};
 use crate::{
     messages::ExecResult,
     metrics::CheckMetrics,
-    review_machine::{MachineCache, SampleSettings},
+    review_machine::RunMachine,
     sandbox_steps::{SandboxStepRunner, to_stage_error},
 };
 
 /// Drives the reviews of one run. Many of them go on at the same time.
 pub(crate) struct ReviewDriver {
     step_runner: SandboxStepRunner,
-    machines: MachineCache,
+    machine: RunMachine,
     /// Only the review of functions with switches needs this.
     lab: Lab,
     metrics: CheckMetrics,
 }
 
 impl ReviewDriver {
-    pub fn new(executor: &Arc<Executor>, sample_settings: SampleSettings, metrics: CheckMetrics) -> Self {
+    pub fn new(executor: &Arc<Executor>, sample_settings: AssembleSettings, metrics: CheckMetrics) -> Self {
         Self {
             step_runner: SandboxStepRunner::new(executor),
-            machines: MachineCache::new(sample_settings),
+            machine: RunMachine::new(sample_settings),
             lab: Lab::default(),
             metrics,
         }
@@ -49,7 +50,7 @@ impl ReviewDriver {
         mut event: Event,
         seed: u64,
     ) -> Result<StageDecision<ExecResult>, StageError> {
-        let machine = self.machines.get(wants_review(&record), seed).await.map_err(to_stage_error)?;
+        let machine = self.machine.get(seed).map_err(to_stage_error)?;
 
         loop {
             match self.next_step(&machine, record, event) {
@@ -93,7 +94,7 @@ impl ReviewDriver {
         reply: &SwitchReply,
         seed: u64,
     ) -> Result<StageDecision<ExecResult>, StageError> {
-        let machine = self.machines.get(reply.wants_review, seed).await.map_err(to_stage_error)?;
+        let machine = self.machine.get(seed).map_err(to_stage_error)?;
         let runner = self.step_runner.program_runner();
         let switches_machine = variants::review::SwitchReview {
             reply,
@@ -136,15 +137,5 @@ impl ReviewDriver {
         if let Some(review) = &executed.review {
             self.metrics.count_review(review);
         }
-    }
-}
-
-/// Whether a model is to review the function. Without that, the machine still asks the driver to execute and score the
-/// function.
-fn wants_review(record: &Record) -> bool {
-    match record {
-        Record::Derived(derivation) => derivation.wants_review,
-        Record::Written(inputs) => inputs.wants_review,
-        Record::InReview(..) => true,
     }
 }

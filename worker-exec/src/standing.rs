@@ -15,7 +15,7 @@ use sandbox::{ExecSettings, Executor};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::{fleet_stage::ExecWorker, metrics::CheckMetrics, plan::ExecutionPlan, review_machine::SampleSettings};
+use crate::{fleet_stage::ExecWorker, metrics::CheckMetrics, plan::ExecutionPlan};
 
 /// The resources of a standing worker-exec.
 pub(crate) struct WorkerSandboxes {
@@ -62,7 +62,7 @@ impl Resources for WorkerSandboxes {
         let executor = Arc::new(self.executor.narrowed(&run_settings));
 
         // `wording` is the path of a file. It is removed, because a plan must not name a file of this machine.
-        let sample_settings = SampleSettings::Own(Box::new(AssembleSettings { wording: None, ..plan.samples }));
+        let sample_settings = AssembleSettings { wording: None, ..plan.samples };
         let stage = Arc::new(ExecWorker::new(&executor, sample_settings, metrics.clone()));
 
         Ok(Follower { stage, route: Route::EXECUTE, concurrency: executor.max_concurrency(), offer: json!(python) })

@@ -17,7 +17,7 @@
 //!
 //! - [`settings`]: the flags that a user can set
 //! - [`roles`]: which model does which step. `role` lists the roles
-//! - [`process`]: the program `worker-llm`. With `--run`, it is part of the `legacy` fleet
+//! - [`process`]: the program `worker-llm`
 //! - [`plan`]: the settings that a run sends to its workers. `standing` is the worker that follows them
 //! - `servers`: keeps the servers of a fleet's worker from one run to the next
 //!
@@ -47,7 +47,6 @@ pub mod estimate;
 mod fill;
 mod fitness;
 mod known_calls;
-mod legacy;
 pub mod metrics;
 pub mod model;
 mod opinion;

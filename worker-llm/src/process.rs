@@ -3,26 +3,36 @@
 use std::process::ExitCode;
 
 use clap::{Args, Command};
+use llm::settings::{LlmSettings, ServerSettings};
 use queue::worker_process::WorkerProcess;
-use runtime::{error::Failure, profile::ProfileArg};
+use runtime::{error::Failure, settings::defaults};
 
 use crate::{
-    legacy,
     metrics::Metrics,
     roles::{Role, RoleArgs},
     settings::WriterSettings,
-    standing::{LlmResources, planned_flags},
+    standing::LlmResources,
 };
 
-/// The settings of the writer that `-h` shows. `--help` shows all.
+/// The flags that `-h` shows. `--help` shows all.
 const COMMON_OPTIONS: [&str; 5] = ["role", "llm_url", "model", "concurrency", "cache"];
 
-/// Which tasks a worker takes.
+/// What a worker brings to every run. All else comes from the run's plan.
 #[derive(Args)]
-struct OnlyRole {
+#[command(next_help_heading = "The model")]
+struct ResourceArgs {
     /// Serve only this role. Other workers must serve the others [default: all roles]
     #[arg(long, value_enum)]
     role: Option<Role>,
+    /// Serve only the runs with this model [default: each run whose model the servers list]
+    #[arg(long, value_name = "NAME")]
+    model: Option<String>,
+    #[command(flatten)]
+    servers: ServerSettings,
+    /// Price of a million prompt tokens and of a million completion tokens, e.g. 0.15,0.6, for this worker's metrics. A
+    /// run has its own --price
+    #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true)]
+    price: Option<String>,
 }
 
 /// The `main` function of the program `worker-llm`.
@@ -33,8 +43,7 @@ pub async fn main() -> ExitCode {
 
 /// Returns the command with the flags that only this worker has.
 pub fn command() -> Command {
-    let command = WriterSettings::augment_args(ProfileArg::augment_args(Command::new("worker-llm")));
-    let command = OnlyRole::augment_args(RoleArgs::augment_args(command));
+    let command = RoleArgs::augment_args(ResourceArgs::augment_args(Command::new("worker-llm")));
 
     // The description comes last, because each group of settings replaces it with its own doc comment.
     command.about("Fleet worker: writes example inputs and reviews with an LLM").mut_args(|option| {
@@ -43,7 +52,7 @@ pub fn command() -> Command {
     })
 }
 
-/// Serves every run that announces itself. With `--run`, serves only that run of the old fleet.
+/// Serves every run that announces itself.
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let settings = read_settings(&worker)?;
 
@@ -51,22 +60,15 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
 
-    match worker.own_run() {
-        None => worker.serve_all_runs(LlmResources::new(settings, metrics.client)?, planned_flags()).await,
-        Some(run) => legacy::serve(&worker, run, settings, metrics).await,
-    }
+    worker.serve_all_runs(LlmResources::new(settings, metrics.client)?).await
 }
 
 fn read_settings(worker: &WorkerProcess) -> Result<WriterSettings, Failure> {
-    let settings = worker.settings::<WriterSettings>()?;
-    let profile = worker.settings::<ProfileArg>()?.profile;
-    let mut settings = settings.under(profile);
-    settings.llm.is_in_fleet = true;
+    let ResourceArgs { role, model, servers, price } = worker.settings()?;
+    let mut settings: WriterSettings = defaults();
+    settings.llm = LlmSettings { model, servers, price, is_in_fleet: true, ..settings.llm };
 
-    let settings = settings.with_roles(&worker.settings::<RoleArgs>()?)?;
-    let only_role = worker.settings::<OnlyRole>()?.role;
-    let settings = settings.serving(only_role);
-
+    let settings = settings.with_roles(&worker.settings::<RoleArgs>()?)?.serving(role);
     if settings.models().iter().any(|model| model.batch.is_some()) {
         return Err(Failure::Usage("batches work only in `case2code run`".into()));
     }

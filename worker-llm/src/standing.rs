@@ -9,7 +9,7 @@ use llm::{
     Client,
     budget::{Budget, Usage},
     is_same_model, other_model,
-    settings::{AnswersPerRequest, Sampling, SpendingLimits},
+    settings::SpendingLimits,
 };
 use parking_lot::Mutex;
 use prometheus::Registry;
@@ -21,7 +21,7 @@ use records::{
     RecordType,
     fleet::{Report, ServerLoad, WorkerState},
 };
-use runtime::{error::Failure, settings::flags_of};
+use runtime::error::Failure;
 use serde::Deserialize as _;
 use serde_json::json;
 
@@ -31,16 +31,10 @@ use crate::{
     plan::{Offer, WorkerUsage, WritingPlan},
     role::Role,
     servers::SharedServers,
-    settings::{WriterOutput, WriterSettings},
+    settings::WriterSettings,
     task::LlmWorker,
     writer::Writer,
 };
-
-/// The flags whose values come from a run's plan, and not from the worker's command line.
-pub(crate) fn planned_flags() -> Vec<String> {
-    [flags_of::<WriterOutput>(), flags_of::<Sampling>(), flags_of::<AnswersPerRequest>(), flags_of::<SpendingLimits>()]
-        .concat()
-}
 
 /// What a standing worker-llm brings to every run.
 pub(crate) struct LlmResources {

@@ -2,7 +2,7 @@
 //! LLM server accepts.
 
 use clap::Args;
-use queue::rabbitmq::BrokerSettings;
+use queue::rabbitmq::BrokerAddress;
 use runtime::error::Failure;
 use sandbox::{
     settings::{ExecSettings, SandboxChoice},
@@ -21,7 +21,7 @@ pub(crate) struct DoctorArgs {
     #[command(flatten)]
     exec: ExecSettings,
     #[command(flatten)]
-    broker: BrokerSettings,
+    broker: BrokerAddress,
     #[command(flatten)]
     writer: Box<WriterSettings>,
     #[command(flatten)]
@@ -65,7 +65,7 @@ async fn check_sandboxes(exec: &ExecSettings) -> Result<Option<&'static str>, Fa
     Ok(best_backend)
 }
 
-async fn check_broker(broker: &BrokerSettings) -> Result<(), Failure> {
+async fn check_broker(broker: &BrokerAddress) -> Result<(), Failure> {
     match queue::rabbitmq::reach(broker).await {
         Ok(version) => print_line("fleet", "broker", FindingSeverity::Fine, &version),
         Err(failure) => {

@@ -4,6 +4,7 @@
 //!
 //! - `help` arranges the help texts, and `idle` keeps flags accepted that a command does not read
 //! - `ignored`, `prompt_files` and `wording_file` warn of settings that have no effect
+//! - `removed` names the replacement of a removed command
 //! - `saved_settings` takes settings from the run that a command continues
 //! - `scoring` is what the commands that score answers have in common
 
@@ -23,6 +24,7 @@ mod prompt_files;
 mod reassemble;
 #[cfg(test)]
 mod reference;
+mod removed;
 mod report;
 mod saved_settings;
 mod scoring;
@@ -38,7 +40,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, legacy, run, show, status};
+use crate::{command::Context, run, show, status};
 
 /// Turns raw Python code into samples that show what a function returns, and ask for the function.
 #[derive(Debug, Parser)]
@@ -76,11 +78,7 @@ enum Command {
     Execute(filters::ExecuteArgs),
     /// Make samples from executed functions (JSON Lines)
     Assemble(filters::AssembleArgs),
-    /// Extract functions and send them to the workers of the old fleet (docs/legacy.md)
-    Submit(legacy::submit::SubmitArgs),
-    /// Receive the results of the old fleet and write samples (docs/legacy.md)
-    Sink(legacy::sink::SinkArgs),
-    /// Show the progress and the bottleneck of the runs on a fleet, or the progress of a run in parts
+    /// Show the progress of a run, or the progress and the bottleneck of the runs on a fleet
     Status(status::StatusArgs),
     /// List the dead letters of a run: messages that no process could use, with the reason
     Dead(status::queues::DeadArgs),
@@ -113,6 +111,7 @@ enum Command {
 
 /// Parses the command line and runs the command.
 pub fn main() -> Result<(), Failure> {
+    removed::refuse(Cli::command)?;
     let matches = settings::read_with_saved(help::arrange(Cli::command()), saved_settings::of_run)?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| Failure::Usage(error.to_string()))?;
     if let Some(file) = &cli.config {
@@ -122,7 +121,7 @@ pub fn main() -> Result<(), Failure> {
     let (name, given) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
     ignored::warn(name, given);
     keep_saved_range_of_shown(&mut cli.command, name, given);
-    let run_label = run_label(&cli.command, name, given)?;
+    let run_label = run_label(&cli.command, given)?;
 
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
     let result = runtime.block_on(run_command(cli, name, run_label.as_deref()));
@@ -138,22 +137,19 @@ pub fn main() -> Result<(), Failure> {
 
 /// If `--shown` names only the maximum of the range that the continued run has, takes that whole range.
 fn keep_saved_range_of_shown(command: &mut Command, name: &str, given: &ArgMatches) {
-    let Some(shown) = saved_settings::shown_of_run(name, given) else { return };
-    match command {
-        Command::Run(args) => args.assemble.shown = shown,
-        Command::Sink(args) => args.assemble.shown = shown,
-        _ => {}
+    if let Command::Run(args) = command
+        && let Some(shown) = saved_settings::shown_of_run(name, given)
+    {
+        args.assemble.shown = shown;
     }
 }
 
 /// The value of the label `run` on all metrics. In a fleet, it is the name of the run or of its part.
-fn run_label(command: &Command, name: &str, given: &ArgMatches) -> Result<Option<String>, Failure> {
-    let part_name = match command {
-        Command::Run(args) => args.chosen_part_name()?,
-        _ => saved_settings::part_of(name, given).map(|named| named.name),
-    };
-    let run_name = given.try_get_one::<String>("run").ok().flatten();
-    Ok(part_name.or_else(|| run_name.cloned()))
+fn run_label(command: &Command, given: &ArgMatches) -> Result<Option<String>, Failure> {
+    match command {
+        Command::Run(args) => args.chosen_part_name(),
+        _ => Ok(given.try_get_one::<String>("run").ok().flatten().cloned()),
+    }
 }
 
 /// Starts the metrics and the handling of signals, and runs the command, which is called `name`.
@@ -176,8 +172,6 @@ async fn run_command(cli: Cli, name: &str, run_label: Option<&str>) -> Result<()
         Command::WriteInputs(args) => args.run(&context).await,
         Command::Execute(args) => args.run(&context).await,
         Command::Assemble(args) => args.run(&context).await,
-        Command::Submit(args) => args.run(&context).await,
-        Command::Sink(args) => args.run(&context).await,
         Command::Status(args) => args.run(&context).await,
         Command::Dead(args) => args.run().await,
         Command::Purge(args) => args.run().await,
@@ -204,7 +198,7 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
 fn known_keys() -> Vec<String> {
     let program = idle::accept(Cli::command());
     let flags = program.get_subcommands().chain([&program]).flat_map(clap::Command::get_arguments);
-    let keys_of_workers = ["same_settings", "role"].map(str::to_owned);
+    let keys_of_workers = ["role"].map(str::to_owned);
 
     flags.map(|flag| flag.get_id().to_string()).chain(keys_of_workers).collect()
 }

@@ -112,7 +112,7 @@ fn open_run(named: &Path) -> Result<Readable, Failure> {
 /// The failure for samples that have no saved records.
 pub fn without_stages(from: &Path) -> Failure {
     Failure::Usage(format!(
-        "{} holds no records: `assemble` needs a whole output folder with stages/, which `run`, `sink` and `assemble` \
+        "{} holds no records: `assemble` needs a whole output folder with stages/, which `run` and `assemble` \
          write. `case2code select` filters samples and changes their format without it",
         from.display()
     ))

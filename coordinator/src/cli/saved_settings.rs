@@ -7,28 +7,14 @@ use std::path::{Path, PathBuf};
 use assemble::{ShownRange, Task};
 use clap::{ArgMatches, FromArgMatches};
 use dataset::output::counts::has_task;
-use queue::rabbitmq::BrokerSettings;
-use runtime::{
-    error::Failure,
-    format::MAX_SHARD_SIZE,
-    manifest::Identity,
-    output_folder::{Command, saved_identity},
-};
+use runtime::{error::Failure, format::MAX_SHARD_SIZE, manifest::Identity, output_folder::saved_identity};
 use serde_json::{Map, Value};
 
 use crate::{
     compat,
-    destination::local_folder,
-    legacy::{
-        self,
-        submit::{CURSOR_FILE, state_folder},
-    },
-    part::Part,
+    destination::folder_of_run,
     restart,
-    run::{
-        part_job::{PartArgs, work_name},
-        retry_args::folder_of_retry,
-    },
+    run::{part_job::PartArgs, retry_args::folder_of_retry},
 };
 
 /// The settings of the run that `command` continues, by the names of their flags. Empty for a new run.
@@ -83,28 +69,22 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
 /// The identity of the work that `command` continues, if there is any.
 fn identity_to_continue(command: &str, given: &ArgMatches) -> Result<Option<Identity>, Failure> {
     let out = path_of(given, "out");
-    let named_part = part_of(command, given);
 
     match command {
         // These commands take no settings. The identity is read only to refuse a newer format.
         "show" | "report" if let Some(out) = out => saved_identity(out).map(|_| None),
-        "run" | "sink" => {
-            let Some(out) = out else { return Ok(None) };
-            let Some(NamedPart { name, part }) = named_part else { return Ok(None) };
+        "run" => {
+            // The command itself reports wrong flags.
+            let part = PartArgs::from_arg_matches(given).ok().and_then(|args| args.part().ok());
+            let (Some(out), Some(part)) = (out, part) else { return Ok(None) };
 
-            let folder = local_folder(out, path_of(given, "work_dir"), &name, part);
-            let command = if command == "run" { Command::Run } else { Command::Sink };
-            restart::own_identity(out, &folder, part, command)
+            restart::own_identity(out, &folder_of_run(out, path_of(given, "work_dir"), part), part)
         }
         "retry" if let (Some(from), Some(out)) = (path_of(given, "failed_run"), out) => {
             match saved_identity(&folder_of_retry(out, path_of(given, "work_dir")))? {
                 Some(of_begun_retry) => Ok(Some(of_begun_retry)),
                 None => saved_identity(&remote::local_path(from, remote::Needed::Samples)?),
             }
-        }
-        "submit" if let Some(NamedPart { name, .. }) = named_part => {
-            let state = state_folder(path_of(given, "state"), &name);
-            Identity::in_file(&state.join(CURSOR_FILE), state.display())
         }
         _ => Ok(None),
     }
@@ -118,27 +98,6 @@ fn path_of<'a>(given: &'a ArgMatches, id: &str) -> Option<&'a Path> {
 fn is_answer_implied(settings: &Map<String, Value>) -> bool {
     let has = |name: &str, value: Value| settings.get(name) == Some(&value);
     has("profile", "strict".into()) && has("answer", "clean".into()) && has("docstrings", false.into())
-}
-
-/// The share of a run that one process works on, and its name. A run without `--parts` has a single part.
-pub struct NamedPart {
-    pub name: String,
-    part: Part,
-}
-
-/// The part that `run`, `submit` or `sink` works on. `None` for other commands, and if the flags are wrong.
-pub fn part_of(command: &str, given: &ArgMatches) -> Option<NamedPart> {
-    match command {
-        "run" => {
-            let part = PartArgs::from_arg_matches(given).ok()?.part().ok()?;
-            Some(NamedPart { name: work_name(part), part })
-        }
-        "submit" | "sink" => {
-            let broker = BrokerSettings::from_arg_matches(given).ok()?;
-            Some(NamedPart { name: broker.part_name().ok()?, part: legacy::part_of(&broker).ok()? })
-        }
-        _ => None,
-    }
 }
 
 /// The run's range of shown examples, if the user gave only its maximum, as in `--shown 6`. The default minimum may have

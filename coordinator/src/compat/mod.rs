@@ -6,6 +6,6 @@ pub mod fleet_name;
 pub mod input_listing;
 pub mod run_settings;
 pub mod shard_files;
+pub mod sink_folder;
 pub mod stored_keys;
-pub mod unlisted_runs;
 pub mod uploaded_shards;

@@ -29,19 +29,19 @@ impl Destination {
     /// Claims the output, and then takes the state files that its backup has.
     pub async fn take_over(&self) -> Result<(), Failure> {
         self.claim(None).await?;
-        let (Some(remote), Some(backup)) = (&self.remote, &self.backup) else { return Ok(()) };
+        let Some(remote) = &self.remote else { return Ok(()) };
 
         let has_current_format = saved_identity(&self.folder)?.is_some_and(|run| run.older_release().is_none());
         self.may_move_shards.store(has_current_format, Ordering::Relaxed);
 
-        backup.lock().await.take_over(remote).await.map_err(|error| unavailable(remote, error))
+        self.backup.lock().await.take_over(remote).await.map_err(|error| unavailable(remote, error))
     }
 
     /// Writes the claim and the marks. Without `identity`, the claim keeps the identity that it has.
     pub async fn claim(&self, identity: Option<&Identity>) -> Result<(), Failure> {
         let Some(remote) = &self.remote else { return Ok(()) };
         if self.has_claimed.load(Ordering::Relaxed) {
-            self.ensure_still_claimed(remote).await?;
+            self.hold_claim(remote).await?;
         }
 
         Claim::write(remote, self.part, &self.folder, identity).await.map_err(|error| unavailable(remote, error))?;
@@ -55,19 +55,6 @@ impl Destination {
 
     /// Fails if the output no longer belongs to this work folder. This must succeed before each upload.
     pub(super) async fn hold_claim(&self, remote: &Remote) -> Result<(), Failure> {
-        if self.has_claimed.load(Ordering::Relaxed) {
-            return self.ensure_still_claimed(remote).await;
-        }
-
-        // The command `sink` gets here without a claim. It claims its output only once it has saved a run, because
-        // until then it may still be refused for its settings.
-        match saved_identity(&self.folder)? {
-            Some(identity) => self.claim(Some(&identity)).await,
-            None => Ok(()),
-        }
-    }
-
-    async fn ensure_still_claimed(&self, remote: &Remote) -> Result<(), Failure> {
         let stored = Claim::read(remote, self.part).await.map_err(|error| unavailable(remote, error))?;
         if stored.is_some_and(|claim| start_of(&self.folder) == Some(claim.start)) {
             return Ok(());

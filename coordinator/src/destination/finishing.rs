@@ -12,7 +12,6 @@ use dataset::output::{card, counts::RunManifest, credits::Credits, report};
 use runtime::{
     error::Failure,
     failpoint,
-    manifest::Identity,
     output_folder::{PART_FOLDERS, is_unfinished, read_manifest, saved_identity, state_file},
     print_note, saved_state,
 };
@@ -51,28 +50,13 @@ impl Destination {
         result
     }
 
-    /// Reads the input and settings of every other part that has finished.
-    pub async fn finished_parts(&self) -> Result<Vec<Identity>, Failure> {
-        let Some(remote) = &self.remote else { return Ok(Vec::new()) };
-
-        let mut identities = Vec::new();
-        for number in (0..self.part.count).filter(|number| *number != self.part.number) {
-            let manifest = remote.read_json::<RunManifest>(&manifest_name(number)).await;
-            if let Some(manifest) = manifest.map_err(|error| unavailable(remote, error))? {
-                identities.push(manifest.identity);
-            }
-        }
-        Ok(identities)
-    }
-
     /// Uploads all paid work of a process that ends early, because the work folder may be lost when the process ends.
     async fn upload_paid_work(&self, remote: &Remote, failure: &Failure) {
         let has_open_run = is_unfinished(&self.folder) && saved_identity(&self.folder).is_ok_and(|run| run.is_some());
         // A new work folder receives the results of batches before it opens the run.
         let has_batches = llm::salvage::batch_files(&state_file(&self.folder, "")).is_ok_and(|files| !files.is_empty());
         let has_paid_work = has_open_run || has_batches;
-        let may_back_up = self.backup.is_some() && self.has_claimed.load(Ordering::Relaxed);
-        if !has_paid_work || !may_back_up {
+        if !has_paid_work || !self.has_claimed.load(Ordering::Relaxed) {
             return;
         }
 

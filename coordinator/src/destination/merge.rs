@@ -13,8 +13,8 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
     let differences = run.identity.differences_to_part(&other.identity).join(", ");
     ensure!(
         differences.is_empty(),
-        "the parts have different inputs or settings; from part 0 to part {}: {differences}; make the wrong part again, as \
-         docs/legacy.md says",
+        "the parts have different inputs or settings; from part 0 to part {}: {differences}; delete the \
+         files of the wrong part, and run it again",
         other.identity.part
     );
 

@@ -43,8 +43,8 @@ pub struct Destination {
     pub part: Part,
     /// The output. `None` if `folder` is the output itself.
     pub remote: Option<Remote>,
-    /// Only `run` has a backup. The command `sink` could not make a work folder from one.
-    pub backup: Option<Mutex<Backup>>,
+    /// Is used only if there is a `remote`.
+    pub backup: Mutex<Backup>,
     /// Whether this process has begun to upload.
     has_uploaded: AtomicBool,
     /// Whether this process has written its claim into the output.
@@ -56,12 +56,12 @@ pub struct Destination {
 
 impl Destination {
     /// `remote` is `None` if `folder` is the output itself.
-    pub fn new(folder: PathBuf, remote: Option<Remote>, part: Part, backup: Option<Backup>) -> Self {
+    pub fn new(folder: PathBuf, remote: Option<Remote>, part: Part) -> Self {
         Self {
+            backup: Mutex::new(Backup::new(&folder, part)),
             folder,
             remote,
             part,
-            backup: backup.map(Mutex::new),
             has_uploaded: false.into(),
             has_claimed: false.into(),
             may_move_shards: false.into(),
@@ -69,7 +69,13 @@ impl Destination {
     }
 }
 
-/// The work folder for the output `out`, which may be a URL. `name` is the name of the run or its part.
+/// The folder in which a run writes `part` of the output `out`.
+pub fn folder_of_run(out: &Path, work_dir: Option<&Path>, part: Part) -> PathBuf {
+    let name = if part == Part::WHOLE { "run".into() } else { format!("run.part-{}-of-{}", part.number, part.count) };
+    local_folder(out, work_dir, &name, part)
+}
+
+/// The output `out` itself, or its work folder if it is a URL or has parts. `name` is the name of that work folder.
 pub fn local_folder(out: &Path, work_dir: Option<&Path>, name: &str, part: Part) -> PathBuf {
     let out_text = out.to_string_lossy();
     let is_url = out_text.contains("://");

@@ -52,12 +52,7 @@ impl Destination {
     /// that nothing may be left for later.
     pub(super) async fn upload(&self, remote: &Remote, is_last: bool) -> Result<(), Failure> {
         let is_of_shard = |name: &str| shard_of(name).is_some();
-        let Some(backup) = &self.backup else {
-            self.move_files(remote, is_of_shard, Duration::MAX).await?;
-            return Ok(());
-        };
-
-        let mut backup = backup.lock().await;
+        let mut backup = self.backup.lock().await;
         self.has_uploaded.store(true, Ordering::Relaxed);
 
         // An error of the backup is returned only at the end. Its cause may be a full disk, and moving files frees

@@ -161,11 +161,6 @@ impl Corpus {
         Ok((first_index, Box::new(renumbered)))
     }
 
-    /// Whether [`Self::items_near`] can skip some of the input on its way to the item with the number `index`.
-    pub fn has_checkpoint(&self, index: u64) -> bool {
-        self.share.is_some() || self.index.has_checkpoint_before(self.numbers.in_run(index))
-    }
-
     /// Keeps the metric `expected_items` at an estimate of the number of this part's items.
     pub async fn keep_estimating(&self, expected_items: &Gauge) -> ! {
         // A short run needs no estimate, and should not read a sample of the input for one.

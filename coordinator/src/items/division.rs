@@ -3,10 +3,9 @@
 //! Each part collects only its own files. To find duplicates, the parts then compare their functions through a shared
 //! folder, before any of them publishes an item.
 
-use std::{path::Path, sync::Arc};
+use std::path::Path;
 
 use collect::Division;
-use parking_lot::Mutex;
 use remote::SharedFolder;
 use runtime::{error::Failure, log_throttle::LogThrottle, manifest::Identity, shutdown::CancellationToken};
 
@@ -49,26 +48,12 @@ pub fn open(
     Ok(division)
 }
 
-/// Holds a message that names the other parts that this part is waiting for. All clones share the same message.
-#[derive(Clone, Default)]
-pub struct Waiting {
-    message: Arc<Mutex<Option<String>>>,
-}
-
-impl Waiting {
-    /// Returns the message for the user, or `None` if the part does not wait.
-    pub fn problem(&self) -> Option<String> {
-        self.message.lock().clone()
-    }
-}
-
 /// Collects this part's files and compares them with the other parts. Returns the corpus with only this part's items.
 ///
 /// `find_absent` gets the numbers of the parts that this part waits for, and returns those that will never come.
 pub async fn divide(
     corpus: Corpus,
     division: Division,
-    waiting: Waiting,
     find_absent: impl AsyncFn(&[u32]) -> Result<Vec<u32>, Failure> + Send + 'static,
 ) -> Result<Corpus, Failure> {
     let runtime = tokio::runtime::Handle::current();
@@ -78,13 +63,11 @@ pub async fn divide(
     let report_awaited = move |awaited: &[u32]| {
         let absent = if awaited.is_empty() { Vec::new() } else { runtime.block_on(find_absent(awaited))? };
 
-        let message = waiting_message(awaited, &absent);
-        if let Some(problem) = &message
-            && log_throttle.allows(problem)
+        if let Some(problem) = waiting_message(awaited, &absent)
+            && log_throttle.allows(&problem)
         {
             tracing::info!("{problem}");
         }
-        *waiting.message.lock() = message;
 
         Ok(absent)
     };
@@ -100,7 +83,7 @@ fn waiting_message(awaited: &[u32], absent: &[u32]) -> Option<String> {
 
     let parts = expected.join(", ");
     Some(format!(
-        "it waits until these parts have collected and compared their files: part {parts}. Each needs a `submit` or \
-         a `run` with the same input, settings and --shared-index"
+        "it waits until these parts have collected and compared their files: part {parts}. Each needs a `run` \
+         with the same input, settings and --shared-index"
     ))
 }

@@ -1,4 +1,4 @@
-//! Publishes collected items to the queues. Both `run` and `submit` use it.
+//! Publishes collected items to the queues.
 //!
 //! It also closes shards and the run: it tells the sink how many items they have, so that the sink knows when they are
 //! complete.
@@ -16,52 +16,11 @@ use records::{
     variants::{SwitchQuestion, SwitchRequest},
 };
 use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
-use tokio::sync::mpsc;
 
-use super::corpus::Items;
 use crate::{compat::first_format, sharding::Sharding};
 
-/// The number of items that are collected and published together.
+/// How many items are published at once.
 pub const CHUNK_SIZE: usize = 256;
-
-/// How many chunks the collector may be ahead of the publisher.
-const CHUNKS_AHEAD: usize = 4;
-
-/// Collects items on their own thread, so that parsing does not block other tasks.
-///
-/// The last chunk may be empty. If collecting fails, the items before the error are sent first.
-pub fn collect_chunks(mut items: Items) -> mpsc::Receiver<Result<Vec<Item>, Failure>> {
-    let (sender, receiver) = mpsc::channel(CHUNKS_AHEAD);
-    tokio::task::spawn_blocking(move || {
-        loop {
-            let (chunk, failure) = next_chunk(&mut items);
-            let is_last = chunk.len() < CHUNK_SIZE;
-
-            // Sending fails if the run was stopped.
-            let is_stopped = sender.blocking_send(Ok(chunk)).is_err();
-            if let Some(failure) = failure {
-                let _ = sender.blocking_send(Err(failure));
-            }
-            if is_last || is_stopped {
-                return;
-            }
-        }
-    });
-    receiver
-}
-
-/// Takes up to [`CHUNK_SIZE`] items. If the iterator yields an error, that error is returned too.
-fn next_chunk(items: &mut Items) -> (Vec<Item>, Option<Failure>) {
-    let mut chunk = Vec::with_capacity(CHUNK_SIZE);
-    let mut failure = None;
-    for result in items.take(CHUNK_SIZE) {
-        match result {
-            Ok(item) => chunk.push(item),
-            Err(error) => failure = Some(error),
-        }
-    }
-    (chunk, failure)
-}
 
 /// Publishes functions to the workers, and rejections to the sink. After an error it is safe to publish the items again.
 pub async fn publish_chunk<Q: Queue>(
@@ -141,7 +100,7 @@ pub async fn close_run<Q: Queue>(queue: &Q, run: &RunOpen, end: u64, stop: &Canc
 }
 
 /// Tells the sink something about the run itself, not about an item.
-pub async fn publish_to_sink<Q: Queue>(
+async fn publish_to_sink<Q: Queue>(
     queue: &Q,
     run: &RunOpen,
     body: &impl MessageBody,
@@ -153,7 +112,7 @@ pub async fn publish_to_sink<Q: Queue>(
 }
 
 fn address(run: &RunOpen, shard: u64, index: u64) -> Address {
-    Address { run_id: run.run_id.clone(), seed: run.seed, shard, index, reply_to: None, workers: Vec::new() }
+    Address { run_id: run.run_id.clone(), seed: run.seed, shard, index, reply_to: None }
 }
 
 async fn publish(

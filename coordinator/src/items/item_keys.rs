@@ -52,11 +52,6 @@ pub fn key(id: &str, code: &str, is_function: bool) -> ItemKey {
     ItemKey { id: hash(id.as_bytes()), code: hash(code.as_bytes()), is_function }
 }
 
-/// Returns the digest of a sequence of items after one more item. The empty sequence has the digest 0.
-pub fn extend_digest(digest: u64, item: &Item) -> u64 {
-    hash_with(digest, of_item(item))
-}
-
 /// Hashes a number together with a key.
 pub fn hash_with(number: u64, key: ItemKey) -> u64 {
     let fields = [number, key.id, key.code, key.is_function.into()];

@@ -15,10 +15,10 @@ use std::{
 };
 
 use collect::Item;
-use records::{Function, Rejection, message::ItemKey, reason::Reason};
+use records::{Function, Rejection, reason::Reason};
 use runtime::error::Failure;
 
-pub use super::corpus::{Corpus, Items, collector_id};
+pub use super::corpus::{Corpus, Items};
 use super::{
     comparison::{self, ItemMatch, KeyFile},
     item_keys,
@@ -89,18 +89,7 @@ impl Corpus {
         Ok(Some(Remaining { chunks: check.into_remaining_chunks()?, end }))
     }
 
-    /// Returns the items that are not among the `sealed` ones, numbered from `first_index`.
-    ///
-    /// If there are sealed items, this reads the whole input before it returns.
-    pub fn items(&self, sealed: &[ItemKey], first_index: u64) -> Result<Items, Failure> {
-        let mut sealed_keys = KeyFile::new(&self.temp_folder)?;
-        for key in sealed {
-            sealed_keys.add(*key)?;
-        }
-        self.items_without(sealed_keys, first_index)
-    }
-
-    /// Works like [`Self::items`], but reads the sealed items from `shards`. So they are never all in memory.
+    /// Returns the items that are in no sealed shard. If there are sealed items, this reads the whole input before it returns.
     fn items_after_sealed(&self, shards: &Shards) -> Result<Items, Failure> {
         let state = shards.state();
         let mut sealed_keys = KeyFile::new(&self.temp_folder)?;

@@ -1,4 +1,4 @@
-//! Metrics of `submit`, `sink` and `run`. The help texts say what to do about unusual values.
+//! The metrics of a coordinator. The help texts say what to do about unusual values.
 
 use std::path::Path;
 
@@ -64,7 +64,7 @@ impl CoordinatorMetrics {
             )?,
             window_full: IntGauge::new(
                 "case2code_submit_window_full",
-                "1 while submit waits because the queues hold --in-flight messages.",
+                "1 while the coordinator begins no function, because the workers have all that they can use.",
             )?,
             expected_items: Gauge::new(
                 "case2code_submit_expected_items",
@@ -134,21 +134,12 @@ impl CoordinatorMetrics {
         })
     }
 
-    /// The metrics of `submit`, to be registered.
-    pub fn submit_collectors(&self) -> Collectors {
-        vec![
-            Box::new(self.submitted.clone()),
-            Box::new(self.window_full.clone()),
-            Box::new(self.expected_items.clone()),
-        ]
-    }
-
-    /// The metrics that `sink` and `run` can serve before they have read their output.
+    /// The metrics that a run can serve before it has read its output.
     pub fn state_collectors(&self) -> Collectors {
         vec![Box::new(self.last_progress.clone()), Box::new(self.run.state.clone()), Box::new(self.run.parts.clone())]
     }
 
-    /// The counters of `sink` and `run` that include the work of earlier processes.
+    /// The counters that include the work of earlier processes.
     pub fn total_collectors(&self) -> Collectors {
         vec![
             Box::new(self.outcomes.clone()),
@@ -160,9 +151,12 @@ impl CoordinatorMetrics {
         ]
     }
 
-    /// The other metrics of `sink` and `run`, to be registered.
-    pub fn sink_collectors(&self) -> Collectors {
+    /// All other metrics.
+    pub fn other_collectors(&self) -> Collectors {
         let mut collectors: Collectors = vec![
+            Box::new(self.submitted.clone()),
+            Box::new(self.window_full.clone()),
+            Box::new(self.expected_items.clone()),
             Box::new(self.totals_time.clone()),
             Box::new(self.duplicates.clone()),
             Box::new(self.dead_letters.clone()),

@@ -1,11 +1,8 @@
 //! How far a run is, as its sink sees it. The progress line, the metrics and `case2code status` show it.
-//!
-//! The sink runs within `case2code run`, or in the old fleet as the command `sink`.
 
 use std::{fmt, time::SystemTime};
 
 use llm::budget::Usage;
-use queue::{QueueName, rabbitmq::RabbitQueue};
 use records::message::RunId;
 use runtime::manifest::LastProcess;
 use serde::{Deserialize, Serialize};
@@ -15,16 +12,9 @@ use super::usage::RunUsage;
 /// The counts of a run or its part. On a fleet, they are also published on the broker.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunStatus {
-    /// The format that the sink writes. Sinks of formats before 3 do not name theirs, and have 0 here.
-    #[serde(default)]
-    pub format: u64,
-    /// The id of the run. `None` until the sink has learned it.
+    /// The id of the run. `None` until it is open.
     pub run_id: Option<RunId>,
-    /// The id of an earlier sink's run. It is set only while this sink has no run of its own. That run's output was
-    /// deleted, or is not the output of this sink.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub lost_run: Option<RunId>,
-    /// Number of items. `None` until all are submitted.
+    /// Number of items. `None` until all are collected.
     pub items: Option<u64>,
     /// Number of outcomes on disk, including those of earlier processes.
     pub outcomes: u64,
@@ -35,7 +25,7 @@ pub struct RunStatus {
     /// Number of outcomes that arrived after that of a later item.
     #[serde(default)]
     pub out_of_order: u64,
-    /// Number of shards. `None` until all items are submitted.
+    /// Number of shards. `None` until all items are collected.
     pub shards: Option<u64>,
     /// Number of shards whose samples are written.
     pub written: u64,
@@ -43,26 +33,18 @@ pub struct RunStatus {
     pub open: u64,
     /// When the sink was started, in seconds since 1970.
     pub started_unix_s: f64,
-    /// The time at which this sink first knew the number of items, in seconds since 1970, and its number of outcomes then.
-    /// Earlier outcomes include the collector's rejections, which need no worker. So the time left is estimated from
-    /// the rate of the later ones.
-    #[serde(default)]
-    pub submitted_at: Option<(f64, u64)>,
     /// Number of samples in the written shards.
     #[serde(default)]
     pub samples: u64,
     /// Number of functions that have failed. Those of an earlier process count once their shard is written.
     #[serde(default)]
     pub failed: u64,
-    /// The command `sink` has `None` here, because only `run` knows which outcomes are those of functions.
+    /// `None` until the run begins to count its functions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub functions: Option<FunctionProgress>,
-    /// The command `sink` has `None` here, because only `run` knows the usage.
+    /// `None` until the run has read its usage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub usage: Option<UsageStatus>,
-    /// Identifies the path of the `--out` of a `run --fleet`. Release 0.8.0 recognises a run by this field.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub output: Option<String>,
     /// `None` unless the status is that of `run --fleet`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fleet: Option<FleetRun>,
@@ -78,19 +60,10 @@ impl RunStatus {
     /// `self` has the sink's latest counts. This returns it with the other fields carried over from the `previous`
     /// status.
     pub fn after(self, previous: &Self) -> Self {
-        let submitted_at = match self.items {
-            Some(_) => Some(previous.submitted_at.unwrap_or((unix_time(), self.outcomes))),
-            None => None,
-        };
-        let lost_run = if self.run_id.is_none() { previous.lost_run.clone() } else { None };
-
         Self {
-            submitted_at,
-            lost_run,
             failed: self.failed.max(previous.failed),
             functions: previous.functions,
             usage: previous.usage,
-            output: previous.output.clone(),
             fleet: previous.fleet.clone(),
             reviews_off: previous.reviews_off.clone(),
             changed_models: previous.changed_models.clone(),
@@ -136,26 +109,8 @@ impl RunStatus {
             return Some(0.0);
         }
 
-        // `run` has made its own estimate, from its functions.
-        if let Some(functions) = self.functions {
-            let is_running = self.fleet.as_ref().is_none_or(|run| run.state == RunPhase::Running);
-            return if is_running { functions.seconds_left } else { None };
-        }
-
-        let items_left = self.items?.saturating_sub(self.outcomes);
-        if items_left == 0 {
-            return Some(0.0);
-        }
-        let rate_per_s = self.rate_since_submission_per_s();
-        if rate_per_s > 0.0 { Some(items_left as f64 / rate_per_s) } else { None }
-    }
-
-    /// Outcomes per second since all items were submitted, or since the start if that time is unknown.
-    fn rate_since_submission_per_s(&self) -> f64 {
-        let Some((submitted_unix_s, outcomes_then)) = self.submitted_at else { return self.rate_per_s() };
-
-        let seconds = (unix_time() - submitted_unix_s).max(0.001);
-        self.outcomes.saturating_sub(outcomes_then) as f64 / seconds
+        let is_running = self.fleet.as_ref().is_none_or(|run| run.state == RunPhase::Running);
+        if is_running { self.functions?.seconds_left } else { None }
     }
 }
 
@@ -302,12 +257,6 @@ impl fmt::Display for UsageStatus {
         }
         Ok(())
     }
-}
-
-/// The status that a coordinator or a sink has last published in these queues. `None` if there is none, or it cannot be read.
-pub async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
-    let Ok(Some(body)) = queue.peek(QueueName::Progress).await else { return None };
-    serde_json::from_slice(&body).ok()
 }
 
 /// Seconds since 1970.

@@ -3,8 +3,7 @@
 //! A command writes into a work folder, and moves each shard from there to the output. A claim in the output names that
 //! work folder and a start. Each part has its own work folder and claim.
 //!
-//! The samples of a shard can be made again without a model from its records in `stages/`. Here, "a sink" means the
-//! command `case2code sink`.
+//! The samples of a shard can be made again without a model from its records in `stages/`.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -25,8 +24,6 @@ use crate::{
 /// What a command finds in its output and in its work folder.
 pub struct StoredState {
     pub part: Part,
-    /// Whether the command is `run`, which collects its items itself. A sink cannot get its items again.
-    pub is_run: bool,
     pub output: OutputState,
     pub work: WorkFolderState,
 }
@@ -89,7 +86,7 @@ impl StoredState {
         if let Some(refusal) = self.conflict() {
             return RestartDecision::Refuse(refusal);
         }
-        if self.is_part_of_run() && self.can_rebuild() && self.has_lost_files() {
+        if self.part != Part::WHOLE && self.can_rebuild() && self.has_lost_files() {
             return RestartDecision::Rebuild;
         }
 
@@ -154,11 +151,6 @@ impl StoredState {
         self.has_shards() || self.output.files.keys().any(|name| name.starts_with(&backup))
     }
 
-    /// Whether the command is `run --parts`.
-    fn is_part_of_run(&self) -> bool {
-        self.is_run && self.part != Part::WHOLE
-    }
-
     /// Whether the work folder and the output come from the same start.
     pub fn work_folder_belongs_to_output(&self) -> bool {
         let work = &self.work;
@@ -181,7 +173,7 @@ impl StoredState {
         if self.work.other_output.is_some() {
             return false;
         }
-        if self.is_part_of_run() {
+        if self.part != Part::WHOLE {
             return self.output.files.contains_key(&status_name(self.part.number));
         }
 
@@ -205,7 +197,7 @@ impl StoredState {
     /// nothing but its manifest has no samples to lose.
     fn can_rebuild(&self) -> bool {
         let has_identity = self.output.claim.as_ref().is_some_and(|claim| claim.identity.is_some());
-        if !self.is_run || !has_identity {
+        if !has_identity {
             return false;
         }
 
@@ -281,7 +273,6 @@ mod tests {
         let files = files.iter().map(|name| ((*name).to_owned(), 1)).collect();
         StoredState {
             part: Part { number: 0, count: 2 },
-            is_run: true,
             output: OutputState { files, claim, ..OutputState::default() },
             work: WorkFolderState { start: own.map(str::to_owned), has_run: true, ..WorkFolderState::default() },
         }
@@ -296,7 +287,6 @@ mod tests {
         assert_eq!(found(a, None, &[DATA]).decide(), RestartDecision::Refuse(RestartRefusal::ForeignFiles));
         assert_eq!(found(a, b, &[DATA, RECORDS]).decide(), RestartDecision::Rebuild);
         assert_eq!(found(a, b, &[DATA]).decide(), needs_first());
-        assert_eq!(StoredState { is_run: false, ..found(a, b, &[DATA, RECORDS]) }.decide(), needs_first());
         assert_eq!(found(a, b, &[DATA, "parts/0.json"]).decide(), RestartDecision::Recall);
     }
 

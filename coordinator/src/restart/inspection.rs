@@ -1,14 +1,13 @@
 //! Reads what the output and the work folder say about their runs.
 
 use std::{
-    fs::TryLockError,
+    fs::{File, TryLockError},
     path::{Path, PathBuf},
 };
 
 use runtime::{
     error::Failure,
-    lock_file::LockFile,
-    output_folder::{Command, OUTPUT_MARK, saved_identity},
+    output_folder::{OUTPUT_MARK, saved_identity},
     saved_state::read_json,
 };
 
@@ -29,10 +28,10 @@ pub fn job_folder(work_folder: &Path) -> PathBuf {
 }
 
 /// Reads the state of a part from the output `remote` and from its work folder.
-pub async fn read(remote: &Remote, work_folder: &Path, part: Part, command: Command) -> Result<StoredState, Failure> {
+pub async fn read(remote: &Remote, work_folder: &Path, part: Part) -> Result<StoredState, Failure> {
     let work = read_work_folder(work_folder, remote)?;
     let output = read_output(remote, work_folder, part).await.map_err(|error| unavailable(remote, error))?;
-    Ok(StoredState { part, is_run: command == Command::Run, output, work })
+    Ok(StoredState { part, output, work })
 }
 
 fn read_work_folder(folder: &Path, remote: &Remote) -> Result<WorkFolderState, Failure> {
@@ -78,6 +77,6 @@ fn is_in_use_elsewhere(claim: &Claim, work_folder: &Path) -> bool {
 
 /// Whether a process holds the lock of a folder. To find out, this takes a free lock for a moment.
 pub fn is_locked(folder: &Path) -> bool {
-    let lock = folder.join("lock");
-    lock.exists() && matches!(LockFile::take(&lock), Err(TryLockError::WouldBlock))
+    // A shared lock needs no right to write.
+    File::open(folder.join("lock")).is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }

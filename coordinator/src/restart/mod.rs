@@ -12,7 +12,6 @@
 //! | the work folder | by the start in that claim |
 //! | the shared index, and a part's share of the items | by a hash of the input and the settings |
 //! | the folder `--batch-dir` | not at all: each result has the hash of its whole request |
-//! | `--state` of `submit` | by the identity, and by the run's id on the broker |
 //!
 //! - `inspection` reads what the output and the work folder say.
 //! - [`decision`] decides whether to continue, to make something again, or to refuse.
@@ -37,16 +36,16 @@ use runtime::{
     error::Failure,
     lock_file::{LockFile, local_lock_option},
     manifest::Identity,
-    output_folder::{Command, OutputFolder, is_unfinished, saved_identity, state_file},
+    output_folder::{Command, OutputFolder, saved_identity, state_file},
     saved_state::{self, lock_folder, with_advice},
 };
 
 use self::decision::{RestartDecision, RestartRefusal, ShareDecision, StoredState};
-pub use self::inspection::job_folder;
+pub use self::inspection::{is_locked, job_folder};
 use crate::{
+    compat,
     destination::{
         Destination,
-        backup::Backup,
         names::final_name,
         remote::{Remote, unavailable},
     },
@@ -54,7 +53,7 @@ use crate::{
     sink::shards::Shards,
 };
 
-/// The output of a `run` or a sink, and its work folder if it has one. That folder is locked while this value lives.
+/// The output of a run, and its work folder if it has one. That folder is locked while this value lives.
 pub struct Places {
     pub destination: Destination,
     /// The value of `--out`.
@@ -69,39 +68,31 @@ impl Places {
     ///
     /// Afterwards, a work folder holds no state of any other run than the one in `out`. Nothing in the output changes
     /// before the settings are checked.
-    pub async fn open(out: &Path, folder: PathBuf, part: Part, command: Command) -> Result<Self, Failure> {
+    pub async fn open(out: &Path, folder: PathBuf, part: Part) -> Result<Self, Failure> {
         if folder == out {
-            let destination = Destination::new(folder, None, part, None);
+            let destination = Destination::new(folder, None, part);
             return Ok(Self { destination, out: out.into(), stored: None, _lock: None });
         }
 
         let lock = lock_work_folder(&folder)?;
         let remote = Remote::new(out)?;
 
-        // A sink that was started without `--parts` by mistake has begun to use the output as its own folder. If it never
-        // got a run, what it has written there does not count. That includes its `README.md`.
-        let had_unopened_sink = is_unfinished(out) && OutputFolder::discard_if_unopened(out)?;
-        let mut stored = inspection::read(&remote, &folder, part, command).await?;
-        if had_unopened_sink {
-            stored.output.files.remove("README.md");
+        let mut stored = inspection::read(&remote, &folder, part).await?;
+        if let Some(earlier) = work_folder::earlier_folder(&folder, &stored)
+            && compat::sink_folder::move_to(&folder, &earlier)
+        {
+            stored = inspection::read(&remote, &folder, part).await?;
         }
 
-        let backup = Backup::new(&folder, part);
         match stored.decide() {
             RestartDecision::Continue => {}
             RestartDecision::StartAnew => work_folder::start_anew(&folder)?,
-            // The finished output belongs to a run of another name, so this sink must not take it for its own.
-            RestartDecision::Recall if command == Command::Sink && is_claimed_under_other_name(&stored, &folder) => {
-                return Err(explain(RestartRefusal::ForeignFiles, out, &folder));
-            }
             RestartDecision::Recall => work_folder::recall(&folder, &remote, &stored).await?,
             RestartDecision::Rebuild => work_folder::take_over(&folder, &stored)?,
             RestartDecision::Refuse(refusal) => return Err(explain(refusal, out, &folder)),
         }
 
-        // Only `run` keeps a backup of its state in the output.
-        let backup = if stored.is_run { Some(backup) } else { None };
-        let destination = Destination::new(folder, Some(remote), part, backup);
+        let destination = Destination::new(folder, Some(remote), part);
         Ok(Self { destination, out: out.into(), stored: Some(stored), _lock: Some(lock) })
     }
 
@@ -130,8 +121,8 @@ impl Places {
     }
 
     /// Opens the folder to write to. Returns `None` if its run is finished.
-    pub fn resume(&self, command: Command, identity: &Identity) -> Result<Option<OutputFolder>, Failure> {
-        let folder = OutputFolder::open(&self.destination.folder, command)?;
+    pub fn resume(&self, identity: &Identity) -> Result<Option<OutputFolder>, Failure> {
+        let folder = OutputFolder::open(&self.destination.folder, Command::Run)?;
         self.ensure_continues(identity)?;
         folder.resume(identity)
     }
@@ -156,7 +147,7 @@ impl Places {
 
     /// Restores into `shards` the results that are in the output but missing from the work folder.
     pub async fn restore(&self, shards: &mut Shards) -> Result<(), Failure> {
-        let Destination { remote: Some(remote), backup: Some(backup), part, .. } = &self.destination else {
+        let Destination { remote: Some(remote), backup, part, .. } = &self.destination else {
             return Ok(());
         };
 
@@ -178,17 +169,11 @@ fn lock_work_folder(folder: &Path) -> Result<LockFile, Failure> {
     Ok(lock)
 }
 
-/// Whether the output's claim names a work folder with another name than `folder`. The work folder of a sink is named
-/// after its run, so for a sink this means that the output belongs to another run.
-fn is_claimed_under_other_name(stored: &StoredState, folder: &Path) -> bool {
-    stored.output.claim.as_ref().is_some_and(|claim| claim.work_folder.file_name() != folder.file_name())
-}
-
 /// Waits for up to `timeout_s` seconds while another process works in `folder`.
 ///
 /// This is needed because a scheduler may start a process before the process that it replaces has ended.
 pub async fn wait_until_free(folder: &Path, timeout_s: u64) {
-    let is_used = || inspection::is_locked(&job_folder(folder)) || inspection::is_locked(&state_file(folder, ""));
+    let is_used = || is_locked(&job_folder(folder)) || is_locked(&state_file(folder, ""));
     if is_used() {
         tracing::warn!("another process works in {}; waiting up to {timeout_s} s for its end", folder.display());
     }
@@ -227,14 +212,14 @@ fn explain(refusal: RestartRefusal, out: &Path, work_folder: &Path) -> Failure {
 /// Returns the identity that is saved in `folder`, unless that is a work folder that does not belong to the run in `out`.
 ///
 /// This starts its own tokio runtime, so it must be called outside of one.
-pub fn own_identity(out: &Path, folder: &Path, part: Part, command: Command) -> Result<Option<Identity>, Failure> {
+pub fn own_identity(out: &Path, folder: &Path, part: Part) -> Result<Option<Identity>, Failure> {
     let saved = saved_identity(folder)?;
     if folder == out || saved.is_none() {
         return Ok(saved);
     }
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let stored = runtime.block_on(async { inspection::read(&Remote::new(out)?, folder, part, command).await })?;
+    let stored = runtime.block_on(async { inspection::read(&Remote::new(out)?, folder, part).await })?;
     if stored.work_folder_belongs_to_output() { Ok(saved) } else { Ok(None) }
 }
 

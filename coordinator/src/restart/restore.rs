@@ -188,7 +188,7 @@ impl Restorer<'_> {
         let mut count = 0;
         for outcome in outcomes {
             let (index, record) = outcome?;
-            changes.push(Change::Outcome { shard, index, record: record.into_bytes(), workers: Vec::new() });
+            changes.push(Change::Outcome { shard, index, record: record.into_bytes() });
             count += 1;
 
             if changes.len() == OUTCOMES_PER_SAVE {

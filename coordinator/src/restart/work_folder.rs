@@ -46,9 +46,6 @@ fn set_aside(folder: &Path) -> Result<Option<PathBuf>, Failure> {
         return Ok(None);
     }
 
-    // A process of an older release may still work in the folder. It holds only this lock.
-    let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
-
     let mut candidates = (1_u32..).map(|number| folder.with_added_extension(format!("old-{number}")));
     let new_path = candidates.find(|path| !path.exists()).context("there is no free name")?;
     fs::rename(folder, &new_path).with_context(|| format!("renaming {}", folder.display()))?;
@@ -125,6 +122,14 @@ pub fn take_over(folder: &Path, stored: &StoredState) -> Result<(), Failure> {
         tracing::warn!("{} is lost, so the usage and its limits count from 0", claim.work_folder.display());
     }
     Ok(())
+}
+
+/// Returns the work folder that has claimed the output, if `folder` has no run, and no process works in the other one.
+pub fn earlier_folder(folder: &Path, stored: &StoredState) -> Option<PathBuf> {
+    if stored.work.has_run || stored.output.is_in_use {
+        return None;
+    }
+    find_claiming_folder(folder, stored.output.claim.as_ref()?)
 }
 
 fn has_made_claim(folder: &Path, claim: &Claim) -> bool {

@@ -29,19 +29,15 @@ mod setup;
 
 use assemble::AssembleSettings;
 use dataset::output::Layout;
-use runtime::{error::Failure, output_folder::Command};
+use runtime::error::Failure;
 use worker_llm::estimate::WantedSamples;
 
 pub(crate) use self::args::RunArgs;
-use self::{
-    forecast::Forecast,
-    part_job::{PartJob, work_name},
-    part_run::PartRun,
-};
+use self::{forecast::Forecast, part_job::PartJob, part_run::PartRun};
 use crate::{
     command::{Context, print, run_blocking},
     compat,
-    destination::local_folder,
+    destination::folder_of_run,
     part::Part,
     restart::{self, Places},
     sharding::Sharding,
@@ -63,7 +59,7 @@ impl RunArgs {
             return args.print_estimate(context).await;
         }
 
-        let monitor = RunMonitor::of_run(part)?;
+        let monitor = RunMonitor::new(part)?;
         if args.chosen_part_name()?.is_some() {
             // The metric for the run's state is registered this early so that Prometheus also sees a Kubernetes Job
             // that fails at its start.
@@ -98,14 +94,14 @@ impl RunArgs {
 
     /// Opens the work folder and the output, makes the part, and uploads what is left in the work folder.
     async fn run_part(&mut self, part: Part, monitor: &RunMonitor, context: &Context) -> Result<(), Failure> {
-        let work_folder = local_folder(&self.out, self.work_dir.as_deref(), &work_name(part), part);
+        let work_folder = folder_of_run(&self.out, self.work_dir.as_deref(), part);
         if self.fleet.fleet {
             let waiting = restart::wait_until_free(&work_folder, self.fleet.startup_wait);
             context.stop.run_until_cancelled(waiting).await.ok_or(Failure::Interrupted)?;
         }
 
         let job = PartJob::begin(&self.parts, &self.out, &work_folder).await?;
-        let places = Places::open(&self.out, work_folder, part, Command::Run).await?;
+        let places = Places::open(&self.out, work_folder, part).await?;
 
         // `PartRun` reports it if the saved identity cannot be read.
         let earlier = places.saved_identity().ok().flatten().or_else(|| job.earlier_identity());

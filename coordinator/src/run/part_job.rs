@@ -26,18 +26,15 @@ use crate::{
         board::{self, PartBoard, PartState},
     },
     identity,
-    items::{
-        division::{self, Waiting},
-        resume::Corpus,
-    },
+    items::{division, resume::Corpus},
     part::Part,
     progress::run_status::RunStatus,
     restart::{Places, job_folder},
     sink::{finish, shards::Shards},
 };
 
-// The old fleet has flags with the same names. These have other ids, so that `run` can read the settings file and the
-// environment variables of such a fleet without taking over its parts.
+// `status` has flags with the same names. These have other ids, so that a settings file or an environment that is meant
+// for `status` divides no run.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "A run in parts")]
 pub struct PartArgs {
@@ -70,11 +67,6 @@ impl PartArgs {
         }
         Ok(Part { number, count })
     }
-}
-
-/// The name of the work folder of a run or its part.
-pub fn work_name(part: Part) -> String {
-    if part == Part::WHOLE { "run".into() } else { format!("run.part-{}-of-{}", part.number, part.count) }
 }
 
 /// Performs the steps that must be coordinated with the other parts, such as checking that the settings agree and
@@ -166,7 +158,7 @@ impl PartJob {
         let out = self.out.clone();
         let own_number = self.part.number;
         let find_absent = async move |parts: &[u32]| absent_parts(&out, own_number, parts).await;
-        let corpus = division::divide(corpus, division, Waiting::default(), find_absent).await?;
+        let corpus = division::divide(corpus, division, find_absent).await?;
 
         self.tell(PartState::Running).await;
         Ok(Some(corpus))

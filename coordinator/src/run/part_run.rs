@@ -10,7 +10,7 @@ use dataset::output::warnings;
 use runtime::{
     error::Failure,
     manifest::Identity,
-    output_folder::{Command, read_manifest, state_file},
+    output_folder::{read_manifest, state_file},
     print_note, saved_state,
 };
 use serde_json::json;
@@ -73,7 +73,7 @@ impl PartRun<'_> {
         let Self { args, places, job, context, .. } = *self;
         let setup = self.setup().await?;
 
-        let resumed = places.resume(Command::Run, &setup.comparable_identity);
+        let resumed = places.resume(&setup.comparable_identity);
         let unfinished_folder = resumed.map_err(|refusal| self.with_cheapest_remedy(refusal, &setup))?;
         let Some(folder) = unfinished_folder else {
             return self.show_finished_run().await;

@@ -16,7 +16,7 @@ use runtime::{error::Failure, manifest::Identity, permit::Grant, shutdown::Cance
 use sandbox::{Executor, settings::ExecSettings};
 use serde_json::json;
 use tokio::sync::watch;
-use worker_exec::{fleet_stage::ExecWorker, metrics::CheckMetrics, review_machine::SampleSettings};
+use worker_exec::{fleet_stage::ExecWorker, metrics::CheckMetrics};
 
 use super::{
     admission::Admission,
@@ -55,8 +55,7 @@ impl<'a> LocalPipeline<'a> {
         context: &'a Context,
     ) -> Result<Self, Failure> {
         let executor = Arc::new(Executor::start(exec).await?);
-        let sample_settings = SampleSettings::Own(Box::new(samples.clone()));
-        let exec_worker = Arc::new(ExecWorker::new(&executor, sample_settings, CheckMetrics::unregistered()?));
+        let exec_worker = Arc::new(ExecWorker::new(&executor, samples.clone(), CheckMetrics::unregistered()?));
 
         let mut worker_metrics = models.writer.metrics().collectors();
         worker_metrics.extend(exec_worker.collectors());
@@ -119,7 +118,7 @@ impl<'a> LocalPipeline<'a> {
             Err(error) = rounds.keep_deferred(queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
             never = usage::keep_saving(work_folder, budget) => match never {},
-            never = monitor.watch(work_folder, Some(budget), || models.waits_for()) => match never {},
+            never = monitor.watch(work_folder, budget, || models.waits_for()) => match never {},
             never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
 

@@ -143,8 +143,7 @@ async fn publish_again(mut file: File, queue: &MemoryQueue, run: &RunOpen) -> an
 
     while let (Some(header), Some(body)) = (lines.next(), lines.next()) {
         let (record_type, shard, index, attempt): DeferredHeader = serde_json::from_slice(&header?)?;
-        let address =
-            Address { run_id: run.run_id.clone(), seed: run.seed, shard, index, reply_to: None, workers: Vec::new() };
+        let address = Address { run_id: run.run_id.clone(), seed: run.seed, shard, index, reply_to: None };
         let message = Message { record_type, address, attempt, history: Default::default(), body: body? };
         queue.publish(QueueName::Functions, &message).await?;
     }

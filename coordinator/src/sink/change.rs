@@ -3,9 +3,8 @@
 use dataset::shard::ShardSummary;
 use records::{
     ExecutedFunction, MessageBody, RecordType, Rejection,
-    message::{Address, Message, RunId, RunOpen},
+    message::{Address, Message, RunId},
 };
-use runtime::manifest::Identity;
 
 use super::state::{RunState, StateEvent};
 
@@ -13,8 +12,6 @@ use super::state::{RunState, StateEvent};
 pub enum Change {
     /// Adds an event to the state of the run.
     State(Box<StateEvent>),
-    /// Seals the shards, as [`Shards::seal`](super::shards::Shards::seal) describes.
-    Seal { first_shard: u64 },
     /// Notes that the files of a shard are written.
     Assembled(Box<ShardSummary>),
     /// Writes all complete shards, and waits until they are written.
@@ -26,8 +23,6 @@ pub enum Change {
         index: u64,
         /// The outcome as JSON without line breaks.
         record: Vec<u8>,
-        /// The settings of the workers that have worked on the item, each as JSON.
-        workers: Vec<String>,
     },
 }
 
@@ -37,11 +32,6 @@ impl Change {
         ensure_same_run(&message.address.run_id, state)?;
 
         match message.record_type {
-            RecordType::RunOpen => {
-                let run: RunOpen = decode(message)?;
-                Identity::from_json(&run.identity, "the run").map_err(|error| error.to_string())?;
-                Ok(Self::event(StateEvent::Open(run)))
-            }
             RecordType::ShardClosed => Ok(Self::event(StateEvent::ShardClosed(decode(message)?))),
             RecordType::RunClosed => Ok(Self::event(StateEvent::RunClosed(decode(message)?))),
             RecordType::ExecutedFunction => read_outcome::<ExecutedFunction>(message, state),
@@ -56,7 +46,7 @@ impl Change {
 }
 
 /// Fails if a run is open, and has another id than `run_id`.
-pub fn ensure_same_run(run_id: &RunId, state: &RunState) -> Result<(), String> {
+fn ensure_same_run(run_id: &RunId, state: &RunState) -> Result<(), String> {
     match &state.run {
         Some(run) if run.run_id != *run_id => Err(format!("belongs to run {run_id}, this is run {}", run.run_id)),
         _ => Ok(()),
@@ -65,14 +55,14 @@ pub fn ensure_same_run(run_id: &RunId, state: &RunState) -> Result<(), String> {
 
 fn read_outcome<Outcome: MessageBody>(message: &Message, state: &RunState) -> Result<Change, String> {
     let Address { shard, index, .. } = message.address;
-    if state.run.is_some() && state.sharding().shard_of(index) != shard {
+    if state.sharding().shard_of(index) != shard {
         return Err(format!("item {index} does not belong to shard {shard}"));
     }
 
     // A journal has one outcome per line. The received text may contain line breaks, so the outcome is encoded again.
     let outcome: Outcome = decode(message)?;
     let record = outcome.to_json().map_err(|error| error.to_string())?;
-    Ok(Change::Outcome { shard, index, record, workers: message.address.workers.clone() })
+    Ok(Change::Outcome { shard, index, record })
 }
 
 fn decode<Body: MessageBody>(message: &Message) -> Result<Body, String> {

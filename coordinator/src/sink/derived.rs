@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use collect::derived::Comparer;
 use parking_lot::Mutex;
 use records::reason::Reason;
@@ -20,9 +19,7 @@ pub struct DerivedScreen {
 impl DerivedScreen {
     /// Reads the benchmarks.
     pub fn new(run: &Identity) -> anyhow::Result<Self> {
-        let comparer = Comparer::new(run)
-            .map_err(|failure| anyhow::anyhow!("{failure}"))
-            .context("with --derive, the sink needs the benchmarks under the same path as `submit`")?;
+        let comparer = Comparer::new(run).map_err(|failure| anyhow::anyhow!("{failure}"))?;
         Ok(Self { comparer: Arc::new(Mutex::new(comparer)) })
     }
 

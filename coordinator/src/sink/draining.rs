@@ -5,17 +5,16 @@
 //!
 //! A shard is complete once each of its items has an outcome.
 
-use std::{mem, path::Path, time::Duration};
+use std::{mem, sync::atomic::Ordering, time::Duration};
 
 use anyhow::Context;
 use dataset::shard::ShardSummary;
 use futures_util::future::join_all;
-use queue::{Consumer, Delivery, Queue, Receipt};
-use records::{RecordType, message::Message};
+use queue::{Consumer, Delivery, Receipt};
 use runtime::shutdown::CancellationToken;
 use tokio::task::JoinSet;
 
-use super::{change::Change, monitor::RunMonitor, shards::Shards, state::StateEvent};
+use super::{change::Change, monitor::RunMonitor, shards::Shards, state::RunState};
 
 /// The most messages that are saved with one sync. Larger batches need more memory, because a message may have 16 MiB.
 pub const BATCH_SIZE: usize = 64;
@@ -26,51 +25,15 @@ const BATCH_TIMEOUT: Duration = Duration::from_millis(20);
 /// The sink takes no messages while this many complete shards wait to be written.
 const MAX_COMPLETE_SHARDS: usize = 4;
 
-/// The delay before a failed write is tried again, and before messages that came too early are requeued.
+/// The delay before a failed write is tried again.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-
-/// Decides which messages a sink understands, and what it replies to them.
-pub trait SinkProtocol {
-    /// Returns what a message changes. The error says why the message does not belong to this run.
-    fn read(&mut self, message: &Message, shards: &Shards) -> Result<Change, String>;
-
-    /// Replies to the messages of a batch. The sink calls this after it has saved them, and before it acknowledges them.
-    async fn reply(&mut self, shards: &Shards, queue: &impl Queue) -> anyhow::Result<()>;
-}
-
-/// The protocol of `case2code run`, in which no message needs a reply.
-struct WithoutReplies;
-
-impl SinkProtocol for WithoutReplies {
-    fn read(&mut self, message: &Message, shards: &Shards) -> Result<Change, String> {
-        Change::read(message, shards.state())
-    }
-
-    async fn reply(&mut self, _shards: &Shards, _queue: &impl Queue) -> anyhow::Result<()> {
-        Ok(())
-    }
-}
 
 /// Takes messages until the run is finished or the queue is closed.
 ///
 /// `on_saved` gets the number of each item whose outcome is on disk. While the disk is full, this function waits. It
 /// fails with the disk's error once `give_up` is cancelled.
 pub async fn drain(
-    shards: Shards,
-    queue: &impl Queue,
-    consumer: &mut impl Consumer,
-    monitor: &RunMonitor,
-    on_saved: impl Fn(u64),
-    give_up: &CancellationToken,
-) -> anyhow::Result<Shards> {
-    drain_with(WithoutReplies, shards, queue, consumer, monitor, on_saved, give_up).await
-}
-
-/// Works like [`drain`], but reads and answers the messages with `protocol`.
-pub async fn drain_with(
-    mut protocol: impl SinkProtocol,
     mut shards: Shards,
-    queue: &impl Queue,
     consumer: &mut impl Consumer,
     monitor: &RunMonitor,
     on_saved: impl Fn(u64),
@@ -81,12 +44,11 @@ pub async fn drain_with(
     // The first batch is empty, because an earlier process may have left a shard that is complete but not written.
     let mut next_batch = Some(Vec::new());
     while let Some(deliveries) = next_batch {
-        let batch = sink.read_batch(deliveries, &mut protocol, &mut shards).await?;
+        let batch = sink.read_batch(deliveries, shards.state()).await;
         shards = sink.save_changes(shards).await?;
         batch.items.into_iter().for_each(&on_saved);
         sink.start_next_assembly(&shards);
 
-        protocol.reply(&shards, queue).await?;
         acknowledge(batch.accepted).await;
 
         monitor.update(&shards);
@@ -94,7 +56,6 @@ pub async fn drain_with(
             return Ok(shards);
         }
 
-        requeue_early_messages(batch.early, shards.folder().path()).await;
         next_batch = sink.wait_for_work(consumer, shards.backlog()).await?;
     }
 
@@ -118,27 +79,15 @@ struct ReadBatch {
     items: Vec<u64>,
     /// The messages to acknowledge.
     accepted: Vec<Box<dyn Receipt>>,
-    /// The messages to requeue, because they came before the message that opens the run.
-    early: Vec<Box<dyn Receipt>>,
 }
 
 impl SinkLoop<'_> {
     /// Turns messages into unsaved changes. A message that does not belong to the run becomes a dead letter, and moves
     /// to a separate queue.
-    async fn read_batch(
-        &mut self,
-        deliveries: Vec<Delivery>,
-        protocol: &mut impl SinkProtocol,
-        shards: &mut Shards,
-    ) -> anyhow::Result<ReadBatch> {
+    async fn read_batch(&mut self, deliveries: Vec<Delivery>, state: &RunState) -> ReadBatch {
         let mut batch = ReadBatch::default();
         for Delivery { message, receipt, .. } in deliveries {
-            if shards.run().is_none() && message.record_type != RecordType::RunOpen {
-                batch.early.push(receipt);
-                continue;
-            }
-
-            let change = match protocol.read(&message, shards) {
+            let change = match Change::read(&message, state) {
                 Ok(change) => change,
                 Err(reason) => {
                     dead_letter(receipt, reason, self.monitor).await;
@@ -146,19 +95,13 @@ impl SinkLoop<'_> {
                 }
             };
 
-            match &change {
-                // The run is opened at once, because the rest of the batch cannot be read before that.
-                Change::State(event) if let StateEvent::Open(run) = &**event => shards.open_run(run)?,
-                // Saving this change writes shards too. The background thread must end first, or both could write the
-                // same shard.
-                Change::Seal { .. } => self.wait_for_assembly().await?,
-                Change::Outcome { index, .. } => batch.items.push(*index),
-                _ => {}
+            if let Change::Outcome { index, .. } = change {
+                batch.items.push(index);
             }
             self.unsaved.push(change);
             batch.accepted.push(receipt);
         }
-        Ok(batch)
+        batch
     }
 
     /// Writes the unsaved changes to disk. Retries after a disk error until `give_up` is cancelled.
@@ -173,6 +116,7 @@ impl SinkLoop<'_> {
             let result;
             (shards, changes, result) = saving.await.context("writing to disk")?;
 
+            self.monitor.has_disk_failure.store(result.is_err(), Ordering::Relaxed);
             let Err(error) = result else { return Ok(shards) };
             if self.give_up.is_cancelled() || !is_disk_error(&error) {
                 return Err(error);
@@ -275,21 +219,6 @@ async fn dead_letter(receipt: Box<dyn Receipt>, reason: String, monitor: &RunMon
     if let Err(error) = receipt.dead_letter(reason).await {
         tracing::warn!(%error, "could not move a message to the dead letters; it will come again");
     }
-}
-
-/// Puts messages back at the end of the queue, so that the message that opens the run gets its turn.
-async fn requeue_early_messages(receipts: Vec<Box<dyn Receipt>>, out: &Path) {
-    if receipts.is_empty() {
-        return;
-    }
-
-    tracing::error!(
-        folder = %out.display(),
-        "the run of these messages is not open yet; `submit` opens it, or `submit --again` if the sink has a \
-         new output folder"
-    );
-    tokio::time::sleep(RETRY_DELAY).await;
-    join_all(receipts.into_iter().map(Receipt::requeue)).await;
 }
 
 /// Whether the disk caused an error, for example by being full. Only such errors are worth a retry.

@@ -40,10 +40,11 @@ pub struct FinishedRun {
     pub versions: Vec<String>,
     /// The counts of all shards.
     pub total: ShardSummary,
-    /// The rows of the input that were no items. `case2code sink` does not know them, and leaves this empty.
+    /// The rows of the input that were no items.
     pub skipped_rows: SkippedRows,
     /// See [`RunCounts::unread_items`].
     pub unread_items: u64,
+    /// Is empty unless the run is made from one that has this list.
     pub workers: Vec<WorkerCount>,
     /// A [`crate::progress::usage::RunUsage`], or null.
     pub usage: Value,

@@ -25,9 +25,6 @@ struct JournalLine<'a> {
     schema: u64,
     /// The number of the item in the run.
     index: u64,
-    /// The item's workers, as positions in the run's list of worker settings.
-    #[serde(default)]
-    workers: Vec<usize>,
     #[serde(borrow)]
     record: &'a RawValue,
 }
@@ -36,8 +33,6 @@ struct JournalLine<'a> {
 pub struct ArrivedOutcome<'a> {
     /// The number of the item in the run.
     pub index: u64,
-    /// The item's workers, as positions in the run's list of worker settings.
-    pub workers: Vec<usize>,
     /// The outcome as JSON without line breaks.
     pub record: &'a [u8],
 }
@@ -45,8 +40,8 @@ pub struct ArrivedOutcome<'a> {
 impl ArrivedOutcome<'_> {
     /// Appends the text of a [`JournalLine`]. The record is JSON already, so it is only copied.
     fn write_line(&self, text: &mut Vec<u8>) -> io::Result<()> {
-        let Self { index, workers, record } = self;
-        write!(text, r#"{{"index":{index},"schema":{FORMAT},"workers":{workers:?},"record":"#)?;
+        let Self { index, record } = self;
+        write!(text, r#"{{"index":{index},"schema":{FORMAT},"record":"#)?;
         text.extend_from_slice(record);
         text.extend_from_slice(b"}\n");
         Ok(())
@@ -67,8 +62,6 @@ pub struct ShardJournal {
     count: u64,
     /// One more than the highest number of an item with an outcome, or 0 if the journal is empty.
     pub end: u64,
-    /// The number of outcomes for each position in the run's list of worker settings.
-    pub by_worker: BTreeMap<usize, u64>,
     /// Whether a model has reviewed one of the functions in the journal.
     pub has_reviews: bool,
 }
@@ -89,7 +82,6 @@ impl ShardJournal {
             finished: BitSet::default(),
             count: 0,
             end: 0,
-            by_worker: BTreeMap::new(),
             has_reviews: false,
         };
 
@@ -100,11 +92,11 @@ impl ShardJournal {
 
     /// Counts the outcome in a line that an earlier process has saved. Returns whether the line is valid.
     fn restore_line(&mut self, line: &[u8]) -> bool {
-        let Ok(JournalLine { schema, index, workers, record }) = serde_json::from_slice(line) else { return false };
+        let Ok(JournalLine { schema, index, record }) = serde_json::from_slice(line) else { return false };
 
         let is_valid = schema <= FORMAT && index >= self.first_item && ItemOutcome::read(record.get()).is_ok();
         if is_valid {
-            self.count_outcome(&ArrivedOutcome { index, workers, record: record.get().as_bytes() });
+            self.count_outcome(&ArrivedOutcome { index, record: record.get().as_bytes() });
         }
         is_valid
     }
@@ -133,9 +125,6 @@ impl ShardJournal {
         self.count += 1;
         self.end = self.end.max(outcome.index + 1);
         self.has_reviews = self.has_reviews || is_reviewed(outcome.record);
-        for worker in &outcome.workers {
-            *self.by_worker.entry(*worker).or_default() += 1;
-        }
     }
 
     /// Appends outcomes, and waits until they are on disk. Returns how many of them were new.
@@ -220,6 +209,11 @@ impl JournalFile {
     pub fn outcomes(self) -> io::Result<impl Iterator<Item = anyhow::Result<(u64, String)>> + Send> {
         let spans = self.first_line_of_each_item()?;
         Ok(spans.into_iter().map(move |(index, span)| Ok((index, self.read_record(&span)?))))
+    }
+
+    /// Returns the number of items with an outcome.
+    pub fn count(&self) -> io::Result<u64> {
+        Ok(self.first_line_of_each_item()?.len() as u64)
     }
 
     fn first_line_of_each_item(&self) -> io::Result<BTreeMap<u64, LineSpan>> {

@@ -12,12 +12,10 @@ use std::{
 use dataset::output::counts::RunManifest;
 use llm::budget::Budget;
 use queue::rabbitmq::RabbitQueue;
-use records::message::RunOpen;
 use runtime::{
     error::Failure,
     progress::ProgressDisplay,
     telemetry::{Collectors, Telemetry, register},
-    timers,
 };
 use tokio::sync::watch;
 
@@ -40,12 +38,12 @@ const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 pub struct RunMonitor {
     pub status: watch::Sender<RunStatus>,
     pub metrics: CoordinatorMetrics,
-    /// The run and its workers. `None` until the run is open.
-    pub run: watch::Sender<Option<RunWithWorkers>>,
     /// What the collector has found so far.
     pub found: watch::Sender<CollectedCounts>,
     /// The first item that was unfinished when the work ended.
     pub reached_item: Arc<AtomicU64>,
+    /// Whether the sink's last attempt to write has failed.
+    pub has_disk_failure: Arc<AtomicBool>,
     /// Whether [`Self::register_state`] was called.
     is_state_registered: Arc<AtomicBool>,
     /// The server may answer under another model name than at first. This is the number of such new names for which a
@@ -53,44 +51,22 @@ pub struct RunMonitor {
     logged_model_names: Arc<AtomicUsize>,
 }
 
-/// An open run, and the workers that have sent outcomes for it.
-#[derive(Clone)]
-pub struct RunWithWorkers {
-    pub run: RunOpen,
-    /// The settings of the workers, each as JSON.
-    pub workers: Vec<String>,
-}
-
 impl RunMonitor {
-    fn new() -> Result<Self, Failure> {
+    /// Creates the monitor of a part. Its metrics are not served until they are registered.
+    pub fn new(part: Part) -> Result<Self, Failure> {
+        let metrics = CoordinatorMetrics::unregistered()?;
+        metrics.run.show_state(CoordinatorState::Starting);
+        metrics.run.parts.set(part.count as f64);
+
         Ok(Self {
             status: watch::Sender::default(),
-            metrics: CoordinatorMetrics::unregistered()?,
-            run: watch::Sender::default(),
+            metrics,
             found: watch::Sender::default(),
             reached_item: Arc::default(),
+            has_disk_failure: Arc::default(),
             is_state_registered: Arc::default(),
             logged_model_names: Arc::default(),
         })
-    }
-
-    /// Creates the monitor for the command `sink`. Registers its metrics, and also `other_metrics`.
-    pub fn of_sink(telemetry: &Telemetry, other_metrics: Collectors) -> Result<Self, Failure> {
-        let monitor = Self::new()?;
-
-        monitor.register_state(telemetry)?;
-        telemetry.register_totals(monitor.metrics.total_collectors())?;
-        register(&telemetry.registry, monitor.metrics.sink_collectors())?;
-        register(&telemetry.registry, other_metrics)?;
-        Ok(monitor)
-    }
-
-    /// Creates the monitor for the command `run`. Its metrics are not served until they are registered.
-    pub fn of_run(part: Part) -> Result<Self, Failure> {
-        let monitor = Self::new()?;
-        monitor.metrics.run.show_state(CoordinatorState::Starting);
-        monitor.metrics.run.parts.set(part.count as f64);
-        Ok(monitor)
     }
 
     /// Registers the metrics that are known before the output is read. A second call does nothing.
@@ -108,7 +84,7 @@ impl RunMonitor {
         self.is_state_registered.load(Ordering::Relaxed)
     }
 
-    /// Registers all metrics of the command `run`, and also `other_metrics`. `out` is the folder whose free space is shown.
+    /// Registers all metrics of the run, and also `other_metrics`. `out` is the folder whose free space is shown.
     ///
     /// On a fleet, the run must have its name before this call. If not, its first series lack the label `run`.
     pub fn register(&self, telemetry: &Telemetry, out: &Path, other_metrics: Collectors) -> Result<(), Failure> {
@@ -116,14 +92,13 @@ impl RunMonitor {
         self.metrics.measure_disk(out);
 
         telemetry.register_totals(self.metrics.total_collectors())?;
-        for collectors in [self.metrics.sink_collectors(), self.metrics.submit_collectors(), other_metrics] {
+        for collectors in [self.metrics.other_collectors(), other_metrics] {
             register(&telemetry.registry, collectors)?;
         }
         self.register_state(telemetry)
     }
 
-    /// Whether progress is counted in functions. The command `run` does that once it has called [`Self::register`].
-    /// The command `sink` counts outcomes instead.
+    /// Whether functions are counted yet, which begins with [`Self::register`].
     fn counts_functions(&self) -> bool {
         self.status.borrow().functions.is_some()
     }
@@ -208,19 +183,6 @@ impl RunMonitor {
         });
 
         self.metrics.update(&self.status.borrow(), || shards.total().to_counts());
-        self.update_run_and_workers(shards);
-    }
-
-    /// Wakes the subscribers of `self.run`, but only if the run has just opened or has a new worker.
-    fn update_run_and_workers(&self, shards: &Shards) {
-        let Some(run) = shards.run() else { return };
-        let workers = &shards.state().workers;
-
-        // Workers are only ever added, so their number shows every change.
-        let is_current = self.run.borrow().as_ref().is_some_and(|known| known.workers.len() == workers.len());
-        if !is_current {
-            self.run.send_replace(Some(RunWithWorkers { run: run.clone(), workers: workers.clone() }));
-        }
     }
 
     /// Counts a failed function at once, because its shard may be written much later.
@@ -257,28 +219,18 @@ impl RunMonitor {
         }
     }
 
-    pub async fn keep_publishing(&self, queue: &RabbitQueue) -> ! {
-        loop {
-            tokio::time::sleep(timers::RUN_STATUS_INTERVAL.get()).await;
-            self.publish(queue).await;
-        }
-    }
-
     /// Keeps drawing the progress line, and measuring the free space in the folder `out`.
     ///
-    /// With a `budget`, the line also shows the model's usage, and the service that the run is waiting for. `waits_for`
+    /// The line also shows the model's usage, and the service that the run is waiting for. `waits_for`
     /// returns the name of that service, if there is one.
-    pub async fn watch(&self, out: &Path, budget: Option<&Budget>, waits_for: impl Fn() -> Option<&'static str>) -> ! {
-        let unit = if self.counts_functions() { "functions" } else { "outcomes" };
-        let mut progress = ProgressDisplay::start(unit);
+    pub async fn watch(&self, out: &Path, budget: &Budget, waits_for: impl Fn() -> Option<&'static str>) -> ! {
+        let mut progress = ProgressDisplay::start("functions");
         loop {
             tokio::time::sleep(REDRAW_INTERVAL).await;
 
             self.metrics.measure_disk(out);
-            if let Some(budget) = budget {
-                progress.waits_for(waits_for());
-                self.show_usage(budget);
-            }
+            progress.waits_for(waits_for());
+            self.show_usage(budget);
 
             self.estimate_functions();
             self.draw(&mut progress);
@@ -289,20 +241,16 @@ impl RunMonitor {
     }
 
     fn draw(&self, progress: &mut ProgressDisplay) {
-        let RunStatus { items, outcomes, samples, functions, usage, .. } = *self.status.borrow();
+        let RunStatus { samples, functions, usage, .. } = *self.status.borrow();
         let note = match usage {
             Some(UsageStatus { cost: Some(cost), .. }) => format!("cost {cost:.2}, {samples} samples written"),
             Some(UsageStatus { tokens, .. }) if tokens > 0 => format!("{tokens} tokens, {samples} samples written"),
             _ => format!("{samples} samples written"),
         };
 
-        match functions {
-            Some(FunctionProgress { done, expected, is_exact, .. }) => {
-                let exact_total = if is_exact { expected } else { None };
-                progress.estimate(expected.unwrap_or(0));
-                progress.update(done, exact_total, note);
-            }
-            None => progress.update(outcomes, items, note),
-        }
+        let FunctionProgress { done, expected, is_exact, .. } = functions.unwrap_or_default();
+        let exact_total = if is_exact { expected } else { None };
+        progress.estimate(expected.unwrap_or(0));
+        progress.update(done, exact_total, note);
     }
 }

@@ -8,13 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use dataset::shard::ShardSummary;
 use records::message::{RunClosed, RunOpen, ShardClosed};
-use runtime::manifest::WorkerCount;
 use serde::{Deserialize, Serialize};
 
 use crate::{part::Part, sharding::Sharding};
-
-/// The most sets of worker settings that a run remembers. Later sets are not counted.
-const MAX_WORKERS: usize = 200;
 
 /// A line of `.state/run.jsonl`.
 #[derive(Clone, Serialize, Deserialize)]
@@ -24,7 +20,7 @@ pub enum StateEvent {
     Open(RunOpen),
     /// This version of the program takes part in the run.
     Version(String),
-    /// An outcome has come from a worker with these settings, which are JSON.
+    /// The settings of a worker. Only older runs have this event, and it changes nothing.
     Worker(String),
     /// All items of a shard are published.
     ShardClosed(ShardClosed),
@@ -44,8 +40,6 @@ pub struct RunState {
     sharding: Option<Sharding>,
     /// The versions of the program that have taken part in the run.
     pub versions: Vec<String>,
-    /// The settings of the workers, each as JSON. Journals and summaries refer to them by their positions in this list.
-    pub workers: Vec<String>,
     /// The first shard that is not sealed.
     pub first_shard: u64,
     /// The number of items of each closed shard that is not sealed.
@@ -70,7 +64,7 @@ impl RunState {
         match event {
             StateEvent::Open(_) => self.run.is_some(),
             StateEvent::Version(version) => self.versions.contains(version),
-            StateEvent::Worker(worker) => self.workers.len() >= MAX_WORKERS || self.workers.contains(worker),
+            StateEvent::Worker(_) => true,
             StateEvent::ShardClosed(closed) => self.closed.contains_key(&closed.shard) || !self.takes(closed.shard),
             StateEvent::RunClosed(closed) => {
                 let is_from_before_sealing = closed.shards < self.first_shard;
@@ -92,7 +86,7 @@ impl RunState {
                 self.run = Some(run);
             }
             StateEvent::Version(version) => self.versions.push(version),
-            StateEvent::Worker(worker) => self.workers.push(worker),
+            StateEvent::Worker(_) => {}
             StateEvent::ShardClosed(closed) => {
                 self.closed.insert(closed.shard, closed.count);
             }
@@ -131,18 +125,6 @@ impl RunState {
         while self.written.contains(&self.first_unwritten) {
             self.first_unwritten += 1;
         }
-    }
-
-    /// Returns the field `workers` of `run.json`: the number of functions for each set of worker settings.
-    pub fn worker_counts(&self) -> Vec<WorkerCount> {
-        let mut counts = Vec::new();
-        for (&position, &functions) in &self.total.by_worker {
-            let Some(settings) = self.workers.get(position) else { continue };
-            if let Ok(worker) = serde_json::from_str(settings) {
-                counts.push(WorkerCount { functions, worker });
-            }
-        }
-        counts
     }
 
     /// Whether a shard still takes outcomes, because it is neither sealed nor written.

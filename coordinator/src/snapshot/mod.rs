@@ -2,9 +2,11 @@
 //!
 //! A *snapshot* is a dataset in a temporary folder, with the functions that the run has finished so far. Taking one neither
 //! locks nor changes the run. `building` makes a snapshot, and this file decides when a command needs one.
+//! [`progress`] only counts what the run has finished.
 
 mod building;
 mod open_shards;
+pub mod progress;
 
 use std::{
     collections::BTreeSet,

@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use queue::rabbitmq::{
-    self, BrokerSettings, RabbitQueue,
+    self, BrokerAddress, BrokerSettings, RabbitQueue,
     run_list::{self, ListedRun},
 };
 use runtime::error::Failure;
 
 use super::fleet::FleetStatus;
-use crate::compat::unlisted_runs::announced_runs;
 
 const READS_AT_ONCE: usize = 8;
 
@@ -31,9 +30,9 @@ struct RunNames {
 }
 
 /// Reads the status of each run, or of each of its parts. The parts of a run follow each other.
-pub async fn all_runs(broker: &BrokerSettings) -> Result<Vec<FoundRun>, Failure> {
+pub async fn all_runs(broker: &BrokerAddress) -> Result<Vec<FoundRun>, Failure> {
     rabbitmq::reach(broker).await?;
-    let runs = find_runs(broker).await?;
+    let runs = find_runs(&broker.amqp_url).await?;
 
     let read = async |(RunNames { run, name }, listed): (RunNames, ListedRun)| {
         let status = status_of(&listed.on(&broker.amqp_url)).await?;
@@ -43,21 +42,11 @@ pub async fn all_runs(broker: &BrokerSettings) -> Result<Vec<FoundRun>, Failure>
     Ok(found.into_iter().flatten().collect())
 }
 
-/// The runs in the broker's list, and those of 0.8.0, which are only announced.
-async fn find_runs(broker: &BrokerSettings) -> Result<BTreeMap<RunNames, ListedRun>, Failure> {
-    let (listed, announced) = tokio::join!(run_list::read(&broker.amqp_url), announced_runs(broker));
-
+/// The runs in the broker's list, in the order of their names.
+async fn find_runs(amqp_url: &str) -> Result<BTreeMap<RunNames, ListedRun>, Failure> {
     let mut runs = BTreeMap::new();
-    for live_run in announced?.into_values() {
-        let announcement = live_run.announcement;
-        if announcement.plan.is_some() {
-            let names = RunNames { run: announcement.run, name: announcement.name.clone() };
-            runs.insert(names, ListedRun { run: announcement.name, parts: 1, part: 0 });
-        }
-    }
-
-    for listed_run in listed? {
-        let names = RunNames { run: listed_run.run.clone(), name: listed_run.on(&broker.amqp_url).part_name()? };
+    for listed_run in run_list::read(amqp_url).await? {
+        let names = RunNames { run: listed_run.run.clone(), name: listed_run.on(amqp_url).part_name()? };
         runs.insert(names, listed_run);
     }
     Ok(runs)

@@ -1,19 +1,21 @@
-//! `case2code status`. It reads the status from one of three places:
+//! `case2code status`. It reads the status from one of these places:
 //!
 //! - `fleet`: one run, from the broker. For a running run, this includes its `workers` and its `bottleneck`
 //! - `list`: all runs on the broker
-//! - `folder`: a run in parts, from its output
+//! - `parts`, `whole_run`: a run with or without parts, from its output
 //!
 //! `queues` has the commands `dead` and `purge`.
 
 mod bottleneck;
 mod fleet;
-mod folder;
 mod list;
+mod parts;
 pub mod queues;
+mod whole_run;
 mod workers;
 
 use std::{
+    fmt::Display,
     io::IsTerminal,
     path::{Path, PathBuf},
     time::Duration,
@@ -21,14 +23,12 @@ use std::{
 
 use clap::Args;
 use futures_util::future::try_join_all;
-use queue::{
-    legacy::{settings_watch::statements, statement::Statement},
-    rabbitmq::{BrokerSettings, RabbitQueue, alarm::AlarmWatch},
-};
+use queue::rabbitmq::{BrokerSettings, RabbitQueue, alarm::AlarmWatch};
 use runtime::{error::Failure, settings::retry_while_unavailable};
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use self::{fleet::FleetStatus, folder::FolderStatus, list::FoundRun};
+use self::{fleet::FleetStatus, list::FoundRun, parts::PartsStatus, whole_run::WholeRunStatus};
 use crate::{
     command::{Context, print},
     progress::run_status::{RunStatus, UsageStatus},
@@ -42,7 +42,7 @@ const BLOCKED: &str =
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
-    /// The --out of `run --parts`. Without it, the broker is asked about --run, or about every run that has queues
+    /// The --out of a run. Without it, the broker is asked about --run, or about every run that has queues
     #[arg(id = "folder", value_name = "OUT")]
     out: Option<PathBuf>,
     /// Print JSON
@@ -68,7 +68,7 @@ impl StatusArgs {
             None => StatusSubject::AllRuns,
         };
         // This fails only for a wrong URL, which is reported when the runs are read.
-        let alarm = AlarmWatch::new(&self.broker.amqp_url).ok();
+        let alarm = AlarmWatch::new(&self.broker.address.amqp_url).ok();
 
         if !self.watch {
             return print(&self.read(&subject, alarm.as_ref()).await?);
@@ -100,19 +100,20 @@ impl StatusArgs {
         }
 
         let has_queues =
-            retry_while_unavailable(self.broker.startup_wait, || queue::rabbitmq::has_queues(&self.broker)).await?;
+            retry_while_unavailable(self.broker.address.startup_wait, || queue::rabbitmq::has_queues(&self.broker))
+                .await?;
         Ok(if has_queues { None } else { Some(folder) })
     }
 
     /// Reads the status once, and returns the text to print.
     async fn read(&self, subject: &StatusSubject<'_>, alarm: Option<&AlarmWatch>) -> Result<String, Failure> {
         match subject {
-            StatusSubject::Folder(out) => {
-                let status = FolderStatus::read(out).await?;
-                Ok(if self.json { self.json_text(&json!(status)) } else { status.to_string() })
-            }
+            StatusSubject::Folder(out) => match WholeRunStatus::read(out).await? {
+                Some(status) => Ok(self.text_of(&status)),
+                None => Ok(self.text_of(&PartsStatus::read(out).await?)),
+            },
             StatusSubject::AllRuns => {
-                let runs = list::all_runs(&self.broker).await?;
+                let runs = list::all_runs(&self.broker.address).await?;
                 let is_blocked = is_blocked(alarm).await;
                 Ok(if self.json { self.json_of_runs(runs, is_blocked) } else { text_of_runs(&runs, is_blocked) })
             }
@@ -123,8 +124,7 @@ impl StatusArgs {
         }
     }
 
-    /// The status of each part of one run. Problems that concern the whole run are put at the top of the first part's
-    /// list of problems.
+    /// The status of each part of one run. A blocked broker is the first problem of the first part.
     async fn read_parts(
         &self,
         queues: &[RabbitQueue],
@@ -132,10 +132,8 @@ impl StatusArgs {
     ) -> Result<Vec<FleetStatus>, Failure> {
         let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await.map_err(anyhow::Error::from)?;
 
-        let problems = &mut parts[0].problems;
-        problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
         if is_blocked(alarm).await {
-            problems.insert(0, BLOCKED.into());
+            parts[0].problems.insert(0, BLOCKED.into());
         }
         Ok(parts)
     }
@@ -148,7 +146,7 @@ impl StatusArgs {
             }
         }
 
-        // The running runs come first. So they keep the positions that they had in 0.8.0, which listed no others.
+        // The running runs come first.
         runs.sort_by_key(|run| !run.status.is_running());
         let entries = runs.iter().map(|run| {
             let mut json = self.json_of(&run.status);
@@ -178,6 +176,10 @@ impl StatusArgs {
         json
     }
 
+    fn text_of(&self, status: &(impl Serialize + Display)) -> String {
+        if self.json { self.json_text(&json!(status)) } else { status.to_string() }
+    }
+
     /// With `--watch`, each status is one line. Otherwise it is indented.
     fn json_text(&self, json: &Value) -> String {
         if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
@@ -186,7 +188,7 @@ impl StatusArgs {
 
 /// What the status is about.
 enum StatusSubject<'a> {
-    /// The output of a run in parts.
+    /// The output of a run.
     Folder(&'a Path),
     /// One run on the broker, with the queues of each of its parts.
     OneRun(Vec<RabbitQueue>),
@@ -236,17 +238,6 @@ fn total_usage<'a>(parts: impl ExactSizeIterator<Item = &'a FleetStatus>) -> Opt
 
     let total = UsageStatus::sum(parts.filter_map(|part| part.sink.as_ref()?.usage))?;
     Some(format!("these {count} parts have used {total}\n"))
-}
-
-/// Describes the processes of the old fleet whose settings differ from those of their run. Each such process publishes
-/// its settings as a statement. `status` itself is reported too, if its `--parts` differs from the run's.
-async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
-    // A run of an older release has no statements.
-    let statements = statements(queue).await.unwrap_or_default();
-
-    let mut this_command = Statement { program: "status".into(), parts: broker.parts, ..Statement::default() };
-    this_command.differences = this_command.compare(&statements, &[]);
-    statements.iter().chain([&this_command]).filter_map(Statement::problem).collect()
 }
 
 /// Connects to the queues of each part of the run. `role` names this command to the broker.

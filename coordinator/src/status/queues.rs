@@ -7,7 +7,6 @@ use clap::Args;
 use futures_util::future::try_join_all;
 use queue::{
     QueueError, QueueName,
-    legacy::once::forget_review_test,
     rabbitmq::{self, BrokerSettings, RabbitQueue},
 };
 use runtime::error::Failure;
@@ -84,11 +83,6 @@ impl PurgeArgs {
             return Err(Failure::Usage(message));
         }
 
-        // The broker keeps the result of a test that shows whether the model can review. All parts share that result,
-        // so it is deleted only together with the whole run.
-        if broker.part.is_none() {
-            forget_review_test(&queues[0], &run).await?;
-        }
         try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
         print(&format!("deleted run {run} with {messages} messages\n"))
     }
@@ -110,7 +104,7 @@ async fn connect_for_purge(broker: &BrokerSettings) -> Result<Vec<RabbitQueue>, 
 struct QueueActivity {
     /// The messages with work that would be lost.
     messages: u32,
-    /// The consumers of the queues, and the processes that hold a lock on the run.
+    /// The consumers of the queues.
     users: u32,
 }
 
@@ -123,10 +117,6 @@ async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError
                 activity.messages += depth.ready;
             }
             activity.users += depth.consumers;
-        }
-
-        for role in ["submit", "sink"] {
-            activity.users += u32::from(queue.is_locked(role).await?);
         }
     }
     Ok(activity)

@@ -167,7 +167,7 @@ impl CaseContext<'_> {
         };
         let status = self.case2code("status --json --startup-wait 2");
         let status = [status.stdout, status.stderr].concat();
-        let roles = [["run", "neighbour", "submit", "sink"], WORKERS].concat();
+        let roles = [&["run", "neighbour"][..], &WORKERS].concat();
         roles.iter().map(log_tail).collect::<String>() + "--- status\n" + &String::from_utf8_lossy(&status)
     }
 

@@ -21,7 +21,7 @@ use crate::{
     work::{Job, Work},
 };
 
-/// Each role has one process. The roles `run` and `neighbour` are the coordinators, or else `submit` and `sink` are.
+/// Each role has one process. The roles `run` and `neighbour` are the coordinators.
 pub const WORKERS: [&str; 4] = ["llm-0", "llm-1", "exec-0", "exec-1"];
 
 /// How the processes are started.
@@ -37,17 +37,12 @@ pub struct FleetPlan {
 impl FleetPlan {
     pub fn new(work: &Work, name: &str, amqp_url: &str, folder: &Path) -> Self {
         let mut commands = BTreeMap::new();
-        let mut common = format!(" --amqp-url {amqp_url} --startup-wait 600");
+        let common = format!(" --amqp-url {amqp_url} --startup-wait 600");
+        let run = |job: &Job, places: &str| ("case2code", format!("run {} --fleet {places}", job.arguments()));
+        commands.insert("run", run(&work.job, &format!("--out out --run {name}")));
         if let Some(neighbour) = &work.neighbour {
-            let run = |job: &Job, places: &str| ("case2code", format!("run {} --fleet {places}", job.arguments()));
-            commands.insert("run", run(&work.job, &format!("--out out --run {name}")));
             // This one has a work folder, and the default name.
             commands.insert("neighbour", run(neighbour, &format!("--out file://{}/neighbour", folder.display())));
-        } else {
-            common += &format!(" --run {name}");
-            let submit = format!("submit {} --state state --in-flight 10", work.job.arguments());
-            commands.insert("submit", ("case2code", submit));
-            commands.insert("sink", ("case2code", "sink --out out".into()));
         }
         commands.extend(["llm-0", "llm-1"].map(|role| (role, ("worker-llm", work.llm.flags()))));
         commands.extend(["exec-0", "exec-1"].map(|role| (role, ("worker-exec", work.sandbox_flags()))));

@@ -1,7 +1,7 @@
 //! Chaos tests. Each case runs a whole fleet of real processes with a real broker and causes a fault. The output must
 //! have the same bytes as an undisturbed run in one process. A case also fails if its fault left no trace.
 //!
-//! The fleet serves two runs of `run --fleet` with the scripted model. Only the cases in `cases/legacy/` use `submit` and `sink`.
+//! The fleet serves two runs of `run --fleet` with the scripted model.
 //!
 //! `cargo test --workspace --test chaos` runs a quick selection, and with `-- --include-ignored` all cases. `-- --help`
 //! shows all flags.

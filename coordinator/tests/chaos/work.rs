@@ -15,7 +15,7 @@ const LATENCY: Duration = Duration::from_millis(500);
 
 pub struct Work {
     pub job: Job,
-    /// The run that the same workers serve meanwhile. Without one, `submit` and `sink` do the job.
+    /// The run that the same workers serve meanwhile.
     pub neighbour: Option<Job>,
     pub llm: Llm,
     pub sandbox: &'static str,
@@ -42,7 +42,7 @@ impl Job {
         Self::of(courses.iter().zip(70..).map(|(course, number)| course.numbered(number).source()).collect())
     }
 
-    /// The arguments of `run` or `submit`.
+    /// The arguments of `run`.
     pub fn arguments(&self) -> String {
         format!("{} --shard-size {} {}", self.input.display(), self.shard_size, self.flags)
     }
@@ -56,14 +56,6 @@ impl Work {
         let llm = Llm::start(LATENCY);
         llm.hold();
         Self { job: Job::of(script::corpus(0)), neighbour, llm, sandbox: testing::sandbox() }
-    }
-
-    /// For `submit` and `sink`. `submit` publishes 256 items at a time, so it has to wait once for the workers.
-    pub fn legacy() -> Self {
-        let mut sources = script::corpus(0);
-        sources.extend((100..340).map(script::filler));
-        sources.push(Course::Kept.numbered(70).source());
-        Self { job: Job { shard_size: 12, ..Job::of(sources) }, neighbour: None, ..Self::usual() }
     }
 
     /// Copies the input into a folder, so that a case may change it.

@@ -81,7 +81,7 @@ fn a_rate_limit_is_named_in_the_words_of_the_provider() {
 
     let explanation = wait_for_limit(&fleet, "rate")["bottleneck"]["explanation"].to_string();
     assert!(explanation.contains("Too many tokens for your tier.") && explanation.contains(&url), "{explanation}");
-    let metrics = crate::fleet::scrape(&address);
+    let metrics = crate::process::page(&address, "/metrics");
     let is_count = |line: &&str| line.starts_with("case2code_llm_refusals_total") && line.contains(r#"status="429""#);
     assert!(metrics.lines().filter(is_count).any(|line| !line.ends_with(" 0")), "{metrics}");
 }

@@ -97,7 +97,7 @@ fn a_model_calls_the_function_has_a_draft_checked_and_answers() {
 fn episodes_work_on_a_fleet() {
     let broker = Broker::shared();
     let run = ["--run", "episodes", "--amqp-url", &broker.url()];
-    let _worker = Running::start("worker-exec", &[&run[..], &["--sandbox", testing::sandbox()]].concat());
+    let _worker = Running::start("worker-exec", &["--amqp-url", &broker.url()]);
     play(&Server::start(&run));
 }
 

@@ -74,7 +74,7 @@ fn a_fleet_gives_the_same_verdicts_as_one_process() {
 
     // The evaluation starts before there is any worker.
     let mut eval = Running::start("case2code", &by_fleet);
-    let worker = [&SANDBOX[..], &["--slots", "1"], &run].concat();
+    let worker = [&SANDBOX[..], &["--slots", "1", "--amqp-url", &url]].concat();
     let mut first = Running::start("worker-exec", &worker);
     wait_until("the first verdicts", DEADLINE, || judged_items(&fleet) > 0);
     first.0.kill().expect("it runs");
@@ -91,8 +91,8 @@ fn a_fleet_gives_the_same_verdicts_as_one_process() {
     assert_eq!(eval.wait(DEADLINE), Some(0));
     check_same(&alone, &fleet);
     assert_eq!(beside.wait(DEADLINE), Some(0));
-    let dead = succeed(&[&["dead"][..], &run].concat());
-    assert_eq!(String::from_utf8_lossy(&dead.stdout), "", "there are dead letters");
+    let status = succeed(&["status", "--json", "--amqp-url", &url]);
+    assert_eq!(status.stdout, b"[]\n", "the last evaluation has left the queues");
     drop(second);
 }
 
@@ -110,7 +110,7 @@ fn an_evaluation_goes_on_after_its_queues_were_deleted() {
 
     let run = ["--run", "eval-purged", "--amqp-url", &url];
     let mut eval = Running::start("case2code", &[&what[..], &run, &["--out", &fleet]].concat());
-    let worker = Running::start("worker-exec", &[&SANDBOX[..], &["--slots", "1"], &run].concat());
+    let worker = Running::start("worker-exec", &[&SANDBOX[..], &["--slots", "1", "--amqp-url", &url]].concat());
     wait_until("the first verdicts", DEADLINE, || judged_items(&fleet) > 0);
     worker.signal(libc::SIGSTOP);
     succeed(&[&["purge", "--yes", "--force"][..], &run].concat());
@@ -155,10 +155,7 @@ fn a_program_that_crashes_workers_is_wrong_and_does_not_affect_others() {
     let code = loop {
         // A worker that has died is started again, as Kubernetes would do.
         let mut worker = program("worker-exec");
-        worker
-            .args(["--sandbox", testing::sandbox()])
-            .args(run)
-            .env("CASE2CODE_FAILPOINT", "deliver:crash the worker=1");
+        worker.args(["--amqp-url", &url]).env("CASE2CODE_FAILPOINT", "deliver:crash the worker=1");
         let mut worker = Running(worker.spawn().expect("it starts"));
         let ended = loop {
             assert!(begun.elapsed() < DEADLINE, "the evaluation does not end");
@@ -183,8 +180,7 @@ fn a_program_that_crashes_workers_is_wrong_and_does_not_affect_others() {
     assert!(rows[1]["problem"].as_str().is_some_and(|problem| problem.contains("every attempt")), "{}", rows[1]);
 
     // The same command tries the program again, because the failures may have been bad luck.
-    let worker = ["--run", "crash", "--amqp-url", &url];
-    let worker = Running::start("worker-exec", &worker);
+    let worker = Running::start("worker-exec", &["--amqp-url", &url]);
     let again = succeed(&[&files[..], &run].concat());
     drop(worker);
     let stdout = String::from_utf8_lossy(&again.stdout).into_owned();

@@ -59,9 +59,7 @@ fn the_folder_of_a_killed_command_is_refused_by_all_others() {
         crash(folder, &format!("{killed} --out {out}"), failpoint);
         let before = parts(&folder.join(&out));
         let others = commands.iter().map(|(line, ..)| line.to_string()).filter(|line| line != killed);
-        // The sink refuses the folder before it looks for a broker.
-        let sink = "sink --run other --format jsonl --amqp-url amqp://127.0.0.1:1 --startup-wait 0".to_owned();
-        for line in others.chain(other_settings.iter().map(|setting| format!("{killed} {setting}"))).chain([sink]) {
+        for line in others.chain(other_settings.iter().map(|setting| format!("{killed} {setting}"))) {
             expect_exit(2, folder, &format!("{line} --out {out}"));
         }
         assert!(parts(&folder.join(&out)) == before, "{killed}");

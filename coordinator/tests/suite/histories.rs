@@ -67,15 +67,14 @@ struct History {
 
 impl History {
     fn of(seed: u64) -> Self {
-        use Kind::{Fleet, Parts, SharedIndex, Uploaded, Whole};
+        use Kind::{Parts, SharedIndex, Uploaded, Whole};
         let mut random = Random::new(seed, "history");
-        let kind = [SharedIndex, Whole, Parts, SharedIndex, Uploaded, Fleet, SharedIndex, Parts][seed as usize % 8];
-        let has_batches = kind != Fleet && random.chance(25);
+        let kind = [SharedIndex, Whole, Parts, SharedIndex, Uploaded, Whole, SharedIndex, Parts][seed as usize % 8];
+        let has_batches = random.chance(25);
         let mut places = match kind {
             Whole => vec![Place::Output],
             Uploaded | Parts => vec![Place::Output, Place::Work],
             SharedIndex => vec![Place::Output, Place::Work, Place::Index],
-            Fleet => vec![Place::Output, Place::State],
         };
         places.extend(has_batches.then_some(Place::Batches));
         let mut steps = Vec::new();
@@ -95,7 +94,7 @@ impl History {
                 });
             }
         }
-        let has_standing_workers = kind != Fleet && !has_batches && seed.is_multiple_of(3);
+        let has_standing_workers = !has_batches && seed.is_multiple_of(3);
         Self { kind, has_batches, has_work_dir: random.chance(40), has_standing_workers, steps }
     }
 
@@ -206,7 +205,6 @@ fn has_text(path: &Path, text: &str) -> bool {
     String::from_utf8_lossy(&zstd::decode_all(&bytes[..]).unwrap_or(bytes)).contains(text)
 }
 
-/// With 0.6.0, this ends with exit code 0 and the functions of the old corpus.
 #[test]
 fn nothing_that_was_collected_for_a_deleted_output_is_used() {
     let steps = vec![

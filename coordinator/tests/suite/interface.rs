@@ -9,22 +9,17 @@ use crate::process::repository;
 
 fn collectors() -> prometheus::Result<Collectors> {
     let coordinator = CoordinatorMetrics::unregistered()?;
-    let groups: [Collectors; 11] = [
-        vec![
-            Box::new(runtime::telemetry::process_info()?),
-            Box::new(runtime::telemetry::process_problems()?),
-            Box::new(queue::legacy::settings_watch::settings_metric()?),
-        ],
+    let groups: [Collectors; 10] = [
+        vec![Box::new(runtime::telemetry::process_info()?), Box::new(runtime::telemetry::process_problems()?)],
         queue::consume::StageMetrics::unregistered()?.collectors(),
         queue::rabbitmq::metrics::BrokerMetrics::unregistered()?.collectors(),
         worker_llm::metrics::Metrics::unregistered()?.collectors(),
         sandbox::metrics::ExecMetrics::unregistered()?.collectors(),
         worker_exec::metrics::CheckMetrics::unregistered()?.collectors(),
         ::serve::ServeMetrics::unregistered()?.collectors(),
-        coordinator.submit_collectors(),
         coordinator.state_collectors(),
         coordinator.total_collectors(),
-        coordinator.sink_collectors(),
+        coordinator.other_collectors(),
     ];
     Ok(groups.into_iter().flatten().collect())
 }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use coordinator::metrics::CoordinatorMetrics;
 use prometheus::process_collector::ProcessCollector;
-use queue::{consume::StageMetrics, legacy::settings_watch::settings_metric, rabbitmq::metrics::BrokerMetrics};
+use queue::{consume::StageMetrics, rabbitmq::metrics::BrokerMetrics};
 use runtime::telemetry::{Collectors, process_info, process_problems};
 use sandbox::metrics::ExecMetrics;
 use serve::ServeMetrics;
@@ -16,7 +16,7 @@ const HEAD: &str = "# Metrics
 
 Written by `coordinator/tests/suite/metrics_doc.rs` from the code; do not edit.
 
-With `--metrics-addr` (or `CASE2CODE_METRICS_ADDR`), workers, `run`, `submit`, `sink`, `write-inputs`, `eval` and `serve` answer
+With `--metrics-addr` (or `CASE2CODE_METRICS_ADDR`), workers, `run`, `write-inputs`, `eval` and `serve` answer
 `/metrics`, `/livez` and `/readyz`. Fleet processes put the label `run` on every series. Histograms have `_bucket`, `_sum` and `_count`.
 ";
 
@@ -58,7 +58,6 @@ fn the_documented_metrics_are_those_in_the_code() {
         "Publishing: every process of a fleet",
         BrokerMetrics::unregistered().expect(valid).collectors(),
     );
-    section(&mut text, "Settings: every process of a fleet", vec![Box::new(settings_metric().expect(valid))]);
     section(&mut text, "Writing inputs: worker-llm, run", Metrics::unregistered().expect(valid).collectors());
     section(
         &mut text,
@@ -67,11 +66,10 @@ fn the_documented_metrics_are_those_in_the_code() {
     );
     section(&mut text, "Reviews: worker-exec, run", CheckMetrics::unregistered().expect(valid).collectors());
     let coordinator = CoordinatorMetrics::unregistered().expect(valid);
-    section(&mut text, "submit", coordinator.submit_collectors());
     section(
         &mut text,
-        "sink, run",
-        [coordinator.state_collectors(), coordinator.total_collectors(), coordinator.sink_collectors()]
+        "The coordinator: run",
+        [coordinator.state_collectors(), coordinator.total_collectors(), coordinator.other_collectors()]
             .into_iter()
             .flatten()
             .collect(),

@@ -1,23 +1,21 @@
 //! Somebody who starts the commands of a run, and does what their refusals say. `histories` drives it.
 
 use std::{
-    cell::OnceCell,
     fs::{self, File},
     path::{Path, PathBuf},
-    process::Command,
-    rc::Rc,
     time::Duration,
 };
 
 use serde_json::{Value, json};
 
 use crate::{
-    broker::{Broker, free_port},
-    process::{Running, page, program, wait_until},
+    broker::Broker,
+    process::{Running, program},
     review::Scene,
 };
 
-const SANDBOX: &str = "--slots 1 --mutants 0 --stability false";
+const SANDBOX: &str = "--slots 1";
+const CHECKS: &str = "--mutants 0 --stability false";
 const MAX_ROUNDS: usize = 15;
 const DEADLINE: Duration = Duration::from_secs(120);
 
@@ -27,7 +25,6 @@ pub enum Kind {
     Uploaded,
     Parts,
     SharedIndex,
-    Fleet,
 }
 
 /// The folders that a command names.
@@ -37,7 +34,6 @@ pub enum Place {
     Work,
     Index,
     Batches,
-    State,
 }
 
 /// How a command has failed: what it has said, or `None` if it was killed.
@@ -53,10 +49,7 @@ pub struct Operator<'a> {
     pub corpus: &'static str,
     pub settings: String,
     /// The name of each [`Place`].
-    pub names: [String; 5],
-    submits_again: bool,
-    /// The URL of the broker for `submit` and `sink`, once they need one.
-    old_fleet: Rc<OnceCell<String>>,
+    pub names: [String; 4],
 }
 
 struct Process {
@@ -90,18 +83,8 @@ impl Process {
 
 impl<'a> Operator<'a> {
     pub fn new(scene: &'a Scene, kind: Kind, has_batches: bool, settings: &str) -> Self {
-        let names = ["out", ".case2code-sink", "index", "batches", "state"].map(str::to_owned);
-        Self {
-            scene,
-            kind,
-            has_batches,
-            standing: None,
-            corpus: "corpus",
-            settings: settings.into(),
-            names,
-            submits_again: false,
-            old_fleet: Rc::default(),
-        }
+        let names = ["out", ".case2code-sink", "index", "batches"].map(str::to_owned);
+        Self { scene, kind, has_batches, standing: None, corpus: "corpus", settings: settings.into(), names }
     }
 
     pub fn path(&self, place: Place) -> PathBuf {
@@ -113,8 +96,7 @@ impl<'a> Operator<'a> {
     }
 
     fn spawn(&self, name: &str, line: &str, failpoint: &str) -> Process {
-        let other = std::env::var_os("HISTORIES_BIN").map(|folder| Command::new(Path::new(&folder).join(name)));
-        let mut command = other.unwrap_or_else(|| program(name));
+        let mut command = program(name);
         let log = tempfile::NamedTempFile::new().expect("a file");
         let file = File::create(&log).expect("a file");
         command.args(line.split_whitespace()).current_dir(self.scene.path()).env("CASE2CODE_FAILPOINT", failpoint);
@@ -134,7 +116,7 @@ impl<'a> Operator<'a> {
     fn line(&self, part: usize) -> String {
         let [out, work, index, ..] = &self.names;
         let places = match self.kind {
-            Kind::Whole | Kind::Fleet => format!("--out {out}"),
+            Kind::Whole => format!("--out {out}"),
             Kind::Uploaded => format!("--out file://{}", self.path(Place::Output).display()),
             Kind::Parts => format!("--out {out} --parts 2 --part {part}"),
             Kind::SharedIndex => format!("--out {out} --parts 2 --part {part} --shared-index {index}"),
@@ -142,7 +124,7 @@ impl<'a> Operator<'a> {
         let work = if work == ".case2code-sink" { String::new() } else { format!("--work-dir {work}") };
         let fleet = self.standing.as_ref().map(|url| format!("--fleet --amqp-url {url}")).unwrap_or_default();
         format!(
-            "run {} {} {places} {work} {fleet} {} {SANDBOX} --format jsonl",
+            "run {} {} {places} {work} {fleet} {} {SANDBOX} {CHECKS} --format jsonl",
             self.corpus,
             self.settings,
             self.model()
@@ -158,10 +140,7 @@ impl<'a> Operator<'a> {
     }
 
     /// Runs a part until it ends, or until it reaches the failpoint. The failpoint `round` leaves it after a round of batches.
-    pub fn start(&mut self, part: usize, failpoint: &str) -> Result<(), Failed> {
-        if self.kind == Kind::Fleet {
-            return self.start_fleet(failpoint);
-        }
+    pub fn start(&self, part: usize, failpoint: &str) -> Result<(), Failed> {
         // A part rightly waits for one that has never begun.
         let other = 1 - part;
         if self.kind == Kind::SharedIndex
@@ -198,28 +177,6 @@ impl<'a> Operator<'a> {
         }
     }
 
-    fn in_fleet(&self, name: &str, line: &str, failpoint: &str) -> Process {
-        let url = self.old_fleet.get_or_init(|| Broker::shared().url());
-        let line = format!("{line} --run {} --amqp-url {url}", self.corpus);
-        self.spawn(name, &line, failpoint)
-    }
-
-    fn start_fleet(&mut self, failpoint: &str) -> Result<(), Failed> {
-        let again = if std::mem::take(&mut self.submits_again) { "--again" } else { "" };
-        let [out, .., state] = &self.names;
-        let address = format!("127.0.0.1:{}", free_port());
-        let line = format!("sink --out {out} --format jsonl --metrics-addr {address}");
-        let mut sink = self.in_fleet("case2code", &line, failpoint);
-        let mut has_ended = || sink.running.0.try_wait().expect("a child").is_some();
-        wait_until("the sink is ready", DEADLINE, || has_ended() || page(&address, "/readyz").contains("200 OK"));
-        let submit = format!("submit {} {} --state {state} {again}", self.corpus, self.settings);
-        self.in_fleet("case2code", &submit, "").finish()?;
-        let _workers = [self.in_fleet("worker-llm", &self.model(), ""), self.in_fleet("worker-exec", SANDBOX, "")];
-        sink.finish()?;
-        // The sink may have ended before the submission.
-        self.in_fleet("case2code", &line, "").finish().map(drop)
-    }
-
     /// Runs all parts to their end, and returns the refusals on the way.
     pub fn complete(&mut self) -> Vec<String> {
         let mut refusals = Vec::new();
@@ -240,12 +197,6 @@ impl<'a> Operator<'a> {
             let folder = self.scene.path().join(folder);
             assert!(folder.starts_with(self.scene.path()), "{advice}");
             fs::remove_dir_all(folder).expect("the folder exists");
-        } else if let Some(work) = advice.split(' ').find(|word| word.contains("/run.part-") && !word.starts_with('/'))
-            && std::env::var_os("HISTORIES_BIN").is_some()
-        {
-            // Up to 0.6.0, a refusal names a work folder, but no command.
-            let _ = fs::remove_dir_all(self.scene.path().join(work));
-            let _ = fs::remove_dir_all(self.path(Place::Output));
         } else if advice.contains("another --work-dir") {
             self.names[Place::Work as usize] += "-own";
         } else if advice.contains("choose another") && advice.contains("--out") {
@@ -254,9 +205,5 @@ impl<'a> Operator<'a> {
         if advice.contains("needs an empty output") {
             let _ = fs::remove_dir_all(self.path(Place::Output));
         }
-        if advice.contains("`case2code purge`") && advice.contains("--state") {
-            let _ = self.in_fleet("case2code", "purge --yes --force", "").finish();
-        }
-        self.submits_again = advice.contains("--again");
     }
 }

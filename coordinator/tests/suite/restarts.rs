@@ -25,8 +25,7 @@ fn operator(scene: &Scene, kind: Kind, has_batches: bool) -> Operator<'_> {
 
 #[test]
 fn a_deleted_trial_leaves_neither_its_items_nor_its_settings() {
-    testing::need(testing::Need::RabbitMq);
-    for (kind, stop) in [(Kind::SharedIndex, "shard.done=1"), (Kind::Whole, "shard.done=1"), (Kind::Fleet, "")] {
+    for (kind, stop) in [(Kind::SharedIndex, "shard.done=1"), (Kind::Whole, "shard.done=1"), (Kind::Uploaded, "")] {
         let (scene, _) = scene();
         let mut whole = operator(&scene, kind, false);
         let mut trial = whole.clone();

@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 
 use crate::{
     batches::{scene, usage},
-    broker::Broker,
     chat::{self, serve_app},
-    process::{Running, case2code, command, expect_exit, parts, program, succeed, wait_until},
+    process::{Running, command, parts, program, succeed},
     review::Scene,
+    standing::Fleet,
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
@@ -84,30 +84,27 @@ fn only_the_reviewer_takes_the_test() {
 
 #[test]
 fn a_fleet_names_a_role_that_nobody_serves() {
-    let (broker, scene) = (Broker::shared(), scene());
-    let url = broker.url();
-    let (run, out) = (["--run", "roles", "--amqp-url", &url], scene.path().join("out"));
-    expect_exit(0, scene.path(), &format!("submit code.py --state state {}", run.join(" ")));
-    let mut sink = Running::start("case2code", &[&["sink", "--out", out.to_str().expect("a path")][..], &run].concat());
-    let mut workers = vec![Running::start("worker-exec", &[&["--sandbox", testing::sandbox()][..], &run].concat())];
-    let (llm_url, seen) = server(&scene);
+    let fleet = Fleet::new(scene());
+    let (scene, out) = (&fleet.scene, fleet.scene.path().join("out"));
+    let flags = ["--review=on", "--model=any", "--reviewer=--model r", "--reader=--model b"];
+    let mut run = command(scene.path(), &fleet.line("run code.py --fleet --run roles --out out"));
+    let mut run = Running(run.args(flags).spawn().expect("it starts"));
+
+    let mut workers = vec![fleet.worker("worker-exec", "")];
+    let (llm_url, seen) = server(scene);
     let keys = [("OPENAI_API_KEY", "w"), ("CASE2CODE_REVIEWER_API_KEY", "r"), ("CASE2CODE_READER_API_KEY", "b")];
     for (role, model) in [("writer", "any"), ("reviewer", "r"), ("reader", "b")] {
-        wait_until(&format!("the status names the {role}"), DEADLINE, || {
-            let status = String::from_utf8_lossy(&case2code(&[&["status"][..], &run].concat()).stdout).into_owned();
-            assert!(!status.contains("other settings"), "{status}");
-            status.contains(&format!("nobody serves the role `{role}`"))
-        });
-        let flags = ["--role", role, "--model", model, "--llm-url", &llm_url, "--review", "on", "--same-settings"];
-        workers.push(Running(program("worker-llm").args(flags).args(run).envs(keys).spawn().expect("it starts")));
+        fleet.wait_for_status("--run roles", role);
+        let line = fleet.line(&format!("--role {role} --model {model} --llm-url {llm_url}"));
+        workers.push(Running(program("worker-llm").args(line.split(' ')).envs(keys).spawn().expect("it starts")));
     }
-    assert_eq!(sink.wait(DEADLINE), Some(0));
+    assert_eq!(run.wait(DEADLINE), Some(0));
+
     let allowed = [json!(["Bearer w", "any"]), json!(["Bearer r", "r"]), json!(["Bearer b", "b"])];
     let seen = seen.lock().expect("no panic").clone();
     assert!(seen.iter().all(|it| allowed.contains(it)), "a key has gone to another role: {seen:?}");
     let direct = scene.path().join("direct");
     let [code, direct_text] = [&scene.path().join("code.py"), &direct].map(|path| path.display().to_string());
-    let flags = ["--review=on", "--model=any", "--reviewer=--model r", "--reader=--model b"];
     succeed(&[&["run", &code, "--out", &direct_text, "--llm-url", &scene.url][..], &flags].concat());
     assert!(parts(&out) == parts(&direct), "the data differs");
 }

@@ -160,17 +160,12 @@ fn errors_name_the_setting_and_have_the_right_exit_code() {
         (&["run", input, "--out", out, "--llm-url", "http://127.0.0.1:1/v1"], 3, "--llm-url"),
         (&["run", input, "--out", out, "--writer", "builtin", "--python", "/no/python"], 3, "--python"),
         (
-            &["submit", input, "--run", "x", "--state", out, "--amqp-url", "amqp://127.0.0.1:1", "--startup-wait", "1"],
+            &["run", input, "--out", out, "--fleet", "--amqp-url", "amqp://127.0.0.1:1", "--startup-wait", "1"],
             3,
             "AMQP_URL",
         ),
-        (
-            &["sink", "--run", "x", "--out", out, "--amqp-url", "amqp://127.0.0.1:1", "--startup-wait", "1"],
-            3,
-            "AMQP_URL",
-        ),
-        (&["sink", "--out", out], 2, "--run"),
-        (&["sink", "--out", out, "--run", "amq.x"], 2, "--run"),
+        (&["run", input, "--out", out, "--fleet", "--run", "amq.x"], 2, "--run"),
+        (&["purge"], 2, "--run"),
         (&["run", input, "--out", out, "--writer", "builtin", "--shown", "0"], 2, "--shown"),
         (&["run", input, "--out", "examples", "--writer", "builtin"], 2, "--out"),
         (&["run", input, "--out", out, "--max-cost", "1"], 2, "--price"),
@@ -185,4 +180,17 @@ fn errors_name_the_setting_and_have_the_right_exit_code() {
         assert_eq!(output.status.code(), Some(*code), "{arguments:?}: {error}");
         assert!(error.contains(setting), "{arguments:?} should name {setting}: {error}");
     }
+}
+
+#[test]
+fn a_removed_command_names_its_replacement_in_one_line() {
+    for line in ["submit corpus --run demo", "--config none.toml sink --out out", "help sink"] {
+        let output = case2code(&Vec::from_iter(line.split(' ')));
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{line}: {error}");
+        assert!(error.contains("run INPUT --out OUT --fleet") && error.lines().count() == 1, "{line}: {error}");
+    }
+
+    let error = case2code(&["show", "sink"]).stderr;
+    assert!(!String::from_utf8_lossy(&error).contains("replaces"), "a folder may have the name of a removed command");
 }

@@ -138,7 +138,7 @@ fn an_answer_that_only_passes_the_tests_improves_its_sample() {
     let (broker, run) = (Broker::shared(), ["--run", "solve"]);
     let url = broker.url();
     let run = [&run[..], &["--amqp-url", &url]].concat();
-    let _worker = Running::start("worker-exec", &[&["--sandbox", testing::sandbox()][..], &run].concat());
+    let _worker = Running::start("worker-exec", &["--amqp-url", &url]);
     succeed(&solve(folder, "fleet", &[&["--completions", &file][..], &run].concat()));
     assert_eq!(files(&folder.join("fleet")), files(&out));
 }

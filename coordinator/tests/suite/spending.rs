@@ -13,12 +13,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use crate::{
-    broker::Broker,
-    process::{Running, case2code, corpus, parts, succeed, wait_until},
-};
-
-const DEADLINE: Duration = Duration::from_secs(900);
+use crate::process::{Running, case2code, corpus, parts, succeed};
 
 /// Starts an LLM server whose answers depend only on the request. Returns its URL and the number of completions so far.
 fn server() -> (String, Arc<AtomicUsize>) {
@@ -183,27 +178,6 @@ fn a_dry_run_shows_prompts_and_cost_without_a_server() {
         assert!(text.contains(part), "{part}: {text}");
     }
     assert!(!out.exists(), "a dry run must not write anything");
-}
-
-/// If the worker ended, its container would be started again and would spend as much once more.
-#[test]
-fn a_worker_of_a_fleet_stays_when_it_has_reached_its_limit() {
-    let broker = Broker::shared();
-    let folder = tempfile::tempdir().expect("a folder");
-    let (input, (llm, _), url) = (corpus(folder.path(), 70), server(), broker.url());
-    let state = folder.path().join("state");
-    let run = ["--run", "limited-worker", "--amqp-url", &url];
-    let [input, state] = [&input, &state].map(|path| path.to_str().expect("a plain path"));
-    succeed(&[&["submit", input, "--state", state][..], &run].concat());
-    let limit = ["--writer", "openai", "--llm-url", &llm, "--max-tokens-total", "500"];
-    let mut worker = Running::start("worker-llm", &[&limit[..], &run].concat());
-    wait_until("the status names the limit", DEADLINE, || {
-        let status = case2code(&[&["status"][..], &run].concat());
-        String::from_utf8_lossy(&status.stdout).contains("--max-tokens-total 500")
-    });
-    assert!(worker.0.try_wait().expect("a child of ours").is_none(), "the worker ended");
-    worker.terminate();
-    assert_eq!(worker.wait(DEADLINE), Some(0));
 }
 
 #[test]

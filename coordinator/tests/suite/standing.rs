@@ -241,21 +241,6 @@ fn a_long_thought_is_paid_once_if_its_server_answers_a_short_request() {
 }
 
 #[test]
-fn workers_with_a_run_share_one_review_test() {
-    let fleet = Fleet::with_functions(4);
-    fleet.expect_exit(0, "submit corpus --run named");
-    let mut tests = Vec::new();
-    for round in 1..=2 {
-        let worker = fleet.llm_worker("--run named --writer openai");
-        wait_until("all functions have inputs", DEADLINE, || fleet.scene.asked("inputs").len() >= 4 * round);
-        tests.push(fleet.scene.asked("test").len());
-        drop(worker);
-        fleet.expect_exit(0, "submit corpus --run named --again");
-    }
-    assert!(tests[0] > 0 && tests[0] == tests[1], "{tests:?}");
-}
-
-#[test]
 fn a_worker_counts_each_run_under_its_name() {
     let fleet = Fleet::with_functions(3);
     let address = format!("127.0.0.1:{}", crate::broker::free_port());
@@ -263,7 +248,7 @@ fn a_worker_counts_each_run_under_its_name() {
     for count in [2, 3] {
         let flags = format!("--run r{count} --out r{count} --max-functions {count} {ONE_REQUEST_EACH}");
         fleet.expect_exit(0, &format!("run corpus --fleet {flags}"));
-        let metrics = crate::fleet::scrape(&address);
+        let metrics = crate::process::page(&address, "/metrics");
         let records = format!("case2code_stage_received_total{{stage=\"write-inputs\",run=\"r{count}\"}} {count}\n");
         let tokens = format!("{{kind=\"completion\",step=\"inputs\",run=\"r{count}\"}} {}\n", 900 * count);
         let health = format!("case2code_llm_resting{{endpoint=\"{}\",run=\"_standing\"}} 0", fleet.scene.url);

@@ -1,12 +1,13 @@
 //! The finished functions of an unfinished run can be read, and the run can go on.
 
-use std::fs;
+use std::{fs, path::Path};
 
 use dataset::output::read_samples;
+use serde_json::{Value, json};
 
 use crate::{
     histories::{scene, write_corpus},
-    process::{command, counts, expect_exit},
+    process::{Running, command, counts, expect_exit},
 };
 
 #[test]
@@ -47,5 +48,41 @@ fn what_is_paid_for_can_be_read() {
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml").replace("--part 0", "--part 1"));
         assert!(report().contains("12 samples from") && !report().contains("unfinished run"));
         assert!(expect_exit(2, folder, "assemble out --wording moved.toml --out again").contains("unfinished run"));
+    }
+}
+
+fn status(folder: &Path, arguments: &str) -> String {
+    let output = command(folder, &format!("status {arguments}")).output().expect("it starts");
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[test]
+fn status_shows_the_progress_of_a_stopped_run_and_knows_a_live_one() {
+    for is_uploaded in [false, true] {
+        let (scene, _) = scene();
+        let folder = scene.path();
+        write_corpus(&folder.join("corpus"), &Vec::from_iter(1..=12));
+        let out = if is_uploaded { format!("file://{}/out", folder.display()) } else { "out".into() };
+        let line =
+            scene.line(&out, "--writer openai --review off --repair 0 --shard-size 3").replace("code.py", "corpus");
+
+        expect_exit(5, folder, &format!("{line} --max-tokens-total 4500"));
+        let stopped: Value = serde_json::from_str(&status(folder, &format!("{out} --json"))).expect("JSON");
+        let fields = ["complete", "is_running", "functions", "samples"].map(|name| &stopped[name]);
+        assert_eq!(json!(fields), json!([false, false, 5, 3]), "{stopped}");
+        assert!(stopped["usage"]["tokens"].as_u64() > Some(0), "{stopped}");
+        assert!(status(folder, &out).contains("run its command again"));
+
+        // This server never answers.
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+        let silent_url = format!("http://{}/v1", silent.local_addr().expect("it is bound"));
+        let live = Running(command(folder, &line.replace(&scene.url, &silent_url)).spawn().expect("it starts"));
+        let _request = silent.accept().expect("the run asks its server");
+        let text = status(folder, &out);
+        assert!(text.contains("5 done") && text.contains("is running") && !text.contains("again"), "{text}");
+
+        drop(live);
+        expect_exit(0, folder, &line);
+        assert!(status(folder, &out).contains("the dataset is complete"));
     }
 }

@@ -1,6 +1,6 @@
 //! What the releases have stored opens whole, and a run survives a change of the collector.
 
-use std::{collections::BTreeSet, fs, path::Path, process::Command, time::Duration};
+use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use dataset::output::{read_rejections, read_samples};
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
@@ -9,11 +9,10 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::{
-    broker::Broker,
-    process::{Running, command, counts, crash, expect_exit, parts, repository},
+    process::{counts, crash, expect_exit, parts, repository},
+    standing::Fleet,
 };
 
-const DEADLINE: Duration = Duration::from_secs(900);
 const LAST_RELEASE: &str = "3825c30";
 const OLDER_RELEASES: [&str; 10] =
     ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7", "bdc6fd6"];
@@ -295,31 +294,22 @@ fn a_run_has_every_function_once_if_the_collector_finds_more_or_fewer() {
 
 #[test]
 fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
-    let broker = Broker::shared();
-    for (before, after, has_old_cursor, again) in
-        [("reference", "broad", true, ""), ("broad", "reference", false, ""), ("reference", "broad", false, "--again")]
-    {
-        let folder = tempfile::tempdir().expect("a folder");
-        let (folder, out) = (folder.path(), folder.path().join("out"));
-        let expected = corpus_with_methods(folder, 600, after);
-        let run = format!("--run upgrade-{before}{again} --amqp-url {}", broker.url());
-        let submit = format!("submit rows.jsonl --state state {run}");
-        // The second chunk is published, but the cursor does not say so.
-        crash(folder, &format!("{submit} --shard-size 100 --collect {before}"), "cursor.before_write=2");
-        edit(&folder.join("state/cursor.json"), |cursor| {
-            cursor["identity"]["collect"] = json!(after);
-            if has_old_cursor {
-                cursor.as_object_mut().expect("a table").remove("numbered");
-            }
-        });
-        let start = |name, flags| Running::start(name, &format!("{flags} {run}").split(' ').collect::<Vec<_>>());
-        let _workers = [start("worker-llm", "--writer builtin"), start("worker-exec", "--mutants 0")];
-        let mut sink = Running(command(folder, &format!("sink --out out {run}")).spawn().expect("it starts"));
-        crash(folder, &format!("{submit} {again}"), "cursor.before_write=1");
-        expect_exit(0, folder, &submit);
-        assert_eq!(sink.wait(DEADLINE), Some(0));
+    for (before, after) in [("reference", "broad"), ("broad", "reference")] {
+        let fleet = Fleet::with_functions(0);
+        let (folder, out) = (fleet.scene.path(), fleet.scene.path().join("out"));
+        let _workers = ["worker-llm", "worker-exec"].map(|name| fleet.worker(name, ""));
+        let expected = corpus_with_methods(folder, 300, after);
+        let run = fleet.line("run rows.jsonl --fleet --writer builtin --mutants 0 --out out");
+
+        // The queues still hold functions with the numbers of the first collector.
+        crash(folder, &format!("{run} --shard-size 16 --collect {before}"), "shard.done=2");
+        let finished = ids(&out);
+        edit(&out.join(".state/run.jsonl"), |event| event["open"]["identity"]["collect"] = json!(after));
+        crash(folder, &run, "cursor.before_write=1");
+        expect_exit(0, folder, &run);
+
         let ids = ids(&out);
-        assert!(ids.is_superset(&expected), "{before}: {:?}", expected.difference(&ids));
+        assert!(ids.is_superset(&expected) && ids.is_superset(&finished), "{before}: {ids:?}");
         assert_eq!(counts(&out)["items"], ids.len());
     }
 }

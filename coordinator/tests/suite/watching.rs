@@ -4,7 +4,6 @@ use std::fs;
 
 use crate::{
     broker::free_port,
-    fleet::scrape,
     process::{Running, command, counts, expect_exit, wait_until},
     review::Scene,
     standing::{DEADLINE, Fleet, ONE_REQUEST_EACH, json},
@@ -40,7 +39,7 @@ fn a_coordinator_that_was_never_scraped_tells_how_it_has_ended() {
         let log_file = fs::File::create(&log).expect("a file");
         let mut run = Running(command(folder, &fleet.line(&line)).stderr(log_file).spawn().expect("it starts"));
         wait_until("it waits", DEADLINE, || fs::read_to_string(&log).is_ok_and(|said| said.contains("final metrics")));
-        let metrics = scrape(&address);
+        let metrics = crate::process::page(&address, "/metrics");
         assert_eq!(run.wait(DEADLINE), Some(exit_code));
         metrics
     };

@@ -7,14 +7,12 @@
 //! - [`consume`], [`filter`]: run a stage on the messages of a queue or on the lines of a file
 //! - [`standing`]: the standing workers, which serve every run on their broker
 //! - [`worker_process`]: what the worker programs of a fleet have in common
-//! - [`legacy`]: the old fleet, which consists of `submit`, `sink` and workers with `--run`
 //!
 //! `docs/glossary.md` defines the words that users know. In this crate, a *record* is a message or a line about one
 //! Python function. A *loop* processes the records of one run, or of one part of a run, in a worker.
 
 pub mod consume;
 pub mod filter;
-pub mod legacy;
 pub mod memory;
 mod queue_name;
 pub mod rabbitmq;
@@ -43,10 +41,6 @@ pub enum QueueError {
     /// The broker refuses, and would refuse again: wrong password, missing permission, or a queue with other arguments.
     #[error("{0}")]
     Refused(String),
-    /// Another process holds the lock that allows only one process of this kind, such as one `sink`, for each run.
-    /// Trying again helps only after that process has ended.
-    #[error("another process works on this run: it holds the lock `{0}`; a different run needs another --run")]
-    Taken(String),
     /// The node of a cluster has no replica of a stream, and so cannot read it. Only an administrator can add one.
     #[error(
         "a node of the broker has no replica of the stream `{stream}`, and cannot serve the fleet. On each node that was added \

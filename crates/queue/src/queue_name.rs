@@ -20,8 +20,6 @@ pub enum QueueName {
     Attempts,
     /// Records that wait for a batch of LLM requests. Only the queues in memory include this one.
     Deferred,
-    /// Functions that wait for another attempt. Only workers of 0.8.0 and older use it.
-    FunctionsRetry,
     /// Example inputs that wait for another attempt.
     InputsRetry,
     /// Records for worker-llm that are set aside for a moment, because their deliveries were lost.
@@ -30,9 +28,7 @@ pub enum QueueName {
     InputsIsolated,
     /// Dead letters: messages that belong to no item, and messages that the broker gave up on.
     Dead,
-    /// A single message with the identity of the run that uses these queues.
-    Run,
-    /// A single message with the latest run status of the sink.
+    /// A single message with the latest status of the run.
     Progress,
     /// The statuses that the processes of the run have published in the last seconds.
     Processes,
@@ -44,19 +40,17 @@ pub enum QueueName {
 
 impl QueueName {
     /// All queues of a fleet.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 14] = [
         Self::Functions,
         Self::Inputs,
         Self::Outcomes,
         Self::Repairs,
         Self::Reviews,
         Self::Attempts,
-        Self::FunctionsRetry,
         Self::InputsRetry,
         Self::FunctionsIsolated,
         Self::InputsIsolated,
         Self::Dead,
-        Self::Run,
         Self::Progress,
         Self::Processes,
         Self::Reports,
@@ -73,14 +67,12 @@ impl QueueName {
             Self::Reviews => "reviews",
             Self::Attempts => "attempts",
             Self::Deferred => "deferred",
-            Self::FunctionsRetry => "functions.retry",
             Self::InputsRetry => "inputs.retry",
             // Unlike `retry`, `isolated` comes first in the name. worker-exec must read its isolated queue, and its
             // permission covers the names that end in `.inputs`.
             Self::FunctionsIsolated => "isolated.functions",
             Self::InputsIsolated => "isolated.inputs",
             Self::Dead => "dead",
-            Self::Run => "run",
             Self::Progress => "progress",
             Self::Processes => "processes",
             Self::Reports => "reports",
@@ -100,7 +92,7 @@ impl QueueName {
 
     /// Whether the queue contains records. The other queues only hold information about the run.
     pub fn holds_work(self) -> bool {
-        !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports | Self::Owner)
+        !matches!(self, Self::Progress | Self::Processes | Self::Reports | Self::Owner)
     }
 }
 

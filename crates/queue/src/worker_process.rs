@@ -1,6 +1,4 @@
 //! The start-up code that the programs worker-llm and worker-exec have in common: logs, flags, metrics and signals.
-//!
-//! Without `--run`, a worker is a standing worker. With `--run`, it belongs to the old fleet and serves only that run.
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
 
@@ -13,37 +11,31 @@ use runtime::{
 };
 
 use crate::{
-    rabbitmq::BrokerSettings,
+    rabbitmq::BrokerAddress,
     standing::{self, Resources},
 };
 
 // The flags that every worker has. A doc comment would replace the description of the program in `--help`.
 #[derive(Args)]
 #[command(next_help_heading = "General")]
-pub(crate) struct WorkerArgs {
+struct WorkerArgs {
     /// Settings file (TOML). Its keys are the names of the flags, with underscores
     #[arg(long, value_name = "FILE", env = "CASE2CODE_CONFIG")]
     config: Option<PathBuf>,
     /// Address on which to serve /metrics, /livez and /readyz, e.g. 127.0.0.1:9091
     #[arg(long, value_name = "ADDR", env = "CASE2CODE_METRICS_ADDR")]
     metrics_addr: Option<SocketAddr>,
-    /// With --run: do no work while the settings that change the output differ from those of the run. Without this flag, a difference
-    /// is only reported
-    #[arg(long)]
-    pub same_settings: bool,
     #[command(flatten)]
-    pub broker: BrokerSettings,
+    broker: BrokerAddress,
 }
 
 /// A worker that has read its flags.
 pub struct WorkerProcess {
-    /// The name of the program, such as `worker-llm`.
-    pub(crate) name: String,
     matches: ArgMatches,
-    pub(crate) args: WorkerArgs,
-    pub(crate) telemetry: Telemetry,
+    args: WorkerArgs,
+    telemetry: Telemetry,
     /// Cancelled by the first signal to stop.
-    pub stop: CancellationToken,
+    stop: CancellationToken,
 }
 
 impl WorkerProcess {
@@ -77,20 +69,20 @@ impl WorkerProcess {
 
     /// Reads the settings, begins to listen for signals, and serves the metrics.
     async fn prepare(command: Command) -> Result<Self, Failure> {
+        if settings::is_set("run") {
+            let message = "a worker takes no --run. Without it, it serves every `case2code run --fleet` on its broker";
+            return Err(Failure::Usage(message.into()));
+        }
+
         let name = command.get_name().to_owned();
         let matches = settings::read(Self::with_flags(command))?;
         let args = parse::<WorkerArgs>(&matches)?;
-        if args.broker.run.is_some() {
-            // The name is not needed yet. The call fails early if `--run` or `--part` is invalid.
-            args.broker.part_name()?;
-        }
 
-        let run_label = args.broker.run.as_deref().unwrap_or(standing::RUN_LABEL);
-        let telemetry = Telemetry::of(&name, Some(run_label))?;
+        let telemetry = Telemetry::of(&name, Some(standing::RUN_LABEL))?;
         let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
         telemetry.serve(args.metrics_addr)?;
 
-        Ok(Self { name, matches, args, telemetry, stop })
+        Ok(Self { matches, args, telemetry, stop })
     }
 
     /// Reads a group of settings from the flags, the environment and the settings file.
@@ -98,21 +90,8 @@ impl WorkerProcess {
         parse(&self.matches)
     }
 
-    /// Returns the broker settings of the run that was given with `--run`. `None` for a standing worker.
-    pub fn own_run(&self) -> Option<&BrokerSettings> {
-        let broker = &self.args.broker;
-        if broker.run.is_some() { Some(broker) } else { None }
-    }
-
     /// Serves every run on the broker until the process is stopped.
-    ///
-    /// `planned_flags` lists the flags whose values come from each run's plan. If the user has given one of them to the
-    /// worker, it is ignored with a warning.
-    pub async fn serve_all_runs(&self, resources: impl Resources, planned_flags: Vec<String>) -> Result<(), Failure> {
-        let ignored_flags = planned_flags.iter().map(String::as_str).chain(["profile", "parts", "part"]);
-        settings::warn_of(ignored_flags, "without --run; give it to `case2code run --fleet`");
-        settings::warn_of(["same-settings"], "without --run, because the worker follows each run's plan");
-
+    pub async fn serve_all_runs(&self, resources: impl Resources) -> Result<(), Failure> {
         standing::serve(resources, &self.args.broker, &self.telemetry, &self.stop).await
     }
 

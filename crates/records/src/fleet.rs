@@ -156,7 +156,7 @@ impl Report {
     /// Wraps the report in a message. `record_type` says which program reports.
     pub fn message(&self, record_type: RecordType) -> Message {
         let run_id = RunId(self.plan_id.clone());
-        let address = Address { run_id, seed: 0, shard: 0, index: 0, reply_to: None, workers: Vec::new() };
+        let address = Address { run_id, seed: 0, shard: 0, index: 0, reply_to: None };
         let body = json!(self).to_string().into();
         Message { record_type, address, attempt: 0, history: RetryHistory::default(), body }
     }

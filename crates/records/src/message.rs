@@ -14,8 +14,8 @@ use crate::{
     variants::{SwitchReply, SwitchRequest},
 };
 
-/// Version of the message format. It rises only if an older process would misread a message, because processes of two
-/// versions work together during an upgrade. A process moves messages of a newer format to the queue `.dead`.
+/// Version of the message format. It rises only if an older process would misread a message, because messages stay
+/// in the queues during an upgrade. A process moves messages of a newer format to the queue `.dead`.
 ///
 /// The number `SCHEMA + 1` is taken: it marks a message whose body is compressed.
 pub const SCHEMA: u32 = 1;
@@ -43,10 +43,10 @@ macro_rules! message_bodies {
 
 message_bodies!(Function, GeneratedInputs, RepairRequest, ReviewRequest, ReviewReply, ExecutedFunction, Rejection);
 message_bodies!(Seed, Derivation, SwitchRequest, SwitchReply);
-message_bodies!(EvaluationRequest, EvaluationAnswer, RunOpen, ShardClosed, RunClosed, InventoryRequest, Inventory);
+message_bodies!(EvaluationRequest, EvaluationAnswer, ShardClosed, RunClosed);
 message_bodies!(Submitted as Function);
 
-/// Identifies a run. Created once, by `submit` or `run`.
+/// Identifies a run. It is created once, when the run is opened.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RunId(pub String);
@@ -70,9 +70,6 @@ pub struct Address {
     pub index: u64,
     /// The queue for the reply, if the message is a request. Outcomes of items go to the sink instead.
     pub reply_to: Option<String>,
-    /// The settings of the workers that have worked on the item, each as JSON. Workers of release 0.2.0 do not
-    /// pass this list on.
-    pub workers: Vec<String>,
 }
 
 /// What has gone wrong with a record at its current step. This travels beside the record and not in it, so that no
@@ -131,7 +128,7 @@ impl Message {
     }
 }
 
-/// Control message: the run begins.
+/// The first event of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunOpen {
     /// The run.
@@ -165,30 +162,6 @@ pub struct RunClosed {
     pub shards: u64,
     /// The number that the next item would get.
     pub items: u64,
-}
-
-/// Control message: the collector now selects items differently, so the earlier numbers of the items are no longer
-/// valid. The sink writes its open shards as they are, and replies with an [`Inventory`]. Repeating the request changes
-/// nothing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InventoryRequest {
-    /// The run.
-    pub run_id: RunId,
-    /// The remaining items are numbered from this shard, or from a later one.
-    pub first_shard: u64,
-    /// An inventory comes in pages. The requested page begins at the item with this number.
-    pub from_index: u64,
-}
-
-/// One page of the items that were finished before the collector changed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Inventory {
-    /// The remaining items are numbered from this shard.
-    pub first_shard: u64,
-    /// The items of this page.
-    pub items: Vec<ItemKey>,
-    /// Where the next page begins. `None` on the last one.
-    pub next_index: Option<u64>,
 }
 
 /// Identifies an item by what it is, whatever its number.

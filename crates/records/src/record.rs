@@ -57,13 +57,11 @@ pub enum RecordType {
     GeneratedInputs,
     /// A [`RepairRequest`] for inputs that all failed or show too little.
     RepairRequest,
-    /// A [`ReviewRequest`](crate::review::ReviewRequest) for the model. Workers of release 0.3.0 know this
-    /// type as `review_request`, and would lose the marks of its calls. The newer name keeps them from reading it.
-    #[serde(rename = "question", alias = "review_request")]
+    /// A [`ReviewRequest`](crate::review::ReviewRequest) for the model.
+    #[serde(rename = "question")]
     ReviewRequest,
-    /// The model's [`ReviewReply`](crate::review::ReviewReply), which a sandbox has to check. Release 0.3.0 called
-    /// this type `review_reply`.
-    #[serde(rename = "answer", alias = "review_reply")]
+    /// The model's [`ReviewReply`](crate::review::ReviewReply), which a sandbox has to check.
+    #[serde(rename = "answer")]
     ReviewReply,
     /// An [`ExecutedFunction`] for the sink.
     ExecutedFunction,
@@ -73,16 +71,10 @@ pub enum RecordType {
     EvaluationAnswer,
     /// A [`Rejection`](crate::Rejection) for the sink.
     Rejection,
-    /// [`RunOpen`](crate::message::RunOpen), the first message of a run.
-    RunOpen,
     /// [`ShardClosed`](crate::message::ShardClosed), sent after the last item of a shard.
     ShardClosed,
     /// [`RunClosed`](crate::message::RunClosed), the last message of a run.
     RunClosed,
-    /// An [`InventoryRequest`](crate::message::InventoryRequest) for the sink.
-    InventoryRequest,
-    /// The sink's [`Inventory`](crate::message::Inventory).
-    Inventory,
     /// What a standing worker-llm tells a coordinator. Its usage counts as spending, so worker-exec, which runs
     /// untrusted code, must not send this type and has one of its own.
     LlmReport,
@@ -101,7 +93,7 @@ impl RecordType {
     pub fn is_control(self) -> bool {
         // Control messages from worker-exec are refused. `LlmReport` counts as a control message, so that worker-exec
         // cannot report spending. `ExecReport` does not count as one, because worker-exec must be able to send it.
-        matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed | Self::InventoryRequest | Self::LlmReport)
+        matches!(self, Self::ShardClosed | Self::RunClosed | Self::LlmReport)
     }
 }
 

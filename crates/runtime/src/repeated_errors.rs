@@ -25,8 +25,6 @@ static LOGGED: LazyLock<Mutex<HashMap<Identifier, ErrorHistory>>> = LazyLock::ne
 struct ErrorHistory {
     /// The latest message, with its fields.
     text: String,
-    /// Whether the level is "error", and not "warning".
-    is_error: bool,
     first: Instant,
     last: Instant,
     /// The time between the last two messages.
@@ -61,11 +59,6 @@ pub fn end(message: &str) {
     LOGGED.lock().retain(|_, history| !history.text.starts_with(message));
 }
 
-/// Whether any error that is still occurring is logged with the level "error", and not only as a warning.
-pub fn is_failing() -> bool {
-    LOGGED.lock().values().any(|history| history.is_error && history.goes_on(Instant::now()))
-}
-
 /// Whether a log event is recorded. Errors are, and so are warnings that have the field `error`. The events of the AMQP
 /// library lapin are not.
 pub(crate) fn should_record(metadata: &Metadata<'_>) -> bool {
@@ -81,8 +74,7 @@ impl<S: Subscriber> Layer<S> for ErrorRecorder {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let now = Instant::now();
         let metadata = event.metadata();
-        let is_error = *metadata.level() == Level::ERROR;
-        let mut history = ErrorHistory { text: text_of(event), is_error, first: now, last: now, pause: Duration::ZERO };
+        let mut history = ErrorHistory { text: text_of(event), first: now, last: now, pause: Duration::ZERO };
 
         let mut logged = LOGGED.lock();
         if let Some(earlier) = logged.remove(&metadata.callsite())
@@ -131,14 +123,8 @@ mod tests {
         let first = Instant::now();
         let at = |seconds| first + Duration::from_secs(seconds);
         let goes_on = |last, pause, now| {
-            ErrorHistory {
-                text: String::new(),
-                is_error: true,
-                first,
-                last: at(last),
-                pause: Duration::from_secs(pause),
-            }
-            .goes_on(at(now))
+            ErrorHistory { text: String::new(), first, last: at(last), pause: Duration::from_secs(pause) }
+                .goes_on(at(now))
         };
         assert!(goes_on(10, 1, 12) && goes_on(30, 30, 80));
         assert!(!goes_on(0, 0, 0) && !goes_on(10, 1, 15));

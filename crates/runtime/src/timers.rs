@@ -56,7 +56,7 @@ pub const RETRY_DELAY: Timer = seconds(5);
 /// The pause before any other call that has failed is repeated.
 pub const RETRY_PAUSE: Timer = seconds(1);
 /// A message that could not be acknowledged is expected again within this time. An equal message that comes later is
-/// processed, because `submit --again` publishes the same messages once more when their results got lost.
+/// processed, because a coordinator publishes the same message once more when its result got lost.
 pub const REDELIVERY_WINDOW: Timer = minutes(10);
 /// How long a stopping worker waits for records that cost nothing. Kubernetes gives a pod 30 seconds to end.
 pub const SHUTDOWN_GRACE: Timer = seconds(25);

@@ -14,7 +14,7 @@ use std::{
 
 use llm::Client;
 use queue::{
-    BoxFuture, QueueName,
+    QueueName,
     stage::{ServerChoice, Stage, StageDecision, StageError},
 };
 use records::{
@@ -23,7 +23,6 @@ use records::{
     reason::StageName,
 };
 use runtime::{error::Failure, saved_state};
-use serde_json::Value;
 use tokio::sync::{OnceCell, watch};
 
 pub use self::kinds::{LlmResult, LlmTask};
@@ -41,12 +40,6 @@ pub const GRADE_FILE: &str = "review.json";
 /// The error message for `--derive` with the builtin writer.
 pub const NEEDS_MODEL: &str = "--derive needs a model, and --writer builtin has none";
 
-/// The test of `--review auto`, ready to be run.
-type ReviewTest<'a> = BoxFuture<'a, Result<Grade, StageError>>;
-
-/// Runs the given test, unless another worker has a result for the same [`Writer::test_identity`].
-pub(crate) type SharedTest = Box<dyn Fn(Value, ReviewTest<'_>) -> ReviewTest<'_> + Send + Sync>;
-
 /// The pipeline stage that does every [`LlmTask`].
 pub struct LlmWorker {
     pub(crate) writer: Arc<Writer>,
@@ -59,8 +52,6 @@ pub struct LlmWorker {
     state_folder: Option<PathBuf>,
     /// The servers of all workers in the fleet. Only a standing worker has this.
     fleet_servers: Option<watch::Receiver<Option<ServersByRole>>>,
-    /// Only a worker of the old fleet has this.
-    shared_test: Option<SharedTest>,
 }
 
 impl Stage for LlmWorker {
@@ -247,11 +238,6 @@ impl LlmWorker {
         Self { fleet_servers: Some(fleet_servers), ..Self::new(writer, grade) }
     }
 
-    /// Creates a worker that shares the result of its test with the other workers of its run.
-    pub(crate) fn sharing(writer: Arc<Writer>, test: SharedTest) -> Self {
-        Self { shared_test: Some(test), ..Self::new(writer, None) }
-    }
-
     fn new(writer: Arc<Writer>, grade: Option<Grade>) -> Self {
         Self {
             writer,
@@ -260,7 +246,6 @@ impl LlmWorker {
             deriving_refusal: OnceLock::new(),
             state_folder: None,
             fleet_servers: None,
-            shared_test: None,
         }
     }
 }

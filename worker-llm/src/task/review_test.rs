@@ -51,10 +51,7 @@ impl LlmWorker {
     /// Takes the test, and saves and logs the grade.
     async fn take_test(&self, reviewer: &ModelWriter) -> Result<Grade, StageError> {
         self.has_begun_test.store(true, Ordering::Relaxed);
-        let grade = match self.shared_test.as_ref().zip(self.writer.test_identity()) {
-            Some((take_shared_test, identity)) => take_shared_test(identity, Box::pin(exam::take(reviewer))).await?,
-            None => exam::take(reviewer).await?,
-        };
+        let grade = exam::take(reviewer).await?;
 
         if let Some(folder) = &self.state_folder {
             let json = serde_json::json!(grade).to_string();

@@ -16,7 +16,7 @@ pub struct FleetArgs {
     /// Separate the nodes of a cluster by commas
     #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
     amqp_url: String,
-    // The id is not `run`, because a settings file that is shared with the old fleet would then give all runs one name.
+    // The id is not `run`, because the key `run` of a settings file, which `status` reads, would then give all runs one name.
     /// Name of the run in `status` and in metrics [default: the last name in --out, and the run's random id]
     #[arg(id = "run_name", long = "run", value_name = "NAME")]
     pub name: Option<String>,

@@ -39,10 +39,9 @@ pub struct Cursor {
     /// The first shard that is not sealed. Sealing gives all remaining items new numbers, so it makes a cursor useless.
     #[serde(default)]
     first_shard: u64,
-    /// `None` in a cursor of 0.8.0, which is trusted without a check. Later releases collect such a run as 0.8.0 did,
-    /// so they find the same items.
+    /// Tell whether a later process finds the same functions as those that are published.
     #[serde(default)]
-    digests: Option<ShardDigests>,
+    digests: ShardDigests,
     /// The first shard that needs a digest. The functions of earlier shards all have outcomes.
     #[serde(default)]
     first_digest: u64,
@@ -87,7 +86,7 @@ impl Cursor {
                 cursor.finished = cursor.finished.split_off(&saved.next);
                 cursor.plan_id = saved.plan_id;
                 cursor.next = saved.next;
-                cursor.digests = Some(digests);
+                cursor.digests = digests;
             } else {
                 print_note!("the collector finds other functions than the queues have; they are published again");
             }
@@ -114,7 +113,7 @@ impl Cursor {
             plan_id: unique_id(),
             next: 0,
             first_shard: state.first_shard,
-            digests: None,
+            digests: ShardDigests::new(),
             first_digest: 0,
             finished,
             sharding,
@@ -136,10 +135,8 @@ impl Cursor {
 
     /// Whether this cursor has the `current` digests for all shards that still take outcomes.
     fn agrees_with(&self, current: &ShardDigests, shards: &Shards) -> bool {
-        let Some(saved) = &self.digests else { return true };
-
         let matters = |shard: u64| shard >= self.first_digest && shards.state().takes(shard);
-        let saved_entries = saved.iter().filter(|(shard, _)| matters(**shard));
+        let saved_entries = self.digests.iter().filter(|(shard, _)| matters(**shard));
         let current_entries = current.iter().filter(|(shard, _)| matters(**shard));
         saved_entries.eq(current_entries)
     }
@@ -152,13 +149,13 @@ impl Cursor {
         let Some((last_index, _)) = newly_published.last() else { return };
         self.next = last_index + 1;
 
-        let mut digests = self.digests.take().unwrap_or_default();
+        let mut digests = std::mem::take(&mut self.digests);
         let skipped: Vec<_> = self.finished.extract_if(..self.next, |_, _| true).collect();
         for &(index, key) in skipped.iter().chain(newly_published) {
             self.add_to_digests(&mut digests, index, key);
         }
         self.first_digest = self.sharding.shard_of(first_unfinished.min(self.next));
-        self.digests = Some(digests.split_off(&self.first_digest));
+        self.digests = digests.split_off(&self.first_digest);
 
         failpoint::pass("cursor.before_write");
         // The sink reports a full disk. If this write fails, a restart only publishes some functions twice.

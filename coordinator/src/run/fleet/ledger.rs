@@ -48,7 +48,7 @@ impl Ledger {
     }
 
     /// Returns `None` if the output has no ledger, or a closed one. A closed ledger is stored as `null`.
-    async fn read(destination: &Destination) -> Result<Option<Self>, Failure> {
+    pub async fn read(destination: &Destination) -> Result<Option<Self>, Failure> {
         let note = destination.read_note::<Option<Self>>(&ledger_note(destination.part)).await?;
         Ok(note.flatten())
     }

@@ -28,7 +28,7 @@ mod window;
 use std::{
     cell::{Cell, RefCell},
     path::Path,
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
 };
 
 use queue::rabbitmq::{BrokerSettings, processes::host};
@@ -107,9 +107,8 @@ impl FleetCoordinator<'_> {
         let budget = self.writer.budget(ledger.total())?.divided(destination.part.count);
         usage::note_prices(&destination.folder, &budget)?;
 
-        let run_id = shards.run().map(|run| &run.run_id);
         telemetry.name_run(&self.broker.part_name()?);
-        let owner = unless_stopped(stop, RunOwner::take(self.broker, self.name, run_id)).await?;
+        let owner = unless_stopped(stop, RunOwner::take(self.broker, self.name)).await?;
         let link = FleetLink::new(self.broker, &owner, ledger, &budget, destination)?;
         self.show_start(&link, &owner, &shards).await?;
 
@@ -117,7 +116,7 @@ impl FleetCoordinator<'_> {
         self.may_have_queued_functions.set(cursor_file.exists());
 
         let work = async {
-            let note_leftovers = stop.run_until_cancelled(self.name.note_leftovers(&self.broker.amqp_url));
+            let note_leftovers = stop.run_until_cancelled(self.name.note_leftovers(&self.broker.address.amqp_url));
             let (result, _) = tokio::join!(self.plan_and_process(&link, draft, shards), note_leftovers);
             result
         };
@@ -150,10 +149,7 @@ impl FleetCoordinator<'_> {
             admission: None,
             oldest: None,
         };
-        monitor.status.send_modify(|status| {
-            status.output = Some(name.name_by_path.clone());
-            status.fleet = Some(fleet_run);
-        });
+        monitor.status.send_modify(|status| status.fleet = Some(fleet_run));
         monitor.update(shards);
         monitor.show_usage(link.budget);
 
@@ -210,7 +206,8 @@ impl FleetCoordinator<'_> {
         self.job.follow(self.monitor.status.subscribe());
 
         let queue = link.queue.clone();
-        self.context.telemetry.ready_while(move || queue.is_connected());
+        let disk_failure = Arc::clone(&self.monitor.has_disk_failure);
+        self.context.telemetry.ready_while(move || queue.is_connected() && !disk_failure.load(Ordering::Relaxed));
         Ok((run, identity))
     }
 
@@ -249,11 +246,10 @@ impl FleetCoordinator<'_> {
 
         let result = tokio::select! {
             result = flow.process(remaining, shards, async || Ok(())) => result,
-            failure = queue.intrusion() => Err(failure),
             failure = link.destination.keep_uploading() => Err(failure),
             never = queue.keep_replacing_lost(link) => match never {},
             never = window::keep_sizing(link, admission, queue, monitor) => match never {},
-            never = monitor.watch(&link.destination.folder, Some(link.budget), || None) => match never {},
+            never = monitor.watch(&link.destination.folder, link.budget, || None) => match never {},
             never = self.corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
 

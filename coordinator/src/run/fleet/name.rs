@@ -18,7 +18,7 @@ use crate::{
     compat,
     destination::{Destination, remote::Remote},
     identity::derive_run_id,
-    progress::run_status::{RunPhase, RunStatus, last_status},
+    progress::run_status::{RunPhase, RunStatus},
 };
 
 /// The name of the small file in the output that stores the run's id and its default name.
@@ -39,14 +39,10 @@ pub struct RunName {
     /// A hash that distinguishes the run's `--out` from all others, even from the same path on another machine. It
     /// stays the same if the output is deleted and made again.
     pub place: String,
-    /// The default name in 0.8.0, which depends on the path alone.
-    pub name_by_path: String,
     /// The default names of all runs with this `--out` begin with this.
     stem: String,
     /// Whether this process has made the id.
     is_new: bool,
-    /// Whether an earlier process of the run has left functions in the queues of `name`.
-    has_used_name: bool,
 }
 
 impl RunName {
@@ -55,26 +51,28 @@ impl RunName {
         let remote = Remote::new(out)?;
         let url = url_of(&remote);
         let stem = stem_of(&url);
-        let name_by_path = compat::fleet_name::name_by_path(&stem, &url);
 
         let new_id = unique_id();
         let stored = match destination.read_note(ID_NOTE).await? {
             Some(stored) => stored,
             None => {
                 let keeps_old_name = compat::fleet_name::was_begun_without_id(destination).await?;
-                let default_name = if keeps_old_name { name_by_path.clone() } else { format!("{stem}{new_id:.10}") };
+                let default_name = if keeps_old_name {
+                    compat::fleet_name::name_by_path(&stem, &url)
+                } else {
+                    format!("{stem}{new_id:.10}")
+                };
                 destination.first_note(ID_NOTE, Stored { id: new_id.clone(), default_name }).await?
             }
         };
 
         // Without `--run`, the run goes back to the queues in which it has left functions.
         let used_name = Cursor::saved_name(&destination.folder);
-        let name = chosen_name.map(str::to_owned).or_else(|| used_name.clone()).unwrap_or(stored.default_name);
-        let has_used_name = used_name.as_ref() == Some(&name);
+        let name = chosen_name.map(str::to_owned).or(used_name).unwrap_or(stored.default_name);
 
         let is_new = stored.id == new_id;
         let RunId(place) = derive_run_id((&url, remote.folder().as_deref().map(machine_and_parent)));
-        Ok(Self { id: stored.id, name, place, name_by_path, stem, is_new, has_used_name })
+        Ok(Self { id: stored.id, name, place, stem, is_new })
     }
 
     /// The default name of a run that is finished.
@@ -89,11 +87,7 @@ impl RunName {
 
     /// Whether the queues of this name may hold the paid work of another run. `last` is the last status in those queues.
     pub fn is_taken(&self, last: &RunStatus) -> bool {
-        let Some(other) = &last.fleet else {
-            // A status of 0.8.0 has no id. It identifies its run by the path of the output.
-            let has_other_path = last.output.as_ref().is_some_and(|output| *output != self.name_by_path);
-            return has_other_path && !self.has_used_name;
-        };
+        let Some(other) = &last.fleet else { return false };
 
         // A run with another id but the same `place` wrote to this `--out` before the output was deleted. Its queues
         // may be taken over.
@@ -125,6 +119,12 @@ impl RunName {
 
         status.and_then(|status| status.fleet).is_some_and(|other| other.place == self.place)
     }
+}
+
+/// The status that a coordinator has last published in these queues. `None` if there is none, or it cannot be read.
+pub async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
+    let Ok(Some((body, _))) = queue.run_status().await else { return None };
+    serde_json::from_slice(&body).ok()
 }
 
 /// The URL of the output, without a slash at its end.

@@ -6,22 +6,17 @@ use std::{
     time::{Duration, Instant},
 };
 
-use queue::{
-    QueueError, QueueName,
-    legacy::claim,
-    rabbitmq::{BrokerSettings, LOCK_TIMEOUT, RabbitQueue, ownership::Ownership},
-};
-use records::message::RunId;
+use queue::rabbitmq::{BrokerSettings, RabbitQueue, ownership::Ownership};
 use runtime::{error::Failure, log_throttle::LogThrottle, timers};
 use tokio::time::{sleep, timeout};
 
-use super::name::RunName;
-use crate::{
-    progress::run_status::{RunStatus, last_status},
-    sink::monitor::RunMonitor,
-};
+use super::name::{RunName, last_status};
+use crate::{progress::run_status::RunStatus, sink::monitor::RunMonitor};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The shortest wait for an earlier owner. The broker needs a moment to notice that a process was killed.
+const MIN_PATIENCE: Duration = Duration::from_secs(8);
 
 /// This process as the owner of a run.
 pub struct RunOwner {
@@ -33,27 +28,17 @@ pub struct RunOwner {
 }
 
 impl RunOwner {
-    /// Waits until the run's earlier coordinator has gone, and becomes the owner. `run_id` is the id in the output, if its run
-    /// has begun.
+    /// Waits until the run's earlier coordinator has gone, and becomes the owner.
     ///
     /// # Errors
     /// [`Failure::Usage`] if another process stays the owner, or the name belongs to another run.
-    pub async fn take(broker: &BrokerSettings, name: &RunName, run_id: Option<&RunId>) -> Result<Self, Failure> {
+    pub async fn take(broker: &BrokerSettings, name: &RunName) -> Result<Self, Failure> {
         let queue = RabbitQueue::connect(broker, "sink").await?;
         let ownership = Arc::new(Ownership::seek(queue.clone()));
-        let patience = LOCK_TIMEOUT.max(Duration::from_secs(broker.startup_wait));
+        let patience = MIN_PATIENCE.max(Duration::from_secs(broker.address.startup_wait));
         wait_for_turn(&queue, &ownership, patience).await?;
 
         let purge_command = queue.listed().purge_command();
-        if let Ok(Some(submitted_run)) = claim::holder(&queue).await
-            && Some(&submitted_run.run_id) != run_id
-        {
-            return Err(Failure::Usage(format!(
-                "`submit` has begun another run with the name `{}`; choose another --run, or delete it with `{purge_command}`",
-                broker.part_name()?
-            )));
-        }
-
         let earlier_status = read_status_until_it_works(&queue).await;
         if earlier_status.as_ref().is_some_and(|status| name.is_taken(status)) {
             return Err(Failure::Usage(format!(
@@ -94,26 +79,20 @@ impl RunOwner {
     }
 }
 
-/// Waits until this process has the ownership, and no other process has the lock of the run's sink.
+/// Waits until this process has the ownership.
 ///
 /// It fails only if another process is still in the way after `patience`. While the broker is down or blocked, it waits.
 async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Duration) -> Result<(), Failure> {
     let waiting_since = Instant::now();
     let log_throttle = LogThrottle::default();
 
-    loop {
-        let is_owner = timeout(CHECK_INTERVAL, ownership.held()).await.is_ok();
-        // The lock "sink" is held by a `case2code sink` of the old fleet, which would take the outcomes of this run.
-        let has_rival = match queue.is_locked("sink").await {
-            Ok(false) if is_owner => return Ok(()),
-            Ok(false) => ownership.has_rival(),
-            Ok(true) => true,
-            Err(_) => false,
-        };
-
+    while timeout(CHECK_INTERVAL, ownership.held()).await.is_err() {
+        let has_rival = ownership.has_rival();
         if has_rival && waiting_since.elapsed() >= patience {
-            let lock = queue.topology().queue(QueueName::Owner).to_string();
-            return Err(Failure::Usage(QueueError::Taken(lock).to_string()));
+            let name = queue.topology().exchange();
+            return Err(Failure::Usage(format!(
+                "another process works on this run, `{name}`; a different run needs another --run"
+            )));
         }
 
         let reason = if has_rival { "another process works on this run" } else { "the broker takes no messages" };
@@ -121,20 +100,16 @@ async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Dur
         if is_worth_a_warning && log_throttle.allows(reason) {
             tracing::warn!("waiting, because {reason}");
         }
-
-        // A process that is not the owner has already spent this time in the timeout above.
-        if is_owner {
-            sleep(CHECK_INTERVAL).await;
-        }
     }
+    Ok(())
 }
 
 /// Returns the status that the last owner has published. A failed read is repeated, because returning `None` would
 /// wrongly suggest that no run uses this name.
 async fn read_status_until_it_works(queue: &RabbitQueue) -> Option<RunStatus> {
     loop {
-        match queue.peek(QueueName::Progress).await {
-            Ok(Some(body)) => return serde_json::from_slice(&body).ok(),
+        match queue.run_status().await {
+            Ok(Some((body, _))) => return serde_json::from_slice(&body).ok(),
             Ok(None) => return None,
             // The consumers log an outage, so the error is not logged here.
             Err(_) => sleep(CHECK_INTERVAL).await,

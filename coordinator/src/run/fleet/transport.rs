@@ -17,7 +17,7 @@ use queue::{
     rabbitmq::{RabbitQueue, consumer::RabbitConsumer, ownership::Ownership},
 };
 use records::message::{Message, RunId};
-use runtime::{error::Failure, shutdown::CancellationToken, timers};
+use runtime::{shutdown::CancellationToken, timers};
 
 use super::{cursor::Cursor, link::FleetLink};
 use crate::{progress::run_status::OldestFunction, run::admission::Admission, sink::BATCH_SIZE};
@@ -41,8 +41,6 @@ pub struct FleetTransport {
     admission: Arc<Admission>,
     /// The copies of the functions under way, by their item numbers.
     copies: Arc<Mutex<BTreeMap<u64, FunctionCopy>>>,
-    /// This token is cancelled when an outcome comes from a worker that follows no plan.
-    intrusion: CancellationToken,
     stop: CancellationToken,
 }
 
@@ -72,7 +70,6 @@ impl FleetTransport {
             published_below: cursor.next,
             admission,
             copies: Arc::default(),
-            intrusion: CancellationToken::new(),
             stop,
         }
     }
@@ -83,16 +80,6 @@ impl FleetTransport {
         let copy = copies.get(&self.admission.first_unfinished())?;
         let function = copy.message.function()?;
         Some(OldestFunction { id: function.id, name: function.name, seconds: copy.begun_at.elapsed().as_secs() })
-    }
-
-    /// Waits until a worker with `--run` has taken work. That ends the run, because the worker's settings may differ from the plan.
-    pub async fn intrusion(&self) -> Failure {
-        self.intrusion.cancelled().await;
-
-        let name = self.broker.topology().exchange();
-        Failure::Usage(format!(
-            "a worker with --run takes the work of `{name}`, but reads no plan; start it without --run"
-        ))
     }
 
     /// Republishes the functions that the broker has lost or has moved to its dead-letter queue.
@@ -283,13 +270,8 @@ impl Consumer for OutcomeConsumer {
 
             let address = &mut delivery.message.address;
             if address.run_id == self.transport.plan_id {
-                // Only workers with `--run` add themselves to the address.
-                let has_followed_plan = address.workers.is_empty();
-                if has_followed_plan {
-                    address.run_id = self.transport.run_id.clone();
-                    return Some(delivery);
-                }
-                self.transport.intrusion.cancel();
+                address.run_id = self.transport.run_id.clone();
+                return Some(delivery);
             }
             self.discard(delivery);
         }

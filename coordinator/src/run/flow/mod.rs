@@ -170,7 +170,7 @@ impl<Q: Queue> ItemFlow<'_, Q> {
                 FailureGuard::new(outcomes, Arc::clone(&admission), monitor.clone(), rules, &shards, alarm)?;
 
             let on_saved = |item| admission.finish(item);
-            let result = drain(shards, &queue, &mut guard, &monitor, on_saved, &stop).await;
+            let result = drain(shards, &mut guard, &monitor, on_saved, &stop).await;
             guard.retire().await;
             result
         }

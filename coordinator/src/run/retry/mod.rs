@@ -60,7 +60,7 @@ impl RetryArgs {
         let work_folder = folder_of_output(&out, self.work_dir.as_deref());
         ensure_is_apart(&out, &self.from)?;
         ensure_is_apart(&work_folder, &self.from)?;
-        let places = Places::open(&out, work_folder.clone(), Part::WHOLE, Command::Run).await?;
+        let places = Places::open(&out, work_folder.clone(), Part::WHOLE).await?;
         let folder = OutputFolder::open(&work_folder, Command::Assemble)?;
 
         if let Some(finished) = folder.saved_identity().cloned() {

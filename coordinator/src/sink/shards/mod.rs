@@ -24,7 +24,6 @@ use dataset::shard::ShardSummary;
 use records::message::{ItemKey, RunOpen};
 use runtime::{
     error::Failure,
-    format::FORMAT,
     manifest::Identity,
     output_folder::{OutputFolder, RUN_EVENTS},
     saved_state::Journal,
@@ -145,7 +144,6 @@ impl Shards {
 
     pub fn run_status(&self) -> RunStatus {
         RunStatus {
-            format: FORMAT,
             run_id: self.run().map(|run| run.run_id.clone()),
             items: self.state.items(),
             outcomes: self.outcomes(),
@@ -163,9 +161,6 @@ impl Shards {
     }
 
     /// Returns how many functions earlier processes have finished, and how many this process has finished.
-    ///
-    /// Each outcome in a journal counts as a function. That is right only for `case2code run`, whose journals contain
-    /// none of the collector's rejections.
     pub fn functions(&self) -> (u64, u64) {
         (self.counters.resumed_functions, self.counters.added)
     }

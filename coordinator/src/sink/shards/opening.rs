@@ -124,7 +124,7 @@ impl Shards {
     }
 
     /// Creates the screens as soon as the run is open. No shard can be written before that.
-    pub(super) fn open_screens(&mut self) -> anyhow::Result<()> {
+    fn open_screens(&mut self) -> anyhow::Result<()> {
         if self.screens.is_some() || self.run().is_none() {
             return Ok(());
         }

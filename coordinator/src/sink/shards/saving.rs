@@ -25,13 +25,11 @@ impl Shards {
         for change in changes {
             match change {
                 Change::State(event) => self.save_announcement(event)?,
-                Change::Seal { first_shard } => self.seal(*first_shard)?,
                 Change::Assembled(summary) => self.mark_as_written(summary)?,
                 Change::WriteComplete => self.write_complete_shards()?,
-                Change::Outcome { shard, index, record, workers } => {
-                    let workers = self.register_workers(workers)?;
+                Change::Outcome { shard, index, record } => {
                     self.count_arrival(*index);
-                    let outcome = ArrivedOutcome { index: *index, workers, record };
+                    let outcome = ArrivedOutcome { index: *index, record };
                     outcomes_by_shard.entry(*shard).or_default().push(outcome);
                 }
             }
@@ -47,20 +45,13 @@ impl Shards {
 
     /// Saves an event that the publisher of the items has announced, and does what follows from it.
     fn save_announcement(&mut self, event: &StateEvent) -> anyhow::Result<()> {
-        match event {
-            StateEvent::ShardClosed(closed) => {
-                // The spool holds the collector's rejections, and a restart empties it. With the saved count, the next
-                // process can include them in its progress before it has collected them again.
-                let spooled = self.spool.count(closed.shard);
-                self.save_event(StateEvent::ShardClosed(ShardClosed { spooled, ..*closed }))?;
-                self.note_if_complete(closed.shard);
-            }
-            StateEvent::Open(_) => {
-                self.save_event(event.clone())?;
-                self.open_screens()?;
-            }
-            _ => self.save_event(event.clone())?,
-        }
+        let StateEvent::ShardClosed(closed) = event else { return Ok(self.save_event(event.clone())?) };
+
+        // The spool holds the collector's rejections, and a restart empties it. With the saved count, the next process
+        // can include them in its progress before it has collected them again.
+        let spooled = self.spool.count(closed.shard);
+        self.save_event(StateEvent::ShardClosed(ShardClosed { spooled, ..*closed }))?;
+        self.note_if_complete(closed.shard);
         Ok(())
     }
 
@@ -71,20 +62,6 @@ impl Shards {
             self.state.apply(event);
         }
         Ok(())
-    }
-
-    /// Adds the settings of workers to the state. Returns their positions in the state's list of workers.
-    fn register_workers(&mut self, workers: &[String]) -> io::Result<Vec<usize>> {
-        let mut positions = Vec::new();
-        for worker in workers {
-            self.save_event(StateEvent::Worker(worker.clone()))?;
-
-            // A worker has no position if the list was full.
-            if let Some(position) = self.state.workers.iter().position(|known| known == worker) {
-                positions.push(position);
-            }
-        }
-        Ok(positions)
     }
 
     fn count_arrival(&mut self, index: u64) {

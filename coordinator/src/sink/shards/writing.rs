@@ -80,13 +80,11 @@ impl Shards {
         let journal = self.journal_file(shard)?;
         let has_spooled_rejections = self.spool.count(shard) > 0;
         let rejections = if has_spooled_rejections { Some(spool::read(self.folder.path(), shard)?) } else { None };
-        let by_worker = self.journals.get(&shard).map(|journal| journal.by_worker.clone()).unwrap_or_default();
         let count = self.state.closed.get(&shard).map_or(usize::MAX, |count| *count as usize);
 
         Ok(Some(move || {
             let entries = assembly::merged(journal, rejections.into_iter().flatten())?.take(count);
-            let summary = assembly.run(entries)?;
-            Ok(ShardSummary { by_worker, ..summary })
+            assembly.run(entries)
         }))
     }
 

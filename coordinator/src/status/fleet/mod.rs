@@ -1,8 +1,8 @@
 //! Reads the status of a run, or of one of its parts, from the broker. `problems` finds what keeps the run from going
 //! on, and `text` formats the status for the terminal. Each part has its own coordinator and queues.
 //!
-//! The sink publishes the progress of a run. It runs in the coordinator of `run --fleet`, or as `case2code sink` in the
-//! old fleet. A *guest* is an `eval`, `solve` or `serve` command, which uses the workers only to execute its programs.
+//! The sink, which runs in the coordinator, publishes the progress of a run. A *guest* is an `eval`, `solve` or `serve`
+//! command, which uses the workers only to execute its programs.
 
 mod problems;
 mod text;
@@ -11,7 +11,6 @@ use std::collections::BTreeSet;
 
 use queue::{
     QueueError, QueueName,
-    legacy::claim,
     rabbitmq::{Depth, RabbitQueue, guest, processes::ProcessStatus, run_list::ListedRun},
 };
 use records::message::RunId;
@@ -62,15 +61,6 @@ impl QueueStatus {
     }
 }
 
-/// Which of the processes that drive a run are connected to the broker.
-#[derive(Clone, Copy)]
-struct ConnectedProcesses {
-    has_submit: bool,
-    has_sink: bool,
-    /// A guest is connected, and no sink has published a status. Such a run needs no `submit` and no sink.
-    has_only_guest: bool,
-}
-
 impl FleetStatus {
     /// The status of a run that has only some of its queues left.
     pub fn half_deleted(run: &ListedRun) -> Self {
@@ -92,16 +82,15 @@ impl FleetStatus {
         let processes = queue.processes().await?;
         let queues = read_queues(queue, &processes).await?;
 
-        // A sink of another version may publish something else. That is ignored.
+        // Anybody on the broker may have published something else. That is ignored.
         let (message, told_unix_s) = queue.run_status().await?.unwrap_or_default();
-        let published: Option<RunStatus> = serde_json::from_slice(&message).ok();
-        let is_outdated = is_of_earlier_run(queue, published.as_ref()).await?;
-        let sink = if is_outdated { None } else { published };
+        let sink: Option<RunStatus> = serde_json::from_slice(&message).ok();
 
         let shards_waiting_on_dead = shards_waiting_on_dead(queue, sink.as_ref()).await?;
-        let connected = connected_processes(queue, &processes, sink.as_ref()).await?;
+        let has_only_guest = sink.is_none() && processes.iter().any(|process| process.program == guest::PROGRAM);
+        let is_running = has_only_guest || queue.has_owner().await?;
         let mut status = Self {
-            state: phase(connected, sink.as_ref()),
+            state: if is_running { RunPhase::Running } else { phase_after_end(sink.as_ref()) },
             purge_command: queue.listed().purge_command(),
             set_aside: count_set_aside(&queues),
             queues,
@@ -114,12 +103,7 @@ impl FleetStatus {
         };
 
         status.bottleneck = status.find_bottleneck();
-        status.problems = status.find_problems(connected);
-        if is_outdated && !connected.has_sink {
-            let problem =
-                "the last sink has finished an earlier run of this name; the new one needs a sink with another --out";
-            status.problems.insert(0, problem.into());
-        }
+        status.problems = status.find_problems();
         Ok(status)
     }
 
@@ -174,14 +158,6 @@ async fn read_queues(queue: &RabbitQueue, processes: &[ProcessStatus]) -> Result
     Ok(queues)
 }
 
-/// Whether the `published` status is that of a finished run, whose name another run has taken since.
-async fn is_of_earlier_run(queue: &RabbitQueue, published: Option<&RunStatus>) -> Result<bool, QueueError> {
-    let Some(finished) = published.filter(|status| status.is_finished()) else { return Ok(false) };
-
-    let current_run = claim::holder(queue).await?;
-    Ok(current_run.is_some_and(|run| Some(run.run_id) != finished.run_id))
-}
-
 async fn shards_waiting_on_dead(queue: &RabbitQueue, sink: Option<&RunStatus>) -> Result<BTreeSet<u64>, QueueError> {
     let unfinished = sink.filter(|sink| !sink.is_finished());
     let Some(RunId(run_id)) = unfinished.and_then(|sink| sink.run_id.as_ref()) else { return Ok(BTreeSet::new()) };
@@ -191,31 +167,11 @@ async fn shards_waiting_on_dead(queue: &RabbitQueue, sink: Option<&RunStatus>) -
     Ok(letters_of_run.filter_map(|letter| letter.shard).collect())
 }
 
-async fn connected_processes(
-    queue: &RabbitQueue,
-    processes: &[ProcessStatus],
-    sink: Option<&RunStatus>,
-) -> Result<ConnectedProcesses, QueueError> {
-    let has_submit = queue.is_locked("submit").await?;
-    let has_sink = queue.has_owner().await? || queue.is_locked("sink").await?;
-
-    let has_guest = processes.iter().any(|process| process.program == guest::PROGRAM);
-    let has_only_guest = has_guest && sink.is_none();
-    Ok(ConnectedProcesses { has_submit, has_sink, has_only_guest })
-}
-
-fn phase(connected: ConnectedProcesses, sink: Option<&RunStatus>) -> RunPhase {
-    if connected.has_sink || connected.has_submit || connected.has_only_guest {
-        return RunPhase::Running;
-    }
-    let Some(sink) = sink else { return RunPhase::Stopped };
-
-    match &sink.fleet {
-        // The coordinator last said that it runs, but it is no longer connected.
+/// The phase of a run whose coordinator is not connected. `sink` is what that coordinator has published last.
+fn phase_after_end(sink: Option<&RunStatus>) -> RunPhase {
+    match sink.and_then(|sink| sink.fleet.as_ref()) {
         Some(run) if run.state == RunPhase::Running => RunPhase::Silent,
         Some(run) => run.state,
-        // The sink of the old fleet publishes no phase.
-        None if sink.is_finished() => RunPhase::Finished,
         None => RunPhase::Stopped,
     }
 }

@@ -1,27 +1,24 @@
 //! Finds what keeps a run on a fleet from going on, and describes each problem in a sentence.
-//!
-//! With `run --fleet`, the sink runs in the coordinator.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use queue::{QueueName, rabbitmq::processes::ProcessStatus};
 
-use super::{ConnectedProcesses, FleetStatus, QueueStatus};
+use super::FleetStatus;
 use crate::progress::run_status::RunStatus;
 
 impl FleetStatus {
-    pub(super) fn find_problems(&self, connected: ConnectedProcesses) -> Vec<String> {
+    pub(super) fn find_problems(&self) -> Vec<String> {
         let mut problems = self.processes_that_cannot_work();
-        problems.extend(self.repeated_errors(connected));
+        problems.extend(self.repeated_errors());
         problems.extend(self.failing_servers());
 
-        // Only `run --fleet` publishes what its model has used, which distinguishes it from the `sink` of the old
-        // fleet. `run --fleet` reports missing workers itself, so this function checks for them only in the old fleet.
-        let is_run_with_fleet = self.sink.as_ref().is_some_and(|sink| sink.usage.is_some());
-        if !is_run_with_fleet {
-            problems.extend(self.missing_submit_or_sink(connected));
-            problems.extend(self.missing_workers());
-        } else if !connected.has_sink && !self.is_finished() {
+        // A coordinator reports missing workers itself, but a guest does not.
+        let is_guest = self.is_running() && self.sink.is_none();
+        if is_guest && self.lacks_worker_exec() {
+            problems.push("no worker-exec takes messages from `inputs`: start one, or read its log".into());
+        }
+        if !self.is_running() && !self.is_finished() {
             problems.push("the run is stopped: continue it, or remove its queues".into());
         }
         problems
@@ -59,8 +56,8 @@ impl FleetStatus {
         self.processes.iter().filter(|process| process.problem.is_none())
     }
 
-    fn repeated_errors(&self, connected: ConnectedProcesses) -> Vec<String> {
-        let has_sink_ended = self.is_finished() && !connected.has_sink;
+    fn repeated_errors(&self) -> Vec<String> {
+        let has_sink_ended = self.is_finished() && !self.is_running();
 
         let mut hosts_by_error: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
         for process in self.working_processes() {
@@ -86,59 +83,10 @@ impl FleetStatus {
         servers.into_iter().map(|server| format!("an LLM server fails: {server}")).collect()
     }
 
-    fn missing_submit_or_sink(&self, connected: ConnectedProcesses) -> Vec<String> {
-        // A guest, such as `eval`, is a command that uses the workers only to execute its programs. It needs no
-        // `submit` and no sink.
-        if connected.has_only_guest {
-            return Vec::new();
-        }
-
-        // The last message of `submit` tells the sink how many items there are. It may still be in the sink's queue.
-        let knows_item_count = self.sink.as_ref().is_some_and(|sink| sink.items.is_some());
-        let may_be_submitted = knows_item_count || self.has_ready_messages(QueueName::Outcomes);
-
-        let mut problems = Vec::new();
-        if !may_be_submitted && !connected.has_submit {
-            problems.push(
-                "not all items are submitted, and no `submit` is connected to the broker: its log says why".into(),
-            );
-        }
-        if !self.is_finished() && !connected.has_sink {
-            problems.push("no sink is connected to the broker, so no samples are written: its log says why".into());
-        }
-        problems
-    }
-
-    fn missing_workers(&self) -> Vec<String> {
-        let mut problems = Vec::new();
-        for (name, worker) in [(QueueName::Functions, "worker-llm"), (QueueName::Inputs, "worker-exec")] {
-            if self.waits_for_consumer(name) {
-                let role = if name == QueueName::Functions { ", so nobody serves the role `writer`" } else { "" };
-                problems.push(format!("no {worker} takes messages from `{name}`{role}: start one, or read its log"));
-            }
-        }
-
-        for (name, role) in [(QueueName::Reviews, "reviewer"), (QueueName::Attempts, "reader")] {
-            if self.waits_for_consumer(name) {
-                problems.push(format!(
-                    "nobody serves the role `{role}`: start `worker-llm --role {role}`, or read its log"
-                ));
-            }
-        }
-        problems
-    }
-
-    fn has_ready_messages(&self, name: QueueName) -> bool {
-        self.queue(name).is_some_and(|queue| queue.depth.ready > 0)
-    }
-
-    /// Whether the queue has messages, but no process that takes them.
-    fn waits_for_consumer(&self, name: QueueName) -> bool {
-        self.queue(name).is_some_and(|queue| queue.depth.ready > 0 && queue.depth.consumers == 0)
-    }
-
-    fn queue(&self, name: QueueName) -> Option<&QueueStatus> {
-        self.queues.iter().find(|queue| queue.queue == name.as_str())
+    /// Whether programs wait for a sandbox, but no process takes them.
+    fn lacks_worker_exec(&self) -> bool {
+        let inputs = self.queues.iter().find(|queue| queue.queue == QueueName::Inputs.as_str());
+        inputs.is_some_and(|queue| queue.depth.ready > 0 && queue.depth.consumers == 0)
     }
 }
 

@@ -4,7 +4,6 @@ mod broker;
 mod cluster;
 mod derived;
 mod disk;
-mod legacy;
 mod month;
 mod network;
 mod pauses;
@@ -22,8 +21,6 @@ pub fn all() -> Vec<Case> {
         processes::CASES,
         derived::CASES,
         pauses::CASES,
-        legacy::crashes::CASES,
-        legacy::operations::CASES,
         network::CASES,
         cluster::CASES,
         records::CASES,

@@ -188,7 +188,7 @@ fn funnel_rows(counts: &RunCounts, all_tokens: u64) -> Vec<Value> {
     rows
 }
 
-/// Returns the tokens that the run has sent and received. The sink of the old fleet knows only those of its functions.
+/// Returns the tokens that the run has sent and received. A run without a stored usage knows only those of its functions.
 fn tokens_used(run: &RunManifest) -> u64 {
     if run.usage.is_null() {
         return run.counts.by_step.tokens().max(run.counts.prompt_tokens + run.counts.completion_tokens);

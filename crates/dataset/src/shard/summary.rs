@@ -50,10 +50,6 @@ pub struct ShardSummary {
     /// different settings.
     #[serde(default)]
     pub made_by: BTreeMap<String, u64>,
-    /// In a fleet, the coordinator numbers the different settings of the workers. This field has the count of functions
-    /// for each of those numbers.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub by_worker: BTreeMap<usize, u64>,
     /// What the reviews have done.
     #[serde(default)]
     pub review: ReviewCounts,
@@ -143,7 +139,6 @@ impl ShardSummary {
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);
         add_counts(&mut self.made_by, &other.made_by);
-        add_counts(&mut self.by_worker, &other.by_worker);
         self.unread.merge(&other.unread);
     }
 }

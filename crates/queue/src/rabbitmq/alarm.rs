@@ -26,7 +26,7 @@ pub struct AlarmWatch {
 impl AlarmWatch {
     /// Prepares the watch. It does not connect yet.
     pub fn new(amqp_url: &str) -> Result<Self, Failure> {
-        let connection = BrokerConnection::new(amqp_url, "status alarms".into(), None, None)?;
+        let connection = BrokerConnection::new(amqp_url, "status alarms".into(), None)?;
         Ok(Self { publisher: Publisher::on_default_exchange(connection) })
     }
 

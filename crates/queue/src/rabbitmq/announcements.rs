@@ -56,7 +56,7 @@ pub struct Announcements {
 impl Announcements {
     /// Prepares the connection for the program with this name. It does not connect yet.
     pub fn new(amqp_url: &str, program: &str) -> Result<Self, Failure> {
-        let connection = BrokerConnection::new(amqp_url, format!("{program} plans"), None, None)?;
+        let connection = BrokerConnection::new(amqp_url, format!("{program} plans"), None)?;
 
         Ok(Self {
             publisher: Publisher::on_default_exchange(connection),
@@ -223,7 +223,7 @@ impl HeardRuns {
 /// Checks whether each node at these URLs can read the stream. Returns [`QueueError::NoReplica`] if one cannot, because
 /// workers that know only that node see no run. Returns `None` if all nodes can, or if the broker cannot be reached.
 pub async fn missing_replica(amqp_url: &str) -> Option<QueueError> {
-    let broker = BrokerConnection::new(amqp_url, "check of replicas".into(), None, None).ok()?;
+    let broker = BrokerConnection::new(amqp_url, "check of replicas".into(), None).ok()?;
 
     for _ in 0..broker.tries_for_all_nodes() {
         let connection = broker.get_from_any_node().await.ok()?;

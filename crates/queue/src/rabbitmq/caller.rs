@@ -128,14 +128,7 @@ impl Drop for Caller {
 
 /// Creates the address of a request. The reply has the same address, so its `index` tells which request it answers.
 fn request_address(number: u64, reply_queue: String) -> Address {
-    Address {
-        run_id: RunId(reply_queue.clone()),
-        seed: 0,
-        shard: 0,
-        index: number,
-        reply_to: Some(reply_queue),
-        workers: Vec::new(),
-    }
+    Address { run_id: RunId(reply_queue.clone()), seed: 0, shard: 0, index: number, reply_to: Some(reply_queue) }
 }
 
 /// The background work of a [`Caller`]: it receives the replies, and notices lost requests.

@@ -1,27 +1,12 @@
-//! Deals with the queues that an older release has declared. They stay on the broker when a fleet is upgraded.
+//! Removes what an older release has left on the broker.
 
-use lapin::{
-    Channel, Connection,
-    options::QueueDeclareOptions,
-    types::{FieldTable, ShortString},
-};
+use lapin::{Channel, options::QueueDeleteOptions};
 
-use crate::QueueName;
-
-/// Whether a run may lack this queue, because some older release did not declare it.
-pub(super) fn may_be_missing(name: QueueName) -> bool {
-    name.is_of_role() || matches!(name, QueueName::Reports | QueueName::Owner)
-}
-
-/// Declares a queue that exists with the arguments of release 0.9.0 or older. The arguments of a queue cannot change,
-/// so the broker has refused the current ones, and has closed the channel. Returns a new channel.
-pub(super) async fn declare_older_queue(
-    connection: &Connection,
-    queue: &ShortString,
-    options: QueueDeclareOptions,
-    older_arguments: FieldTable,
-) -> lapin::Result<Channel> {
-    let channel = connection.create_channel().await?;
-    channel.queue_declare(queue.clone(), options, older_arguments).await?;
-    Ok(channel)
+/// Deletes the three further queues that releases up to 0.11.0 declared for each run. `part_name` is what the names of
+/// the run's queues begin with. All parts of `run` shared the last one.
+pub(super) async fn delete_further_queues(channel: &Channel, part_name: &str, run: &str) -> lapin::Result<()> {
+    for name in [format!("{part_name}.functions.retry"), format!("{part_name}.run"), format!("{run}.settings")] {
+        channel.queue_delete(name.into(), QueueDeleteOptions::default()).await?;
+    }
+    Ok(())
 }

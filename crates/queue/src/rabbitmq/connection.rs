@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use lapin::{Connection, ConnectionProperties, options::QueueDeclareOptions, types::FieldTable, uri::AMQPUri};
+use lapin::{Connection, ConnectionProperties, uri::AMQPUri};
 use runtime::{error::Failure, timers};
 use tokio::{
     runtime::{Builder, Runtime},
@@ -19,7 +19,7 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{
-    error::{NOT_FOUND, RESOURCE_LOCKED, reply_code, to_queue_error},
+    error::{NOT_FOUND, PRECONDITION_FAILED, reply_code, to_queue_error},
     topology::Topology,
     urls::parse_urls,
 };
@@ -46,18 +46,16 @@ pub struct BrokerConnection {
     name: String,
     /// The queues that are declared each time the connection is opened. `None` if the connection belongs to no run.
     topology: Option<Topology>,
-    /// The name of the lock that this connection has to hold, if any.
-    lock: Option<String>,
     /// The connection that was opened last, which may have broken since. `None` at first, and after [`Self::close`].
     current: Mutex<Option<Arc<Connection>>>,
 }
 
 impl BrokerConnection {
-    /// Prepares a connection without opening it. It can only be opened if the `lock` is free.
-    pub fn new(urls: &str, name: String, topology: Option<Topology>, lock: Option<String>) -> Result<Self, Failure> {
+    /// Prepares a connection without opening it.
+    pub fn new(urls: &str, name: String, topology: Option<Topology>) -> Result<Self, Failure> {
         let nodes = parse_urls(urls)?;
         let next_node = AtomicUsize::new(LAST_REACHED_NODE.load(Ordering::Relaxed));
-        Ok(Self { nodes, next_node, name, topology, lock, current: Mutex::default() })
+        Ok(Self { nodes, next_node, name, topology, current: Mutex::default() })
     }
 
     /// Returns the open connection. If there is none, tries once to connect to the next node of the cluster and to
@@ -139,7 +137,7 @@ impl BrokerConnection {
         }
     }
 
-    /// Opens a connection to a node, declares the run's queues, and takes the lock.
+    /// Opens a connection to a node, and declares the run's queues.
     async fn open_and_prepare(&self, node_index: usize) -> lapin::Result<Connection> {
         let properties = ConnectionProperties::default().with_connection_name(self.name.as_str().into());
         let connection = open(self.nodes[node_index].clone(), properties).await?;
@@ -147,9 +145,6 @@ impl BrokerConnection {
 
         if let Some(topology) = &self.topology {
             topology.declare(&connection).await?;
-        }
-        if let Some(lock) = &self.lock {
-            take_lock(&connection, lock).await?;
         }
         Ok(connection)
     }
@@ -165,7 +160,9 @@ impl BrokerConnection {
                 // A node is down, or the run's queues do not exist yet.
                 _ => QueueError::Unavailable(format!("{error}; if the run has begun, check --run and --parts")),
             },
-            Some(RESOURCE_LOCKED) => QueueError::Taken(self.lock.clone().unwrap_or_default()),
+            Some(PRECONDITION_FAILED) => QueueError::Refused(format!(
+                "the run's queues exist with other arguments; delete them with `case2code purge`, or choose another --run: {error}"
+            )),
             _ => to_queue_error(error),
         }
     }
@@ -173,15 +170,6 @@ impl BrokerConnection {
 
 fn is_open(connection: &Connection) -> bool {
     connection.status().connected()
-}
-
-/// Takes a lock by declaring an exclusive queue, which the broker deletes together with the connection. The process
-/// does its work on the same connection, so it never works without the lock.
-async fn take_lock(connection: &Connection, lock: &str) -> lapin::Result<()> {
-    let exclusive = QueueDeclareOptions { exclusive: true, ..QueueDeclareOptions::default() };
-    let channel = connection.create_channel().await?;
-    channel.queue_declare(lock.into(), exclusive, FieldTable::default()).await?;
-    channel.close(200, "locked".into()).await
 }
 
 /// Opens a connection on a runtime that never ends. lapin has a thread for each connection, which panics if it uses a

@@ -3,13 +3,12 @@
 use lapin::ErrorKind;
 use runtime::error::Failure;
 
-use super::{settings::BrokerSettings, urls::without_passwords};
+use super::{settings::BrokerAddress, urls::without_passwords};
 use crate::QueueError;
 
 // These reply codes are defined in section 1.1 of AMQP 0-9-1.
 pub const ACCESS_REFUSED: u16 = 403;
 pub const NOT_FOUND: u16 = 404;
-pub const RESOURCE_LOCKED: u16 = 405;
 pub const PRECONDITION_FAILED: u16 = 406;
 const NOT_ALLOWED: u16 = 530;
 
@@ -30,14 +29,13 @@ pub fn to_queue_error(error: &lapin::Error) -> QueueError {
 
 /// Creates the failure for a connection that could not be opened. If the broker itself is the problem, the message says
 /// which broker it is, and which setting to change.
-pub fn connection_failure(settings: &BrokerSettings, error: QueueError) -> Failure {
+pub fn connection_failure(broker: &BrokerAddress, error: QueueError) -> Failure {
     let problem = match error {
-        QueueError::Taken(_) => return Failure::Usage(error.to_string()),
         QueueError::Unknown(_) | QueueError::NoReplica { .. } => return Failure::Unavailable(error.to_string()),
         QueueError::Refused(_) => "the broker refuses the connection at",
         QueueError::Unavailable(_) => "no broker at",
     };
 
-    let url = without_passwords(&settings.amqp_url);
+    let url = without_passwords(&broker.amqp_url);
     Failure::Unavailable(format!("{problem} {url} ({error}); set --amqp-url or AMQP_URL"))
 }

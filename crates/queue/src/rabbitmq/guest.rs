@@ -1,8 +1,8 @@
 //! Lets `eval`, `solve` and `serve` run their programs in a fleet. Such a command is a *guest*: it declares queues,
 //! invites the standing workers to them, and deletes the queues when it ends.
 //!
-//! The name of these queues may also be used by other guests, by a run, or by workers with `--run`. So a guest deletes
-//! the queues only if nobody else uses them.
+//! The name of these queues may also be used by other guests or by a run. So a guest deletes the queues only
+//! if nobody else uses them.
 //!
 //! A guest *invites* the standing workers by announcing its queues as if they were those of a run.
 
@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{BrokerSettings, RabbitQueue, announcements::Announcements};
-use crate::{QueueError, QueueName, legacy::claim};
+use crate::{QueueError, QueueName};
 
 /// The program name in the status of every guest.
 pub const PROGRAM: &str = "eval";
@@ -22,8 +22,8 @@ pub const PROGRAM: &str = "eval";
 /// How long a guest tries to clean up. A process that is told to stop must end soon, even if the broker is down.
 const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How long standing workers need to leave after the invitation has ended. A worker that is still there afterwards was
-/// started with `--run`, and still needs the queues.
+/// How long workers need to leave after the invitation has ended. If one is still there afterwards, another process has
+/// invited it, and needs the queues.
 const LEAVING_TIME: Duration = Duration::from_secs(8);
 
 /// How often a guest checks whether the workers have left.
@@ -42,7 +42,7 @@ impl Guest {
     /// Declares the queues, and keeps inviting workers.
     pub async fn connect(broker: &BrokerSettings) -> Result<Self, Failure> {
         let queue = RabbitQueue::connect(broker, PROGRAM).await?;
-        let announcements = Announcements::new(&broker.amqp_url, PROGRAM)?;
+        let announcements = Announcements::new(&broker.address.amqp_url, PROGRAM)?;
 
         let queue_for_task = queue.clone();
         let task = tokio::spawn(async move {
@@ -52,7 +52,7 @@ impl Guest {
             }
         });
 
-        Ok(Self { queue, amqp_url: broker.amqp_url.clone(), background_task: AbortOnDropHandle::new(task) })
+        Ok(Self { queue, amqp_url: broker.address.amqp_url.clone(), background_task: AbortOnDropHandle::new(task) })
     }
 
     /// Deletes the queues unless another process needs them, and closes the connections.
@@ -88,16 +88,10 @@ impl Guest {
         let queue = &self.queue;
         let has_other_guest = queue.processes().await?.iter().any(|process| process.program == PROGRAM);
 
-        // There are three signs of a run: the message with which its `submit` claims the queues, a `run --fleet` that
-        // owns the run, and a published run status.
-        let has_run = claim::is_claimed(queue).await?
-            || queue.has_owner().await?
-            || queue.depth(QueueName::Progress).await?.ready > 0;
+        // A run has an owner, or has left its status.
+        let has_run = queue.has_owner().await? || queue.depth(QueueName::Progress).await?.ready > 0;
 
-        // Workers with `--run` state their settings in the settings queue.
-        let has_workers_with_run_flag = !queue.read_queue(queue.topology().settings_queue(), 1).await?.is_empty();
-
-        Ok(has_other_guest || has_run || has_workers_with_run_flag)
+        Ok(has_other_guest || has_run)
     }
 
     async fn end_invitation(&self) -> Result<(), Failure> {
@@ -125,11 +119,7 @@ fn invitation_to(queue: &RabbitQueue) -> Announcement {
 
 async fn keep_inviting(queue: &RabbitQueue, announcements: &Announcements) -> ! {
     loop {
-        // If `submit` has claimed the name, its run has workers of its own, and no standing worker is invited.
-        let is_known_to_be_unclaimed = matches!(claim::is_claimed(queue).await, Ok(false));
-        if is_known_to_be_unclaimed {
-            announcements.announce(&invitation_to(queue)).await;
-        }
+        announcements.announce(&invitation_to(queue)).await;
         sleep(timers::ANNOUNCE_INTERVAL.get()).await;
     }
 }

@@ -10,18 +10,14 @@ use std::{
 };
 
 use lapin::{
-    BasicProperties, Channel,
-    message::{BasicGetMessage, Delivery},
+    BasicProperties,
+    message::Delivery,
     options::{BasicGetOptions, QueueDeclareOptions},
-    types::{FieldTable, ShortString},
+    types::FieldTable,
 };
 use serde::Serialize;
 
-use super::{
-    RabbitQueue, compat,
-    connection::{answer_in_time, with_timeout},
-    error::{NOT_FOUND, reply_code},
-};
+use super::{RabbitQueue, connection::with_timeout};
 use crate::{QueueError, QueueName};
 
 /// The pauses before a queue that seems empty is read again.
@@ -43,14 +39,8 @@ impl RabbitQueue {
 
         // A passive declaration creates nothing, and is answered with these numbers.
         let passive = QueueDeclareOptions { passive: true, ..QueueDeclareOptions::default() };
-        let declaring = channel.queue_declare(self.topology().queue(name), passive, FieldTable::default());
-        let queue = match answer_in_time(declaring).await? {
-            Ok(queue) => queue,
-            Err(error) if compat::may_be_missing(name) && reply_code(&error) == Some(NOT_FOUND) => {
-                return Ok(Depth { ready: 0, consumers: 0 });
-            }
-            Err(error) => return Err(QueueError::Unavailable(error.to_string())),
-        };
+        let queue =
+            with_timeout(channel.queue_declare(self.topology().queue(name), passive, FieldTable::default())).await?;
 
         with_timeout(channel.close(200, "done".into())).await?;
         Ok(Depth { ready: queue.message_count(), consumers: queue.consumer_count() })
@@ -87,11 +77,6 @@ impl RabbitQueue {
         Ok(message.map(|message| (message.data, *message.properties.timestamp())))
     }
 
-    /// Returns the body of the first message in a queue. The message stays there.
-    pub async fn peek(&self, name: QueueName) -> Result<Option<Vec<u8>>, QueueError> {
-        Ok(self.first_message(name).await?.map(|message| message.data))
-    }
-
     /// Returns the first message of a queue. A queue that seems empty is read several times, because another process
     /// might be reading the queue's only message at that moment, which hides the message.
     async fn first_message(&self, name: QueueName) -> Result<Option<Delivery>, QueueError> {
@@ -106,30 +91,17 @@ impl RabbitQueue {
 
     /// Returns up to `limit` messages of one of the run's queues. They stay in the queue.
     pub(crate) async fn read(&self, name: QueueName, limit: usize) -> Result<Vec<Delivery>, QueueError> {
-        let messages = self.read_queue(self.topology().queue(name), limit).await?;
-        Ok(messages.into_iter().map(|message| message.delivery).collect())
-    }
-
-    /// Like [`Self::read`], for the queue with this full name.
-    pub(crate) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
-        read_and_close(self.open_channel().await?, name, limit).await
-    }
-}
-
-/// Reads up to `limit` messages of a queue. Then it closes the channel, which puts the messages back into the queue.
-pub(crate) async fn read_and_close(
-    channel: Channel,
-    name: ShortString,
-    limit: usize,
-) -> Result<Vec<BasicGetMessage>, QueueError> {
-    let mut messages = Vec::new();
-    while messages.len() < limit {
-        match with_timeout(channel.basic_get(name.clone(), BasicGetOptions::default())).await? {
-            Some(message) => messages.push(message),
-            None => break,
+        let channel = self.open_channel().await?;
+        let mut messages = Vec::new();
+        while messages.len() < limit {
+            match with_timeout(channel.basic_get(self.topology().queue(name), BasicGetOptions::default())).await? {
+                Some(message) => messages.push(message.delivery),
+                None => break,
+            }
         }
-    }
 
-    with_timeout(channel.close(200, "done".into())).await?;
-    Ok(messages)
+        // Closing the channel puts the messages back into the queue.
+        with_timeout(channel.close(200, "done".into())).await?;
+        Ok(messages)
+    }
 }

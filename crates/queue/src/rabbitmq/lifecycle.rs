@@ -1,7 +1,7 @@
 //! Declares and deletes the queues of a run, and records in the broker's list of runs whether they exist.
 
 use super::{
-    RabbitQueue,
+    RabbitQueue, compat,
     connection::with_timeout,
     run_list::{self, ListedRun},
 };
@@ -17,6 +17,8 @@ impl RabbitQueue {
     /// Deletes the run's exchanges and queues with all messages.
     pub async fn delete(&self) -> Result<(), QueueError> {
         let channel = self.open_channel().await?;
+        with_timeout(compat::delete_further_queues(&channel, self.topology().exchange().as_str(), &self.listed().run))
+            .await?;
         with_timeout(self.topology().delete(&channel)).await?;
 
         run_list::remove(&self.shared.amqp_url, self.listed()).await;

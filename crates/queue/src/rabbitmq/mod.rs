@@ -6,7 +6,7 @@
 //! - `settings` and `urls`: which broker to use, and which run on it
 //! - [`connection`]: a connection that reconnects
 //! - `connect`: opens the connections of a [`RabbitQueue`]
-//! - [`topology`]: the exchanges and the queues of a run. `compat` deals with those of older releases
+//! - [`topology`]: the exchanges and the queues of a run. `compat` deletes those of older releases
 //! - `lifecycle`: declares and deletes the queues of a run
 //! - `error`: interprets errors by their AMQP reply codes
 //!
@@ -25,8 +25,6 @@
 //! - [`run_list`]: the stream with the names of all runs that have queues
 //! - `stream`: declares and reads these two streams
 //! - [`ownership`]: gives a run one coordinator at a time
-//! - `locks`: the roles that only one process of a run can have
-//! - `other_parts`: reads the queues of the other parts of a run
 //!
 //! Inspecting:
 //!
@@ -51,10 +49,8 @@ mod error;
 pub mod guest;
 pub mod inspect;
 mod lifecycle;
-mod locks;
 mod messaging;
 pub mod metrics;
-mod other_parts;
 pub mod ownership;
 mod probes;
 pub mod processes;
@@ -79,16 +75,14 @@ use tokio::sync::Mutex;
 use self::{
     connection::{BrokerConnection, with_timeout},
     metrics::BrokerMetrics,
-    other_parts::OtherParts,
     publisher::{IfUnroutable, Publisher},
     run_list::ListedRun,
     topology::Topology,
 };
 pub use self::{
     inspect::Depth,
-    locks::{LOCK_TIMEOUT, LockedRole},
     probes::{has_queues, is_half_deleted, reach},
-    settings::BrokerSettings,
+    settings::{BrokerAddress, BrokerSettings},
 };
 use super::{QueueError, QueueName};
 
@@ -103,14 +97,11 @@ struct SharedQueueState {
     amqp_url: String,
     /// This run's entry in the broker's list of runs.
     listed: ListedRun,
-    /// `None` for a process without a lock.
-    locked_role: Option<LockedRole>,
     topology: Topology,
     /// Has the connection for publishing.
     publisher: Publisher,
     /// The connection for everything except publishing.
     consume_connection: BrokerConnection,
-    other_parts: OtherParts,
     /// The channels of retired consumers. They stay open for a while, because some of their messages may still have to
     /// be acknowledged.
     retired_channels: Mutex<Vec<Arc<Channel>>>,
@@ -124,19 +115,15 @@ struct SharedQueueState {
 impl RabbitQueue {
     /// Closes the connections once the broker has received everything that was sent on them.
     pub async fn try_close(&self) -> Result<(), QueueError> {
-        let SharedQueueState { publisher, consume_connection, other_parts, .. } = &*self.shared;
-        let (publish_closed, consume_closed, _) =
-            tokio::join!(publisher.connection().close(), consume_connection.close(), other_parts.close());
+        let SharedQueueState { publisher, consume_connection, .. } = &*self.shared;
+        let (publish_closed, consume_closed) = tokio::join!(publisher.connection().close(), consume_connection.close());
 
         publish_closed.and(consume_closed)
     }
 
     /// Like [`Self::try_close`], but a failure is only a warning.
     pub async fn close(&self) {
-        let Err(error) = self.try_close().await else { return };
-
-        // `submit` has lost nothing: it acknowledges no messages, and all that it has published is confirmed.
-        if self.shared.locked_role != Some(LockedRole::Submit) {
+        if let Err(error) = self.try_close().await {
             tracing::warn!(%error, "could not acknowledge the last messages; the broker will deliver them again");
         }
     }

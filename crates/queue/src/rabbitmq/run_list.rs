@@ -172,8 +172,7 @@ async fn replay(entries: &mut Consumer, offset_near_end: Option<i64>) -> Result<
 }
 
 fn connection_to(amqp_url: &str) -> Result<BrokerConnection, QueueError> {
-    BrokerConnection::new(amqp_url, "list of runs".into(), None, None)
-        .map_err(|error| QueueError::Refused(error.to_string()))
+    BrokerConnection::new(amqp_url, "list of runs".into(), None).map_err(|error| QueueError::Refused(error.to_string()))
 }
 
 /// Returns the position of an entry in the stream.

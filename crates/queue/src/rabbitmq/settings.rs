@@ -1,35 +1,42 @@
 //! The settings that say which broker to use, and which run on it.
 
 use runtime::error::Failure;
-use serde::{Deserialize, Serialize};
 
 /// How to connect to the broker.
-#[derive(Clone, Debug, clap::Args, Serialize, Deserialize)]
+#[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Broker")]
-pub struct BrokerSettings {
+pub struct BrokerAddress {
     /// URL of the broker with user, password and virtual host: amqp://user:password@host:5672/%2f, or amqps:// for TLS.
     /// Separate the nodes of a cluster by commas
     #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
     pub amqp_url: String,
-    /// Name of the run. A worker without it serves every `run --fleet`. A worker with it serves only that run of the
-    /// old fleet
-    #[arg(long, value_name = "NAME")]
-    pub run: Option<String>,
-    /// Number of parts of the run. Each has its own coordinator and queues, and together they write one dataset
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=256))]
-    pub parts: u32,
-    /// The part that this process works on, from 0. With --parts, submit and sink need it [default: all]
-    #[arg(long, value_name = "K")]
-    pub part: Option<u32>,
     /// Seconds to wait at the start for a broker that cannot be reached
     #[arg(long, default_value_t = 10)]
     pub startup_wait: u64,
 }
 
+/// A broker, and a run on it.
+#[derive(Clone, Debug, clap::Args)]
+#[command(next_help_heading = "Broker")]
+pub struct BrokerSettings {
+    /// The broker.
+    #[command(flatten)]
+    pub address: BrokerAddress,
+    /// Name of the run
+    #[arg(long, value_name = "NAME")]
+    pub run: Option<String>,
+    /// Number of parts of the run. Each has its own coordinator and queues, and together they write one dataset
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=256))]
+    pub parts: u32,
+    /// Only this part of the run, from 0 [default: all]
+    #[arg(long, value_name = "K")]
+    pub part: Option<u32>,
+}
+
 impl BrokerSettings {
     /// Creates the settings for a run that is not divided into parts.
     pub fn new(amqp_url: String, run: &str, startup_wait: u64) -> Self {
-        Self { amqp_url, run: Some(run.to_owned()), parts: 1, part: None, startup_wait }
+        Self { address: BrokerAddress { amqp_url, startup_wait }, run: Some(run.to_owned()), parts: 1, part: None }
     }
 
     /// Returns the settings of each part that this process works on. Without `--part`, these are all parts.

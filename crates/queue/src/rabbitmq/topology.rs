@@ -4,7 +4,7 @@
 //! the broker has delivered 1,000 times.
 //!
 //! worker-exec runs code from the internet, so it has a user and an exchange of its own. It can read only inputs and
-//! settings, and cannot publish functions or control messages. The broker does let it purge the queues that it reads.
+//! plans, and cannot publish functions or control messages. The broker does let it purge the queues that it reads.
 
 use lapin::{
     Channel, Connection, ExchangeKind,
@@ -15,10 +15,7 @@ use lapin::{
 };
 use runtime::timers::{self, Timer};
 
-use super::{
-    compat,
-    error::{ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED, reply_code},
-};
+use super::error::{ACCESS_REFUSED, NOT_FOUND, reply_code};
 use crate::QueueName;
 
 /// How many times the broker delivers a message before it becomes a dead letter. The limit is high, because workers
@@ -29,7 +26,7 @@ const DELIVERY_LIMIT: i32 = 1_000;
 /// delivery.
 const NO_DELIVERY_LIMIT: i32 = i32::MAX;
 
-/// The broker refuses further messages when a queue is this long. `submit` keeps queues much shorter.
+/// The broker refuses further messages when a queue is this long. A coordinator keeps queues much shorter.
 const MAX_LENGTH: i32 = 5_000_000;
 
 /// How long the consumers of a lost node keep their messages, and the ownership of a run. RabbitMQ 4.3 would wait for a
@@ -48,7 +45,7 @@ const WORKER_EXEC_QUEUES: [QueueName; 8] = [
     QueueName::Reports,
 ];
 
-/// The names of a run's exchanges, queues and locks.
+/// The names of a run's exchanges and queues.
 #[derive(Clone, Debug)]
 pub struct Topology {
     /// The name of the run or of its part. All names begin with it.
@@ -92,17 +89,6 @@ impl Topology {
         format!("{}.{name}", self.run).into()
     }
 
-    /// The queue in which the processes of the old fleet (`submit`, `sink` and workers with `--run`) publish their
-    /// settings. All parts of a run share it, so that a process with a wrong `--parts` is noticed.
-    pub fn settings_queue(&self) -> ShortString {
-        format!("{}.settings", without_part_suffix(&self.run)).into()
-    }
-
-    /// The name of a role's lock: `{run}.sink.lock` or `{run}.submit.lock`.
-    pub fn lock(&self, role: &str) -> String {
-        format!("{}.{role}.lock", self.run)
-    }
-
     /// Declares the exchanges and all queues. If `must_exist` is set, or if the process lacks the permission to create
     /// them, this only checks that they exist.
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
@@ -128,15 +114,13 @@ impl Topology {
 
     /// Creates the exchanges, queues and bindings that do not exist yet.
     async fn create_all(&self, connection: &Connection) -> lapin::Result<()> {
-        let mut channel = connection.create_channel().await?;
+        let channel = connection.create_channel().await?;
         let durable = ExchangeDeclareOptions { durable: true, ..ExchangeDeclareOptions::default() };
         self.declare_exchanges(&channel, durable).await?;
 
         for name in QueueName::ALL {
-            self.create_queue(connection, &mut channel, &self.queue(name), name).await?;
+            self.create_queue(&channel, name).await?;
         }
-        // The settings queue is set up like the queue for the statuses of processes.
-        self.create_queue(connection, &mut channel, &self.settings_queue(), QueueName::Processes).await?;
 
         channel.close(200, "declared".into()).await
     }
@@ -148,12 +132,9 @@ impl Topology {
             ExchangeDeclareOptions { durable: true, passive: true, ..ExchangeDeclareOptions::default() };
         self.declare_exchanges(&channel, passive_exchange).await?;
 
-        // A run of an older release lacks some queues. The settings queue is one of them, so it is not checked either.
         let passive_queue = QueueDeclareOptions { passive: true, ..QueueDeclareOptions::default() };
         for name in QueueName::ALL {
-            if !compat::may_be_missing(name) {
-                channel.queue_declare(self.queue(name), passive_queue, FieldTable::default()).await?;
-            }
+            channel.queue_declare(self.queue(name), passive_queue, FieldTable::default()).await?;
         }
 
         channel.close(200, "declared".into()).await
@@ -166,31 +147,15 @@ impl Topology {
         Ok(())
     }
 
-    /// Declares and binds `queue`, with the arguments and bindings of `kind`. Replaces `channel` if the broker closes
-    /// it.
-    async fn create_queue(
-        &self,
-        connection: &Connection,
-        channel: &mut Channel,
-        queue: &ShortString,
-        kind: QueueName,
-    ) -> lapin::Result<()> {
+    /// Declares and binds a queue.
+    async fn create_queue(&self, channel: &Channel, name: QueueName) -> lapin::Result<()> {
+        let queue = self.queue(name);
         let durable = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
-        let mut arguments = self.basic_arguments(kind);
-        set_number(&mut arguments, "x-consumer-disconnected-timeout", LOST_NODE_TIMEOUT_MS);
+        channel.queue_declare(queue.clone(), durable, self.arguments(name)).await?;
 
-        match channel.queue_declare(queue.clone(), durable, arguments).await {
-            Ok(_) => {}
-            // The queue exists with other arguments, as it does if an older release has declared it.
-            Err(error) if reply_code(&error) == Some(PRECONDITION_FAILED) => {
-                *channel = compat::declare_older_queue(connection, queue, durable, self.basic_arguments(kind)).await?;
-            }
-            Err(error) => return Err(error),
-        }
-
-        bind(channel, queue, self.exchange()).await?;
-        if WORKER_EXEC_QUEUES.contains(&kind) {
-            bind(channel, queue, self.worker_exec_exchange()).await?;
+        bind(channel, &queue, self.exchange()).await?;
+        if WORKER_EXEC_QUEUES.contains(&name) {
+            bind(channel, &queue, self.worker_exec_exchange()).await?;
         }
         Ok(())
     }
@@ -212,20 +177,19 @@ impl Topology {
         for name in QueueName::ALL {
             channel.queue_delete(self.queue(name), QueueDeleteOptions::default()).await?;
         }
-        channel.queue_delete(self.settings_queue(), QueueDeleteOptions::default()).await?;
 
         channel.exchange_delete(self.worker_exec_exchange(), ExchangeDeleteOptions::default()).await?;
         channel.exchange_delete(self.exchange(), ExchangeDeleteOptions::default()).await
     }
 
-    /// Returns the arguments of a queue, without [`LOST_NODE_TIMEOUT_MS`], which the queues of older releases lack.
-    fn basic_arguments(&self, name: QueueName) -> FieldTable {
+    /// Returns the arguments of a queue. They cannot change once the queue exists.
+    fn arguments(&self, name: QueueName) -> FieldTable {
         let mut arguments = FieldTable::default();
         // A classic queue would not be available while its node is down.
         set_text(&mut arguments, "x-queue-type", "quorum");
+        set_number(&mut arguments, "x-consumer-disconnected-timeout", LOST_NODE_TIMEOUT_MS);
 
-        let is_only_looked_at =
-            matches!(name, QueueName::Dead | QueueName::Run | QueueName::Progress | QueueName::Processes);
+        let is_only_looked_at = matches!(name, QueueName::Dead | QueueName::Progress | QueueName::Processes);
         set_number(
             &mut arguments,
             "x-delivery-limit",
@@ -253,12 +217,11 @@ impl Topology {
 
     /// Says where the broker moves a message that has expired, or that it has delivered too often.
     ///
-    /// The retry queues use this for their delay: their messages expire soon, and so return to the original queue.
+    /// The retry queue uses this for its delay: its messages expire soon, and so return to the original queue.
     fn set_dead_lettering(&self, arguments: &mut FieldTable, name: QueueName) {
         let destination = match name {
             // Dead letters have no further queue to go to.
             QueueName::Dead => return,
-            QueueName::FunctionsRetry => QueueName::Functions,
             QueueName::InputsRetry => QueueName::Inputs,
             _ => QueueName::Dead,
         };
@@ -266,7 +229,7 @@ impl Topology {
         set_text(arguments, "x-dead-letter-routing-key", self.queue(destination).as_str());
         set_text(arguments, "x-dead-letter-strategy", "at-least-once");
 
-        if matches!(name, QueueName::FunctionsRetry | QueueName::InputsRetry) {
+        if name == QueueName::InputsRetry {
             // All messages have the same delay, because none can leave the queue before those in front of it.
             set_time_to_live(arguments, timers::RETRY_DELAY);
         }
@@ -303,12 +266,4 @@ async fn bind(channel: &Channel, queue: &ShortString, exchange: ShortString) -> 
 
 fn is_access_refused(result: &lapin::Result<()>) -> bool {
     result.as_ref().is_err_and(|error| reply_code(error) == Some(ACCESS_REFUSED))
-}
-
-/// Turns the name of a part, such as `name.part-0-of-4`, into the name of its run. Any other name stays as it is.
-fn without_part_suffix(name: &str) -> &str {
-    let Some((run, suffix)) = name.rsplit_once(".part-") else { return name };
-
-    let numbers_in_suffix = suffix.split("-of-").filter(|piece| piece.parse::<u32>().is_ok()).count();
-    if numbers_in_suffix == 2 { run } else { name }
 }

@@ -1,7 +1,7 @@
 //! Converts messages to AMQP properties and back. The body is the record as JSON, the property `type` holds the type of
 //! the record, and headers contain the rest of the message.
 //!
-//! A record of 2 KiB or more is compressed with zstd, unless it is a request or a reply.
+//! A record of 2 KiB or more is compressed with zstd.
 
 use std::{
     borrow::Cow,
@@ -28,18 +28,10 @@ const PUBLISHED_HEADER: &str = "published_ms";
 /// The header with the [`RetryHistory`] as JSON. Most messages have none.
 const HISTORY_HEADER: &str = "history";
 
-/// The header with the settings of the workers that have processed the record, one worker on each line.
-const WORKERS_HEADER: &str = "workers";
-
-/// The most lines that are read from [`WORKERS_HEADER`]. All headers of a message together must fit into one AMQP
-/// frame.
-const MAX_WORKERS: usize = 8;
-
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
-/// The *schema* (version of the message format) of a message whose body is compressed with zstd. Releases up to 0.4.0
-/// move such a message to the dead letters.
+/// The *schema* (version of the message format) of a message whose body is compressed with zstd.
 const COMPRESSED_SCHEMA: u32 = SCHEMA + 1;
 const COMPRESSION_LEVEL: i32 = 1;
 
@@ -51,11 +43,9 @@ const MAX_BODY_BYTES: u64 = 128 << 20;
 
 /// Returns the properties and the body with which a message is published.
 pub fn encode(message: &Message) -> (BasicProperties, Cow<'_, [u8]>) {
-    // Requests and their replies stay plain, so that `serve` and its workers need not be of the same release.
-    let is_request_or_reply = message.address.reply_to.is_some();
-    let should_compress = message.body.len() >= MIN_COMPRESSED_BYTES && !is_request_or_reply;
-
-    if should_compress && let Ok(compressed) = zstd::bulk::compress(&message.body, COMPRESSION_LEVEL) {
+    if message.body.len() >= MIN_COMPRESSED_BYTES
+        && let Ok(compressed) = zstd::bulk::compress(&message.body, COMPRESSION_LEVEL)
+    {
         let properties = properties_of(message, COMPRESSED_SCHEMA).with_content_encoding("zstd".into());
         return (properties, Cow::Owned(compressed));
     }
@@ -85,17 +75,11 @@ fn headers_of(message: &Message, schema: u32) -> FieldTable {
     set_number(&mut headers, "shard", address.shard);
     set_number(&mut headers, "index", address.index);
     set_number(&mut headers, "attempt", message.attempt.into());
-    // This release does not read this header. Workers of an earlier release require it, and may still be running during
-    // an upgrade.
-    set_number(&mut headers, "alone", 0);
     set_number(&mut headers, "schema", schema.into());
     set_text(&mut headers, "run_id", &address.run_id.0);
     // The seed is written as text, because AMQP has no unsigned 64-bit number.
     set_text(&mut headers, "seed", &address.seed.to_string());
 
-    if !address.workers.is_empty() {
-        set_text(&mut headers, WORKERS_HEADER, &address.workers.join("\n"));
-    }
     if message.history != RetryHistory::default() {
         set_text(&mut headers, HISTORY_HEADER, &serde_json::json!(message.history).to_string());
     }
@@ -148,15 +132,12 @@ pub fn message(properties: &BasicProperties, body: Vec<u8>) -> Result<Message, S
 }
 
 fn address_in(properties: &BasicProperties, headers: &FieldTable) -> Result<Address, String> {
-    let workers = text(headers, WORKERS_HEADER).unwrap_or_default();
-
     Ok(Address {
         run_id: RunId(required_text(headers, "run_id")?),
         seed: required_text(headers, "seed")?.parse().map_err(|_| "the header `seed` is not a number")?,
         shard: required_number(headers, "shard")?,
         index: required_number(headers, "index")?,
         reply_to: properties.reply_to().as_ref().map(ToString::to_string),
-        workers: workers.lines().take(MAX_WORKERS).map(str::to_owned).collect(),
     })
 }
 
@@ -250,7 +231,7 @@ mod tests {
     use super::*;
 
     fn with_body(bytes: usize, reply_to: Option<String>) -> Message {
-        let address = Address { run_id: RunId("r".into()), seed: 1, shard: 2, index: 3, reply_to, workers: Vec::new() };
+        let address = Address { run_id: RunId("r".into()), seed: 1, shard: 2, index: 3, reply_to };
         let history =
             RetryHistory { failed_on: ["a1".into()].into(), server_failures: 1, passes: 2, ..RetryHistory::default() };
         Message { record_type: RecordType::ReviewRequest, address, attempt: 0, history, body: vec![b'a'; bytes] }
@@ -259,7 +240,7 @@ mod tests {
     #[test]
     fn only_large_records_are_compressed_and_copies_stay_readable() {
         for (bytes, reply_to, is_compressed) in
-            [(100, None, false), (9_000, None, true), (9_000, Some("q".into()), false)]
+            [(100, None, false), (9_000, None, true), (9_000, Some("q".into()), true)]
         {
             let original = with_body(bytes, reply_to);
             let (properties, body) = encode(&original);

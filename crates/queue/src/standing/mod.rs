@@ -41,7 +41,7 @@ use self::{assignment::Assignment, run_metrics::MetricsByRun, worker::StandingWo
 use crate::{
     consume::Shares,
     rabbitmq::{
-        self, BrokerSettings,
+        self, BrokerAddress,
         announcements::{Announcements, LiveRuns},
         metrics::BrokerMetrics,
     },
@@ -57,7 +57,7 @@ type Assignments = BTreeMap<String, Arc<Assignment>>;
 /// Serves all announced runs until `stop` is cancelled.
 pub(crate) async fn serve<R: Resources>(
     resources: R,
-    broker: &BrokerSettings,
+    broker: &BrokerAddress,
     telemetry: &Telemetry,
     stop: &CancellationToken,
 ) -> Result<(), Failure> {

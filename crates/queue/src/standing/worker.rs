@@ -88,7 +88,7 @@ impl<R: Resources> StandingWorker<R> {
         let log_throttle = LogThrottle::default();
         loop {
             let metrics = self.broker_metrics.clone();
-            match RabbitQueue::connect_with(&settings, R::PROGRAM, topology.clone(), None, metrics).await {
+            match RabbitQueue::connect_with(&settings, R::PROGRAM, topology.clone(), metrics).await {
                 Ok(queue) => return queue,
                 Err(error) => {
                     if log_throttle.allows(name) {

@@ -141,8 +141,7 @@ async fn assert_one_outcome_each(first: u64) {
     let feeder = queue.clone();
     tokio::spawn(async move {
         for index in first..first + ITEMS {
-            let address =
-                Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None, workers: Vec::new() };
+            let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None };
             feeder.publish(QueueName::Functions, &Message::new(address, &function(index))).await.expect("open");
         }
     });
@@ -192,8 +191,7 @@ async fn a_retry_goes_before_new_work() {
         let queue = MemoryQueue::with_capacities(|_| 100);
         // The first function fails once.
         for index in 3..50 {
-            let address =
-                Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None, workers: Vec::new() };
+            let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None };
             let record = Function { name: if index == 3 { "fails_once" } else { "works" }.into(), ..function(index) };
             queue.publish(from, &Message::new(address, &record)).await.expect("room");
         }
@@ -213,8 +211,7 @@ async fn unfinished_records_are_requeued_after_a_stop() {
     let stop = CancellationToken::new();
     let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("new names");
     let record = Function { name: "never_ends".into(), ..function(0) };
-    let address =
-        Address { run_id: RunId("r".into()), seed: 0, shard: 0, index: 1, reply_to: None, workers: Vec::new() };
+    let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index: 1, reply_to: None };
     queue.publish(QueueName::Functions, &Message::new(address.clone(), &record)).await.expect("room");
     let working = consume(Arc::clone(&stage), queue.clone(), Route::WRITE_INPUTS, 4, metrics, stop.clone());
     let stopping = async {

@@ -8,6 +8,5 @@ mod rabbitmq;
 mod repairs;
 mod set_aside;
 mod set_aside_copies;
-mod settings;
 
 use testing::broker;

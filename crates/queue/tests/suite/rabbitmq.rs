@@ -11,7 +11,7 @@ use std::{
 use queue::{
     Consumer, Queue, QueueError, QueueName,
     consume::{Route, StageMetrics, consume},
-    rabbitmq::{BrokerSettings, LockedRole, RabbitQueue},
+    rabbitmq::{BrokerSettings, RabbitQueue},
     stage::{Stage, StageDecision, StageError},
 };
 use records::{
@@ -30,8 +30,7 @@ fn settings(broker: &Broker, run: &str) -> BrokerSettings {
 }
 
 pub fn message(index: u64) -> Message {
-    let address =
-        Address { run_id: RunId("r".into()), seed: u64::MAX, shard: 0, index, reply_to: None, workers: Vec::new() };
+    let address = Address { run_id: RunId("r".into()), seed: u64::MAX, shard: 0, index, reply_to: None };
     Message {
         record_type: RecordType::Function,
         address,
@@ -59,8 +58,6 @@ async fn with_a_healthy_broker() {
         unacknowledged_messages_are_delivered_again(&broker),
         deleted_queues_are_declared_again(&broker),
         retries_return_to_the_original_queue(&broker),
-        a_role_has_only_one_process(&broker),
-        asking_for_a_missing_part_disturbs_nothing(&broker),
         dead_letters_can_be_read_and_stay(&broker),
         a_retired_consumer_requeues_unread_messages(&broker),
         consumers_can_be_retired_at_any_time(&broker),
@@ -195,34 +192,11 @@ async fn deleted_queues_are_declared_again(broker: &Broker) {
 
 async fn retries_return_to_the_original_queue(broker: &Broker) {
     let queue = queue(broker, "retry").await;
-    queue.publish(QueueName::FunctionsRetry, &message(3)).await.expect("confirmed");
-    let mut consumer = queue.consume(QueueName::Functions, 1);
+    queue.publish(QueueName::InputsRetry, &message(3)).await.expect("confirmed");
+    let mut consumer = queue.consume(QueueName::Inputs, 1);
     let delivery = next(&mut consumer).await;
     assert_eq!(delivery.message, message(3));
     delivery.receipt.ack().await.expect("acknowledged");
-}
-
-async fn a_role_has_only_one_process(broker: &Broker) {
-    let settings = settings(broker, "lock");
-    let take = |role| RabbitQueue::connect_with_lock(&settings, role);
-    let held = take(LockedRole::Sink).await.expect("a free role");
-    let other = queue(broker, "lock").await;
-    assert_eq!(take(LockedRole::Sink).await.err().expect("two processes have one role").exit_code(), 2);
-    take(LockedRole::Submit).await.expect("another role").close().await;
-    held.close().await;
-    let _sink = take(LockedRole::Sink).await.expect("free again");
-    assert!(other.is_locked("sink").await.expect("an answer"));
-    assert!(!other.is_locked("submit").await.expect("an answer"));
-}
-
-/// It asks more often than a connection has channel numbers.
-async fn asking_for_a_missing_part_disturbs_nothing(broker: &Broker) {
-    let queue = queue(broker, "asking").await;
-    for _ in 0..2_100 {
-        assert!(queue.claim_of("missing").await.is_err());
-    }
-    assert_eq!(queue.claim_of("asking").await.expect("its queue exists"), None);
-    assert_eq!(queue.depth(QueueName::Functions).await.expect("a channel that works").ready, 0);
 }
 
 async fn dead_letters_can_be_read_and_stay(broker: &Broker) {
@@ -348,12 +322,12 @@ async fn errors_of_connecting_name_the_setting() {
     assert!(failure.to_string().contains("AMQP_URL"), "{failure}");
     // Special characters in the user or password are not encoded.
     for url in ["amqp://a@b/c:d@127.0.0.1:1", "amqp://a:b/c@127.0.0.1:1"] {
-        let settings = BrokerSettings { amqp_url: url.into(), ..settings.clone() };
+        let settings = BrokerSettings::new(url.into(), "x", 1);
         let failure = RabbitQueue::connect(&settings, "test").await.err().expect("no such URL");
         assert_eq!(failure.exit_code(), 2);
         assert!(failure.to_string().contains("%40"), "{failure}");
     }
-    let encoded = BrokerSettings { amqp_url: "amqp://a%40b:c@127.0.0.1:1/d%40e".into(), ..settings };
+    let encoded = BrokerSettings::new("amqp://a%40b:c@127.0.0.1:1/d%40e".into(), "x", 1);
     let failure = RabbitQueue::connect(&encoded, "test").await.err().expect("nobody listens there");
     assert_eq!(failure.exit_code(), 3);
 }
@@ -365,8 +339,8 @@ async fn connecting_with_tls() {
     let authority = tempfile::tempdir().expect("a folder");
     let broker = Broker::start_with(|_| tls(authority.path(), port));
     let url = format!("amqps://guest:guest@localhost:{port}/%2f");
-    let settings = BrokerSettings::new(url, "tls", 300);
-    let impatient = BrokerSettings { startup_wait: 1, ..settings.clone() };
+    let settings = BrokerSettings::new(url.clone(), "tls", 300);
+    let impatient = BrokerSettings::new(url, "tls", 1);
     let begun = std::time::Instant::now();
     loop {
         let failure = RabbitQueue::connect(&impatient, "test").await.err().expect("the authority is unknown");

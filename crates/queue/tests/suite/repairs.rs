@@ -139,10 +139,7 @@ fn message(index: u64) -> Message {
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };
-    Message::new(
-        Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None, workers: Vec::new() },
-        &function,
-    )
+    Message::new(Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None }, &function)
 }
 
 /// A request to repair the inputs of item `index`.

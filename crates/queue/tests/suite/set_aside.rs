@@ -46,7 +46,7 @@ pub fn message(index: u64) -> Message {
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };
-    let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None, workers: Vec::new() };
+    let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None };
     Message::new(address, &function)
 }
 

@@ -14,7 +14,7 @@ pub struct Manifest<C> {
     /// The version of the program that has written the file.
     #[serde(default)]
     pub version: String,
-    /// The versions of `run`, `submit` and `sink` that took part.
+    /// The versions of the program that took part.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<String>,
     /// The input and the settings.

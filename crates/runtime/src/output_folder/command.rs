@@ -12,7 +12,6 @@ const FROM_VARY: &str = "the folder has the output of `vary`; choose another fol
 #[expect(missing_docs, reason = "the variants have the names of the commands")]
 pub enum Command {
     Run,
-    Sink,
     Assemble,
     Select,
     Vary,
@@ -35,17 +34,17 @@ impl Command {
             Contents::Evaluation => self == Self::Eval,
             Contents::StoppedSolve(_) => self == Self::Solve,
             Contents::StoppedVary(_) => self == Self::Vary,
-            Contents::StoppedRun(_) => matches!(self, Self::Run | Self::Sink),
-            // `assemble`, `select` and `vary` delete old shards when they begin. `run` and `sink` do not.
+            Contents::StoppedRun(_) => self == Self::Run,
+            // `assemble`, `select` and `vary` delete old shards when they begin. `run` does not.
             Contents::StoppedAssemble { has_part_files } => match self {
                 Self::Assemble | Self::Select | Self::Vary => true,
-                Self::Run | Self::Sink => !has_part_files,
+                Self::Run => !has_part_files,
                 Self::Solve | Self::Eval => false,
             },
             Contents::Finished(identity) if identity.is_solved() => self == Self::Solve,
             Contents::Finished(identity) if identity.is_varied() => self == Self::Vary,
             Contents::Finished(identity) if identity.is_selection() => self == Self::Select,
-            Contents::Finished(_) => matches!(self, Self::Run | Self::Sink | Self::Assemble),
+            Contents::Finished(_) => matches!(self, Self::Run | Self::Assemble),
         }
     }
 
@@ -61,8 +60,7 @@ impl Command {
             Contents::Evaluation => FROM_EVAL,
             _ if self == Self::Eval => "the folder has files that are not from an evaluation; choose another folder",
             _ if self == Self::Solve => "the folder has files that are not from `solve`; choose another folder",
-            // Only `run`, `sink` and `assemble` get this far. The only other finished output that they refuse is
-            // solved.
+            // Only `run` and `assemble` get this far. The only other finished output that they refuse is solved.
             Contents::StoppedSolve(_) | Contents::Finished(_) => FROM_SOLVE,
             _ => "the folder has files that are not from a run; choose another folder",
         }

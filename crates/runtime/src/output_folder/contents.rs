@@ -14,6 +14,7 @@ use anyhow::Context as _;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::compat;
 use crate::{
     error::Failure,
     manifest::{Identity, Manifest},
@@ -23,10 +24,8 @@ use crate::{
 pub(super) const MANIFEST: &str = "run.json";
 /// The subfolder with what is needed to resume.
 pub(super) const STATE: &str = ".state";
-/// The state file with the events of an unfinished `run` or `sink`. The first one has the identity.
+/// The state file with the events of an unfinished `run`. The first one has the identity.
 pub const RUN_EVENTS: &str = "run.jsonl";
-/// The state file with the settings that belong to a sink.
-pub(super) const SINK_IDENTITY: &str = "sink.json";
 /// The state file with the identity of an unfinished `solve`.
 pub(super) const SOLVE_IDENTITY: &str = "solve.json";
 /// The state file with the identity of an unfinished `vary`.
@@ -51,9 +50,9 @@ pub const UNFINISHED: &str = "the run in this folder is not finished; run its co
 pub(super) enum Contents {
     /// The folder has no output. It may have the state of a command that has ended before it began to work.
     Nothing,
-    /// The output of `run`, `sink`, `assemble`, `select`, `vary` or `solve`.
+    /// The output of `run`, `assemble`, `select`, `vary` or `solve`.
     Finished(Identity),
-    /// A stopped `run` or `sink`. Its settings may change until it has an identity.
+    /// A stopped `run`. Its settings may change until it has an identity.
     StoppedRun(Option<Identity>),
     StoppedSolve(Identity),
     StoppedVary(Identity),
@@ -147,7 +146,7 @@ fn state_identity(out: &Path, name: &str) -> Result<Option<Identity>, Failure> {
     Identity::from_json(&stored, out.display()).map(Some)
 }
 
-/// The identity with which an unfinished run was opened, together with the settings of its sink.
+/// The identity with which an unfinished run was opened.
 fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
     let file = state_file(out, RUN_EVENTS);
     let events = BufReader::new(File::open(&file).with_context(|| format!("reading {}", file.display()))?);
@@ -156,11 +155,8 @@ fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
         let event: Value = serde_json::from_slice(&line?).unwrap_or_default();
         let Some(stored) = event.pointer("/open/identity") else { continue };
 
-        let mut identity = Identity::from_json(stored, out.display())?;
-        if let Some(sink_identity) = state_identity(out, SINK_IDENTITY)? {
-            identity = identity.with_sink(&sink_identity)?;
-        }
-        return Ok(Some(identity));
+        let identity = Identity::from_json(stored, out.display())?;
+        return compat::with_sink_settings(identity, &out.join(STATE)).map(Some);
     }
     Ok(None)
 }
@@ -186,18 +182,17 @@ pub fn is_evaluation(out: &Path) -> bool {
     EVALUATION_FILES.iter().any(|file| out.join(file).exists())
 }
 
-/// Whether a folder holds a `run` or a `sink` that has begun, but not ended.
+/// Whether a folder holds a `run` that has begun, but not ended.
 pub fn is_unfinished(out: &Path) -> bool {
     state_file(out, RUN_EVENTS).is_file()
 }
 
-/// Whether `case2code` wrote this folder: as the output of a command, or as the state of `submit`.
+/// Whether `case2code` wrote this folder.
 pub fn is_written_by_us(path: &Path) -> bool {
-    state_file(path, "lock").exists() || is_state_of_submit(path) || has_manifest(path) || has_run_in_parts(path)
-}
-
-fn is_state_of_submit(folder: &Path) -> bool {
-    folder.join("cursor.json").exists() && folder.join("lock").exists()
+    state_file(path, "lock").exists()
+        || compat::is_state_of_submit(path)
+        || has_manifest(path)
+        || has_run_in_parts(path)
 }
 
 /// Whether `run --parts` writes to this folder.
@@ -256,24 +251,4 @@ fn number_and_extension(path: &Path) -> Option<(u64, &str)> {
     let name = path.file_name()?.to_str()?;
     let (number, extension) = name.strip_prefix("part-")?.split_once('.')?;
     Some((number.parse().ok()?, extension))
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn the_stopped_run_of_a_sink_still_derives() -> anyhow::Result<()> {
-        let out = tempfile::tempdir()?;
-        fs::create_dir(out.path().join(STATE))?;
-        let opening = json!({ "open": { "identity": { "schema": 10, "derive": 2, "variants": 3 } } });
-        fs::write(state_file(out.path(), RUN_EVENTS), opening.to_string())?;
-        fs::write(state_file(out.path(), SINK_IDENTITY), json!({ "schema": 10, "chat": true }).to_string())?;
-
-        let identity = run_identity(out.path())?.context("the run was opened")?;
-        assert_eq!((identity.derive, identity.variants, identity.chat), (2, 3, true));
-        Ok(())
-    }
 }

@@ -8,6 +8,7 @@
 //! - [`shard_manifest`]: what other commands need to know of a shard
 
 mod command;
+pub mod compat;
 mod contents;
 mod owner;
 mod sample_files;

@@ -13,9 +13,10 @@ use serde::Serialize;
 
 use super::{
     command::Command,
+    compat,
     contents::{
-        Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, PARTS, SINK_IDENTITY, SOLVE_IDENTITY, STATE,
-        VARY_IDENTITY, is_deleted, is_part_file, read_manifest, state_file,
+        Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, PARTS, SOLVE_IDENTITY, STATE, VARY_IDENTITY,
+        is_deleted, is_part_file, read_manifest, state_file,
     },
     shard_manifest,
 };
@@ -58,7 +59,7 @@ impl OutputFolder {
     /// a newer format, and leaves it as it is.
     pub fn open(path: &Path, command: Command) -> Result<Self, Failure> {
         if path.to_string_lossy().contains("://") {
-            return Err(refusal(path, "only `run`, `retry` and `sink` can write to object storage; choose a folder"));
+            return Err(refusal(path, "only `run` and `retry` can write to object storage; choose a folder"));
         }
 
         let contents = inspect(path, command)?;
@@ -76,24 +77,6 @@ impl OutputFolder {
         let contents = inspect(path, command)?;
         let guard = guard(path)?;
         Ok(Self { path: path.to_owned(), command, contents, lock: Some(lock), guard: Some(guard) })
-    }
-
-    /// Returns whether a folder has only the files of a sink that has never had a run. If so, these files are deleted,
-    /// unless the sink still runs and holds the lock.
-    pub fn discard_if_unopened(path: &Path) -> Result<bool, Failure> {
-        if !is_unopened(path)? {
-            return Ok(false);
-        }
-
-        // The folder is checked again under the lock, because a run may have opened it since the first check.
-        if let Ok(_lock) = lock_folder(&path.join(STATE), "")
-            && is_unopened(path)?
-        {
-            // Errors are ignored, because another part of the run may be deleting the same files.
-            let _ = fs::remove_file(path.join("README.md"));
-            let _ = fs::remove_dir_all(path.join(STATE));
-        }
-        Ok(true)
     }
 
     /// The folder.
@@ -194,7 +177,6 @@ impl OutputFolder {
         self.ensure_continues(identity)?;
 
         match self.command {
-            Command::Sink => self.save_identity(SINK_IDENTITY, identity)?,
             Command::Solve => self.save_identity(SOLVE_IDENTITY, identity)?,
             // A `vary` that is continued keeps its shards, and has saved its identity already.
             Command::Vary if self.saved_identity().is_some() => {}
@@ -204,7 +186,7 @@ impl OutputFolder {
             }
             Command::Assemble | Command::Select => self.remove_part_files()?,
             // `run` and `eval` save the identity themselves, together with the journals that depend on it.
-            Command::Run => self.remove_sink_identity()?,
+            Command::Run => compat::remove_sink_settings(&self.path.join(STATE))?,
             Command::Eval => {}
         }
 
@@ -216,12 +198,6 @@ impl OutputFolder {
 
     fn save_identity(&self, name: &str, identity: &Identity) -> anyhow::Result<()> {
         saved_state::replace(&self.state_file(name), &serde_json::to_vec(identity)?)
-    }
-
-    /// A run has all its settings in its events, so the settings of an earlier sink in this folder must not count.
-    fn remove_sink_identity(&self) -> std::io::Result<()> {
-        let file = self.state_file(SINK_IDENTITY);
-        if file.exists() { fs::remove_file(file) } else { Ok(()) }
     }
 
     /// Writes a file atomically.
@@ -285,15 +261,10 @@ fn inspect(out: &Path, command: Command) -> Result<Contents, Failure> {
     let contents = Contents::of(out)?;
     let Some(problem) = command.objection(&contents) else { return Ok(contents) };
 
-    if matches!(command, Command::Run | Command::Sink) && out.join(PARTS).is_dir() {
+    if command == Command::Run && out.join(PARTS).is_dir() {
         return Err(refusal(out, "the folder has a run in parts; give its --parts, or choose another folder"));
     }
     Err(refusal(out, problem))
-}
-
-/// Whether the folder has the state of a sink that has never had a run.
-fn is_unopened(out: &Path) -> Result<bool, Failure> {
-    Ok(matches!(Contents::of(out)?, Contents::StoppedRun(None)))
 }
 
 fn refusal(out: &Path, problem: &str) -> Failure {

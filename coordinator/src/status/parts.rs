@@ -1,12 +1,9 @@
-//! `case2code status OUT`: shows the progress of a run with `--parts`. Each part keeps a status file in the output, and
+//! `case2code status OUT` for a run with `--parts`, or for a finished one. Each part keeps a status file in the output, and
 //! nothing else is read.
 
 use std::{fmt, path::Path};
 
-use runtime::{
-    error::Failure,
-    output_folder::{UNFINISHED, is_unfinished},
-};
+use runtime::error::Failure;
 use serde::Serialize;
 
 use crate::{
@@ -14,9 +11,9 @@ use crate::{
     progress::run_status::UsageStatus,
 };
 
-/// What `status --json` prints for a folder.
+/// What `status --json` prints for such a run.
 #[derive(Serialize)]
-pub struct FolderStatus {
+pub struct PartsStatus {
     /// Whether `run.json` is written, and no file is lost.
     complete: bool,
     parts: Vec<PartLine>,
@@ -40,7 +37,7 @@ struct PartLine {
     problem: Option<String>,
 }
 
-impl FolderStatus {
+impl PartsStatus {
     pub async fn read(out: &Path) -> Result<Self, Failure> {
         let mut begun_parts = board::read_checked(out).await?;
         let is_published = board::is_published(out).await?;
@@ -48,8 +45,7 @@ impl FolderStatus {
 
         let part_count = begun_parts.values().map(|status| status.identity.parts).max().unwrap_or(0);
         if part_count == 0 && !complete {
-            let problem = if is_unfinished(out) { UNFINISHED } else { "no part of a run has begun here" };
-            return Err(Failure::Unavailable(format!("{}: {problem}", out.display())));
+            return Err(Failure::Unavailable(format!("{}: no part of a run has begun here", out.display())));
         }
 
         let usage = UsageStatus::sum(begun_parts.values().filter_map(|status| status.usage));
@@ -96,7 +92,7 @@ impl PartLine {
     }
 }
 
-impl fmt::Display for FolderStatus {
+impl fmt::Display for PartsStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for line in &self.parts {
             writeln!(f, "{}", line.text().trim_end())?;
