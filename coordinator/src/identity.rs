@@ -6,7 +6,7 @@
 use std::{num::NonZeroU64, path::PathBuf};
 
 use assemble::AssembleSettings;
-use collect::{CollectSettings, InputIdentity, Listing};
+use collect::{CollectSettings, InputIdentity, Listing, compat::ContinuedInput};
 use records::message::RunId;
 use runtime::{
     error::Failure,
@@ -17,7 +17,7 @@ use runtime::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::{compat::input_listing, sharding};
+use crate::sharding;
 
 /// The Hugging Face Hub asks for fewer files than this in one folder.
 const MAX_FILES_IN_FOLDER: u64 = 10_000;
@@ -93,7 +93,7 @@ fn count_or_flag(text: &str) -> Result<u32, &'static str> {
     }
 }
 
-/// Lists the input files. Also returns the part of the identity that decides on the items.
+/// Lists the input files. Also returns the part of the identity that decides which items the run has.
 ///
 /// This changes `settings`: each input on the Hugging Face Hub is pinned to one commit. A `saved` run keeps the commits
 /// that it had.
@@ -132,13 +132,8 @@ fn list_and_identify(
     identity: Identity,
     saved: Option<&Identity>,
 ) -> Result<ListedInputs, Failure> {
-    let mut settings = settings.pinned(arguments, saved)?;
+    let settings = settings.pinned(arguments, saved)?;
     let mut listing = Listing::of(arguments, &settings)?;
-    if let Some(saved) = saved
-        && let Some(older) = input_listing::older_listing(arguments, &settings, &listing, saved)
-    {
-        (listing, settings) = older;
-    }
 
     let has_fixed_shard_size = identity.max_shard_size.is_none();
     if saved.is_none() && has_fixed_shard_size {
@@ -146,7 +141,11 @@ fn list_and_identify(
     }
 
     let inputs = identify_files(&mut listing, arguments, &settings, saved.and_then(input_of))?;
-    let identity = identity.with(json!({ "inputs": inputs }))?.with(settings.identity_as_saved(saved)?)?;
+    let mut identity = identity.with(json!({ "inputs": inputs }))?.with(settings.identity()?)?;
+    if let Some(saved) = saved {
+        identity =
+            ContinuedInput { saved, arguments, listing: &listing, settings: &settings }.in_saved_form(identity)?;
+    }
     Ok(ListedInputs { listing, identity, settings })
 }
 

@@ -3,9 +3,8 @@
 pub mod evaluation_prompt;
 pub mod first_format;
 pub mod fleet_name;
-pub mod input_listing;
+pub mod older_parts;
 pub mod run_settings;
 pub mod shard_files;
 pub mod sink_folder;
-pub mod stored_keys;
 pub mod uploaded_shards;

@@ -41,6 +41,7 @@ pub fn open(
         own_folder: state.join(OWN_FOLDER),
         shared_folder,
         collector: collector_id(),
+        item_rules: collect::compat::rules_of(identity),
         compares_for_others: false,
         stop: stop.clone(),
     };

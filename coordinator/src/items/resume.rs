@@ -24,7 +24,7 @@ use super::{
     item_keys,
     spooling::{Chunk, Chunks, Spooler},
 };
-use crate::{compat::stored_keys, sink::shards::Shards};
+use crate::sink::shards::Shards;
 
 /// What the collector makes of an item: a function for the workers, or a rejection.
 type Collected = Result<Function, Box<Rejection>>;
@@ -168,7 +168,6 @@ impl<'a> NumberCheck<'a> {
         let state = self.shards.state();
         let stored = self.shards.keys(shard)?;
         let is_written = state.written.contains(&shard);
-        let ignores_code = is_written && stored_keys::may_have_other_code_hashes(&state.versions);
 
         for index in numbers {
             let Some(item) = self.items.next().transpose()? else { return Ok(false) };
@@ -176,7 +175,6 @@ impl<'a> NumberCheck<'a> {
 
             match stored.get(&index) {
                 Some(&stored_key) if stored_key == collected_key => {}
-                Some(&stored_key) if ignores_code && stored_keys::match_without_code(stored_key, collected_key) => {}
                 Some(_) => return Ok(false),
                 // A written shard has a key for each of its items.
                 None if is_written => return Ok(false),

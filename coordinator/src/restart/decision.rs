@@ -46,7 +46,7 @@ pub struct WorkFolderState {
     pub path: PathBuf,
     /// The start that the folder stores.
     pub start: Option<String>,
-    /// Whether the folder stores the URL of an output. Up to release 0.6.0, the URL is stored only at the first upload.
+    /// Whether the folder stores the URL of an output. A folder without a start has it only after an upload.
     pub is_marked: bool,
     /// The output that the folder names, if that is not the command's output and still exists.
     pub other_output: Option<String>,
@@ -167,7 +167,7 @@ impl StoredState {
 
     /// Decides [`Self::work_folder_belongs_to_output`] if neither side names a start.
     ///
-    /// That is so before the first claim, and for all runs of releases up to 0.6.0. Only the traces that the work folder
+    /// That is so before the first claim, and for a stored run that has made none. Only the traces that the work folder
     /// has left in the output can then show that the two belong together.
     fn belongs_to_output_without_claim(&self) -> bool {
         if self.work.other_output.is_some() {
@@ -247,7 +247,7 @@ pub enum ShareDecision {
 
 /// Decides about the collected items of a part of `run`. `has_begun` says whether the part has published items.
 ///
-/// `owner` is the run for which the items were collected. Releases up to 0.6.0 did not store it.
+/// `owner` is the run for which the items were collected. A stored share may lack it.
 pub fn for_share(owner: Option<&str>, run: &str, has_begun: bool) -> ShareDecision {
     match owner {
         Some(owner) if owner == run => ShareDecision::Keep,
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_work_folder_of_an_older_release_needs_its_traces_in_the_output() {
+    fn a_work_folder_without_a_start_needs_its_traces_in_the_output() {
         assert_eq!(found(None, None, &["parts/0.status.json"]).decide(), RestartDecision::Continue);
         assert_eq!(found(None, None, &["parts/1.status.json"]).decide(), RestartDecision::StartAnew);
     }

@@ -154,8 +154,8 @@ impl Restorer<'_> {
 
     /// Puts the `records` of a shard back into its journal, and writes the shard if that makes it complete.
     ///
-    /// `items` is the list in the shard's manifest. A shard without a manifest is taken to be from an older release, which
-    /// stored a record for each item.
+    /// `items` is the list in the shard's manifest. A shard without a manifest is taken to have a record for each
+    /// item.
     fn reopen(&mut self, shard: u64, records: &Path, items: Option<&[ListedItem]>) -> anyhow::Result<()> {
         let first_item = self.shards.state().sharding().first_item(shard);
         let records = stages::records(records)?;

@@ -46,6 +46,9 @@ fn set_aside(folder: &Path) -> Result<Option<PathBuf>, Failure> {
         return Ok(None);
     }
 
+    // A process that has the folder as its `--out` holds only this lock.
+    let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
+
     let mut candidates = (1_u32..).map(|number| folder.with_added_extension(format!("old-{number}")));
     let new_path = candidates.find(|path| !path.exists()).context("there is no free name")?;
     fs::rename(folder, &new_path).with_context(|| format!("renaming {}", folder.display()))?;

@@ -5,7 +5,7 @@
 use std::{collections::BTreeMap, sync::atomic::Ordering};
 
 use assemble::{AssembleSettings, Assembler};
-use collect::{Listing, content_identity};
+use collect::Listing;
 use dataset::output::warnings;
 use runtime::{
     error::Failure,
@@ -73,11 +73,13 @@ impl PartRun<'_> {
         let Self { args, places, job, context, .. } = *self;
         let setup = self.setup().await?;
 
-        let resumed = places.resume(&setup.comparable_identity);
+        let resumed = places.resume(&setup.identity);
         let unfinished_folder = resumed.map_err(|refusal| self.with_cheapest_remedy(refusal, &setup))?;
         let Some(folder) = unfinished_folder else {
             return self.show_finished_run().await;
         };
+        let new_run = || advice::for_new_functions(&args.out, &args.collect.exclude);
+        compat::older_parts::ensure_same_items(&setup.identity, &setup.collect, &args.out, new_run)?;
 
         let Some(corpus) = job.collect(&setup, places, &context.stop).await? else {
             return Ok(()); // `--collect-only` ends here.
@@ -149,12 +151,9 @@ impl PartRun<'_> {
         let continued = earlier.filter(has_fixed_columns);
         let mut identity = self.with_later_stages(&items_identity)?.continuing(continued.as_ref())?;
         if saved.is_none() {
-            identity = compat::run_settings::with_format_of_older_parts(identity, &collect)?;
+            identity = compat::older_parts::with_their_format(identity)?;
         }
-
-        let comparable_identity =
-            tokio::task::block_in_place(|| content_identity::comparable(&identity, saved.as_ref(), paths, &collect))?;
-        Ok(RunSetup { listing, collect, items_identity, identity, comparable_identity, retry: None })
+        Ok(RunSetup { listing, collect, items_identity, identity, retry: None })
     }
 
     fn setup_of_retry(&self, retry: &RetryInput) -> Result<RunSetup, Failure> {
@@ -163,7 +162,6 @@ impl PartRun<'_> {
             listing: Listing::default(),
             collect: self.args.collect.clone(),
             items_identity: retry.identity.clone(),
-            comparable_identity: identity.clone(),
             identity,
             retry: Some(retry.clone()),
         })
@@ -192,7 +190,7 @@ impl PartRun<'_> {
             changed_input::describe(&places.destination.folder, &setup.listing, &saved, &setup.identity);
         let remedy = match changed_files {
             Some(description) => Some(description + &advice::for_new_functions(&args.out, excluded)),
-            None => advice::for_settings(&saved, &setup.comparable_identity, &args.assemble, &args.out, excluded),
+            None => advice::for_settings(&saved, &setup.identity, &args.assemble, &args.out, excluded),
         };
 
         match remedy {

@@ -45,7 +45,7 @@ fn reference_prompts_vary_unless_they_are_for_a_test_set() {
 fn a_run_of_an_older_release_keeps_its_one_notation() {
     let settings = assemble::AssembleSettings { profile: runtime::profile::Profile::Reference, ..Default::default() };
     let of_test_set = assemble::AssembleSettings { for_eval: true, ..settings.clone() }.identity();
-    for (rules, is_kept) in [(None, true), (Some(3), true), (Some(collect::CollectorVersion::default() as u8), false)] {
+    for (rules, is_kept) in [(None, true), (Some(3), true), (Some(collect::CURRENT_RULES), false)] {
         let own = settings.for_run(&serde_json::json!({ runtime::format::ITEM_RULES: rules })).identity();
         assert_eq!(own["wording"] == of_test_set["wording"], is_kept);
     }

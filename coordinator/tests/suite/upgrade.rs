@@ -4,7 +4,6 @@ use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use dataset::output::{read_rejections, read_samples};
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
-use runtime::output_folder::shard_manifest::{self, ShardManifest};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -123,43 +122,17 @@ fn continue_stopped_run(release: &str, out: &str) {
 
 /// 0.8.0 has stored wrong keys for mended functions. So at its second start, it has sealed the shards.
 #[test]
-fn a_run_in_which_a_release_has_mended_functions_goes_on_without_sealing() {
+fn a_run_in_which_a_release_has_mended_functions_has_each_of_them_once() {
     let folder = unpack("7c84cf7");
     let url = crate::chat::saying(testing::script::answer);
     for (out, seals) in [("mended-once", 0), ("mended-twice", 1)] {
         let events = fs::read_to_string(folder.path().join(out).join(".state/run.jsonl")).expect("a state");
         assert_eq!(events.matches(r#"{"sealed""#).count(), seals);
-        let said = expect_exit(0, folder.path(), &format!("run buggy.py --out {out} --model builtin --llm-url {url}"));
-        assert!(!said.contains("other items"), "{said}");
+        let before = read_samples(&folder.path().join(out)).expect("samples");
+        expect_exit(0, folder.path(), &format!("run buggy.py --out {out} --model builtin --llm-url {url}"));
         let out = folder.path().join(out);
         assert_eq!(json!([ids(&out).len(), counts(&out)["review"]["mended"]]), json!([3, 3]));
-    }
-}
-
-/// 0.8.0 masked fewer secrets, so the code that it stored for a rejection may differ from what is collected now.
-#[test]
-fn a_rejection_with_another_source_seals_no_run_of_0_8() {
-    for (version, is_sealed) in [("0.8.0", false), (env!("CARGO_PKG_VERSION"), true)] {
-        let folder = tempfile::tempdir().expect("a folder");
-        let (folder, out) = (folder.path(), folder.path().join("out"));
-        let expected = corpus_with_methods(folder, 12, "broad");
-        let run = "run rows.jsonl --writer builtin --collect broad --shard-size 8 --slots 1 --out out";
-        // All three shards are written, so their order does not matter.
-        crash(folder, run, "shard.done=3");
-
-        let path = out.join(".state/manifest-00000.bin");
-        let manifest = ShardManifest::<Value>::open(&path).expect("a manifest").expect("the shard is written");
-        let (head, functions, mut items) = manifest.body::<Value>().expect("its items");
-        let rejection = items.iter_mut().find(|item| !item.key.is_function).expect("a rejection");
-        rejection.key.code ^= 1;
-        fs::write(path, shard_manifest::encode(&head, &functions, &items).expect("JSON")).expect("a file");
-        let state = out.join(".state/run.jsonl");
-        let events = fs::read_to_string(&state).expect("a state");
-        fs::write(state, format!("{events}{}\n", json!({ "version": version }))).expect("a file");
-
-        let said = expect_exit(0, folder, run);
-        assert_eq!(said.contains("other items"), is_sealed, "{version}: {said}");
-        assert_eq!(ids(&out), expected);
+        assert!(read_samples(&out).expect("samples").starts_with(&before));
     }
 }
 
@@ -232,25 +205,21 @@ fn newer_and_unknown_formats_are_refused_and_stay_as_they_are() {
 }
 
 #[test]
-fn a_run_goes_on_if_its_benchmarks_now_include_the_folders_that_a_pattern_matches() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
-    let expected = corpus_with_methods(folder, 40, "reference");
-    let write = |name: &str| {
-        let file = folder.join("benchmarks").join(name);
-        fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
-        fs::write(file, json!({ "code": "def g(text): return text.title()" }).to_string()).expect("a file");
-    };
-    let flags = format!("--collect reference --shard-size 8 --decontaminate file://{}/benchmarks/*", folder.display());
-    let run = format!("run rows.jsonl --writer builtin --out out {flags}");
-    write("one.jsonl");
-    crash(folder, &run, "shard.done=1");
-    write("two.jsonl");
-    assert!(expect_exit(2, folder, &run).contains("decontaminate"));
-    fs::remove_file(folder.join("benchmarks/two.jsonl")).expect("a file");
-    write("more/two.jsonl");
-    assert!(expect_exit(0, folder, &run).contains("finished functions were not checked"));
-    assert_eq!(ids(&folder.join("out")), expected);
+fn the_datasets_of_all_releases_exclude_their_functions() {
+    for release in OLDER_RELEASES.into_iter().chain([LAST_RELEASE]) {
+        let folder = unpack(release);
+        let folder = folder.path();
+        fs::write(folder.join("corpus/new.py"), "def fee(x):\n    return x * 3 + 1\n").expect("a file");
+
+        let output = command(folder, "collect corpus --exclude finished").output().expect("it starts");
+        assert!(output.status.success(), "{release}: {output:?}");
+        let records = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
+        let collected = Vec::from_iter(records.map(|record| record.expect("JSON")["id"].clone()));
+
+        let samples = read_samples(&folder.join("finished")).expect("samples");
+        assert!(collected.contains(&json!("new.py")), "{release}");
+        assert!(samples.iter().all(|sample| !collected.contains(&json!(sample.function_id()))), "{release}");
+    }
 }
 
 /// Writes rows with a function and a method each. `--collect broad` finds both, and `reference` only the function. Returns
@@ -314,20 +283,74 @@ fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
     }
 }
 
+/// The releases whose archives have a run in parts. Part 0 is finished, part 1 is stopped, and part 2 has only collected.
+const RELEASES_IN_PARTS: [(&str, &str); 5] =
+    [("ba0f5f8", "0.6.0"), ("9a3d3e8", "0.7.0"), ("7c84cf7", "0.8.0"), ("bdc6fd6", "0.9.0"), ("3825c30", "0.10.0")];
+
 #[test]
 fn a_run_in_parts_of_a_release_is_finished() {
-    let folder = unpack("ba0f5f8");
-    let folder = folder.path();
-    for name in ["0.json", "0.status.json", "1.status.json"] {
-        edit(&folder.join("divided/parts").join(name), fit_to_machine);
+    for (release, version) in RELEASES_IN_PARTS {
+        finish_parts(unpack(release).path(), version);
+    }
+}
+
+#[test]
+fn the_parts_of_a_release_collect_again_if_their_items_are_lost() {
+    for (release, version) in RELEASES_IN_PARTS {
+        let folder = unpack(release);
+        for part in [1, 2] {
+            fs::remove_dir_all(folder.path().join(format!("work/run.part-{part}-of-3.job"))).expect("a folder");
+        }
+        finish_parts(folder.path(), version);
+    }
+}
+
+fn finish_parts(folder: &Path, version: &str) {
+    for name in ["0.json", "0.status.json", "1.status.json", "first-running.json", "0.of-3.json", "1.of-3.json"] {
+        let file = folder.join("divided/parts").join(name);
+        if fs::read_to_string(&file).is_ok_and(|text| text.contains("\"identity\"")) {
+            edit(&file, fit_to_machine);
+        }
     }
     edit(&folder.join("work/run.part-0-of-3/run.json"), fit_to_machine);
     edit(&folder.join("work/run.part-1-of-3/.state/run.jsonl"), |event| fit_to_machine(&mut event["open"]));
+    let before = ["divided", "work/run.part-1-of-3"].map(|place| read_samples(&folder.join(place)).expect("samples"));
+
     for part in [2, 1, 0] {
         let line = format!("{RUN} --out divided --parts 3 --shared-index index --work-dir work --part {part}");
         let said = expect_exit(0, folder, &line);
         assert!(!said.contains("is not used"), "{said}");
     }
-    assert_eq!(ids(&folder.join("divided")), ids(&folder.join("finished")));
-    assert_eq!(run_json(&folder.join("divided"))["versions"], json!(["0.6.0", env!("CARGO_PKG_VERSION")]));
+
+    let after = read_samples(&folder.join("divided")).expect("samples");
+    assert!(before.iter().flatten().all(|sample| after.contains(sample)), "{version}");
+    assert_eq!(ids(&folder.join("divided")), ids(&folder.join("finished")), "{version}");
+    assert_eq!(run_json(&folder.join("divided"))["versions"], json!([version, env!("CARGO_PKG_VERSION")]));
+}
+
+/// Parts without a shared index take the items in turn. 0.10.0 has numbered them as today, and 0.9.0 may not have.
+#[test]
+fn parts_that_take_turns_go_on_only_if_their_release_has_the_same_numbers() {
+    for (rules, goes_on) in [(5, true), (4, false)] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let folder = folder.path();
+        let expected = corpus_with_methods(folder, 40, "broad");
+        let run = "run rows.jsonl --writer builtin --mutants 0 --shard-size 8";
+        let part = |number: u32| format!("{run} --out out --work-dir work --parts 2 --part {number}");
+        expect_exit(0, folder, &part(0));
+        for file in ["0.json", "0.status.json", "0.of-2.json", "first-collecting.json", "first-running.json"] {
+            edit(&folder.join("out/parts").join(file), |stored| stored["identity"]["item_rules"] = json!(rules));
+        }
+
+        if goes_on {
+            expect_exit(0, folder, &part(1));
+            assert_eq!(ids(&folder.join("out")), expected);
+            continue;
+        }
+        assert!(expect_exit(2, folder, &part(1)).contains("--exclude out"));
+        expect_exit(0, folder, &format!("{run} --out rest --exclude out"));
+        let [first, rest] = ["out", "rest"].map(|out| ids(&folder.join(out)));
+        assert!(first.is_disjoint(&rest));
+        assert_eq!(&first | &rest, expected);
+    }
 }

@@ -10,10 +10,10 @@
 //! With `--derive`, a model writes new functions from the collected ones, and [`derived`] checks them. With a
 //! [`Division`], each part of a run collects only its own files.
 //!
-//! [`run_filter`] and [`explain`] implement the command `case2code collect`. `compat` recognises the input of runs that
-//! older releases began.
+//! [`run_filter`] and [`explain`] implement the command `case2code collect`. [`compat`] recognises an input by
+//! the forms in which identities have stored it.
 
-mod compat;
+pub mod compat;
 pub mod derived;
 mod division;
 mod explain;
@@ -26,7 +26,6 @@ mod reading;
 mod settings;
 mod surroundings;
 
-pub use compat::content_identity;
 pub use division::{Division, Share};
 pub use explain::explain;
 pub use filter::run_filter;
@@ -34,7 +33,7 @@ pub use listing::{
     digests::{Digests, FileDigest},
     discover::Listing,
     estimate::items_beyond,
-    identity::InputIdentity,
+    identity::{CURRENT_RULES, InputIdentity},
     input::Input,
     input_list::Inputs,
     skipped::Skipped,
@@ -48,4 +47,4 @@ pub use numbering::{
 pub use origin::names::unknown_license;
 pub use parsing::benchmarks::{Benchmarks, Overlap};
 pub use reading::record::read_function;
-pub use settings::{CollectProfile, CollectSettings, CollectorVersion, Files};
+pub use settings::{CollectProfile, CollectSettings, Files};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use python::AllowedImports;
 use records::reason::Reason;
 use remote::hub::Commits;
-use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
+use runtime::{error::Failure, manifest::Identity};
 use serde::{Deserialize, Serialize};
 
 /// Which functions are accepted.
@@ -34,7 +34,8 @@ pub enum Files {
     Project,
     /// All of these too
     All,
-    /// As in the first release: all files with the extensions that it knew, and repeated ids are not renamed
+    /// Only for a run that has stored this value: fewer kinds of files are read, and repeated ids are not renamed
+    #[value(hide = true)]
     Legacy,
 }
 
@@ -146,61 +147,10 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_long_contexts: bool,
-    /// Whether files are listed as before 0.5.0: with stale shards, and without the folders that a URL's pattern matches.
-    #[arg(skip)]
-    #[serde(skip)]
-    pub has_older_listing: bool,
-    /// The version of the collector with which the run began.
-    #[arg(skip)]
-    #[serde(skip)]
-    pub item_rules: CollectorVersion,
     /// For each unfinished run in `exclude`, a folder with its finished functions.
     #[arg(skip)]
     #[serde(skip)]
     pub snapshots: std::collections::BTreeMap<PathBuf, PathBuf>,
-}
-
-/// The versions of the collector, which decide which items an input gives. A run keeps the version with which it began,
-/// so that the numbers of its items stay the same. Its identity stores that version under [`ITEM_RULES`].
-///
-/// Each variant says how it differs from the later ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum CollectorVersion {
-    /// Up to 0.6.0: the repository and the licence of a file are not searched for. Only those methods are items that need no
-    /// object.
-    V1 = 1,
-    /// 0.7.0: copies are found by their tokens, and files are identified by their times.
-    V2,
-    /// 0.8.0: `--derive` does not take the family of a mended sample from its original code. `--exclude` parses rejected
-    /// code.
-    V3,
-    /// 0.9.0: `--exclude` skips failed functions and all that was rejected. Damaged code is accepted, and secrets are
-    /// searched for only in the accepted Python files of a project.
-    V4,
-    /// 0.10.0: a value is copied unless a top-level statement changes it directly. A standard module or a builtin is
-    /// taken even if the project has its own of that name. The key `license` of `setup.cfg` must be in lower case.
-    V5,
-    /// The current version.
-    #[default]
-    V6,
-}
-
-impl CollectorVersion {
-    pub(crate) fn predates_0_8(self) -> bool {
-        self < Self::V3
-    }
-
-    /// Returns the version with which a run began. The identity of a run of 0.6.0 or older does not name any.
-    pub fn of_run(identity: &Identity) -> Self {
-        match identity.settings().get(ITEM_RULES) {
-            None => Self::V1,
-            Some(number) if number == 2 => Self::V2,
-            Some(number) if number == 3 => Self::V3,
-            Some(number) if number == 4 => Self::V4,
-            Some(number) if number == 5 => Self::V5,
-            Some(_) => Self::V6,
-        }
-    }
 }
 
 /// Parses a value of `--imports`.
@@ -213,51 +163,32 @@ fn module_name(text: &str) -> Result<String, &'static str> {
 }
 
 impl CollectSettings {
-    /// Fixes the commit of each input and benchmark that is on the Hub. A resumed run keeps the commits and the
-    /// [`CollectorVersion`] of its `saved` identity.
+    /// Fixes the commit of each input and benchmark that is on the Hub. A resumed run keeps the commits of its
+    /// `saved` identity.
     ///
     /// # Errors
     /// The Hub does not give a dataset.
     pub fn pinned(self, inputs: &[PathBuf], saved: Option<&Identity>) -> Result<Self, Failure> {
-        let item_rules = saved.map(CollectorVersion::of_run).unwrap_or_default();
         let saved_commits = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
 
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());
         let commits = remote::hub::pin(arguments, &saved_commits.unwrap_or_default())?;
-        Ok(Self { commits, item_rules, ..self })
+        Ok(Self { commits, ..self })
     }
 
-    /// Whether the run began with 0.7.0 or earlier.
-    pub fn predates_0_8(&self) -> bool {
-        self.item_rules.predates_0_8()
-    }
-
-    /// Whether the run began with a release after 0.9.0.
-    pub(super) fn is_after_0_9(&self) -> bool {
-        self.item_rules > CollectorVersion::V4
-    }
-
-    /// Whether a function is copied only if it is sure to behave as in its project. Runs of 0.10.0 and older do not check that.
+    /// Whether a function is copied only if it is sure to behave as in its project.
     pub(super) fn copies_exactly(&self) -> bool {
-        self.item_rules > CollectorVersion::V5 && self.collect != CollectProfile::Reference
+        self.collect != CollectProfile::Reference
     }
 
     /// Returns the folders and tables to read for `--exclude`. An unfinished run is read from its snapshot.
     pub(super) fn excluded_paths(&self) -> impl Iterator<Item = &PathBuf> {
-        self.exclude.iter().map(|path| match self.snapshots.get(path) {
-            Some(snapshot) if !self.predates_0_8() => snapshot,
-            _ => path,
-        })
-    }
-
-    /// Whether every method and every `async` function is an item.
-    pub(super) fn counts_all_functions(&self) -> bool {
-        self.item_rules > CollectorVersion::V1 && self.collect != CollectProfile::Reference
+        self.exclude.iter().map(|path| self.snapshots.get(path).unwrap_or(path))
     }
 
     /// Whether two functions count as duplicates if they differ only in their names.
     pub(super) fn rejects_renamed_copies(&self) -> bool {
-        self.item_rules > CollectorVersion::V1 && self.collect == CollectProfile::Broad && self.derive == 0
+        self.collect == CollectProfile::Broad && self.derive == 0
     }
 
     /// Number of threads that parse.
@@ -282,9 +213,8 @@ impl CollectSettings {
         }
 
         let is_in_profile = self.collect != CollectProfile::Reference || reason == Reason::Duplicate;
-        let is_in_rules = self.is_after_0_9() || !matches!(reason, Reason::Redacted | Reason::Python2);
         let is_switched_off = self.without_screens.iter().any(|screen| screen == "all" || screen == reason.as_str());
-        is_in_profile && is_in_rules && !is_switched_off
+        is_in_profile && !is_switched_off
     }
 }
 

@@ -367,10 +367,6 @@ fn earlier_outputs_are_excluded() -> TestResult {
         items.iter().filter_map(|item| item.outcome.as_ref().ok()).map(|function| &*function.id).collect();
     assert_eq!(ids, ["0", "1", "2", "3"], "it is no duplicate any more");
 
-    let of_older_run = CollectSettings { item_rules: collect::CollectorVersion::V4, ..settings.clone() };
-    let items: Vec<Item> = Collector::new(std::slice::from_ref(&rows), &of_older_run)?.collect::<Result<_, _>>()?;
-    let numbered = items.iter().filter_map(|item| Some((item.index, &*item.outcome.as_ref().ok()?.id)));
-    assert_eq!(numbered.collect::<Vec<_>>(), [(0, "0"), (1, "1"), (2, "3")]);
     let before = settings.identity()?;
     fs::write(out.join("rejected/part-00001.jsonl"), format!("{}\n", rejection.replace('2', "3")))?;
     assert_ne!(settings.identity()?, before);

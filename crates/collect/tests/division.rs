@@ -9,7 +9,7 @@ use std::{
     thread,
 };
 
-use collect::{CollectSettings, Collector, Division, Index, Input, Inputs, Item};
+use collect::{CURRENT_RULES, CollectSettings, Collector, Division, Index, Input, Inputs, Item};
 use records::{Function, reason::Reason};
 use remote::SharedFolder;
 use runtime::{error::Failure, shutdown::CancellationToken};
@@ -27,6 +27,7 @@ fn member(family: usize, kind: usize) -> String {
 struct Run {
     folder: TempDir,
     settings: CollectSettings,
+    item_rules: u64,
 }
 
 impl Run {
@@ -42,7 +43,7 @@ impl Run {
                 rows + "{\"id\": \"x\", \"content\": \"(\"}\n",
             )?;
         }
-        Ok(Self { folder, settings })
+        Ok(Self { folder, settings, item_rules: CURRENT_RULES })
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -62,6 +63,7 @@ impl Run {
             own_folder: self.path(&format!("{state}-{part}")),
             shared_folder: SharedFolder::open(self.folder.path(), "shared").map_err(Failure::Usage)?,
             collector: "test".into(),
+            item_rules: self.item_rules,
             stop: CancellationToken::new(),
         };
         let report = |missing: &[u32]| {
@@ -158,5 +160,31 @@ fn other_functions_and_damaged_files_are_errors() -> Result<(), Failure> {
     assert!(problem(run.part(1, 2, "new-state", false)).contains("from-0-0: it is damaged"));
     run.settings.min_lines = 100;
     assert!(problem(run.part(0, 2, "new-state", false)).contains("finds other functions"));
+    Ok(())
+}
+
+#[test]
+fn a_part_of_a_run_with_other_rules_keeps_its_verdicts_if_it_finds_other_items() -> Result<(), Failure> {
+    let mut run = Run::new(CollectSettings::default())?;
+    let before = run.all_parts(2, "state")?.remove(1);
+
+    // One more item at the start of the part changes the numbers of all others.
+    let file = run.path("corpus/3.jsonl");
+    fs::write(&file, "{\"id\": \"new\", \"content\": \"(\"}\n".to_owned() + &fs::read_to_string(&file)?)?;
+    run.item_rules -= 1;
+    let after = run.part(1, 2, "new-state", false)?;
+
+    let expected = reasons(&[before]);
+    assert!(expected.contains(&None) && expected.contains(&Some(Reason::Duplicate)));
+    assert_eq!(reasons(&[after])[1..], expected);
+    Ok(())
+}
+
+#[test]
+fn no_keys_are_added_to_an_index_whose_functions_have_other_hashes() -> Result<(), Failure> {
+    let run = Run { item_rules: 2, ..Run::new(CollectSettings::default())? };
+    let refusal = run.part(0, 2, "state", false).map(drop).expect_err("an error");
+    assert!(refusal.to_string().contains("lacks part 0"), "{refusal}");
+    assert!(!run.path("shared/keys").exists());
     Ok(())
 }

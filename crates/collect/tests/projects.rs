@@ -4,9 +4,8 @@
 
 use std::{collections::BTreeMap, fs, path::Path, process::Command};
 
-use collect::{CollectSettings, Collector, CollectorVersion, Input, InputIdentity, run_filter};
+use collect::{CollectSettings, Collector, Input, InputIdentity, run_filter};
 use records::Meta;
-use runtime::manifest::Identity;
 use serde_json::json;
 
 const FUNCTION: &str = "def fee(x):\n    return x * 3 + 1\n";
@@ -213,32 +212,11 @@ fn a_run_does_not_continue_with_another_licence() {
 }
 
 #[test]
-fn a_run_of_an_older_release_keeps_its_licences() {
+fn the_key_of_a_licence_in_setup_cfg_may_have_capitals() {
     let folder = tempfile::tempdir().expect("a folder");
     write(folder.path(), "fees.py", FUNCTION);
-    let identity_with = |metadata: &str, item_rules| {
-        write(folder.path(), "setup.cfg", metadata);
-        let (arguments, settings) = ([folder.path().to_owned()], CollectSettings { item_rules, ..Default::default() });
-        let inputs = Input::discover(&arguments, &settings).expect("input");
-        InputIdentity::of(&arguments, &inputs, &settings).expect("an identity").0
-    };
-    let reads_capitals = |version| identity_with("[metadata]\nLICENSE = ISC", version) != identity_with("", version);
-    assert!(reads_capitals(CollectorVersion::V6) && !reads_capitals(CollectorVersion::V5));
-}
-
-#[test]
-fn a_run_of_an_older_release_keeps_its_items() {
-    let input = [Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/methods/module.py")];
-    let ids_after = |saved: &Identity| {
-        let settings = CollectSettings::default().pinned(&input, Some(saved)).expect("settings");
-        let items = Collector::new(&input, &settings).expect("input").flatten();
-        Vec::from_iter(items.map(|item| item.outcome.map_or_else(|rejection| rejection.id, |function| function.id)))
-    };
-    let older = Identity::new(json!({ "schema": 7 })).expect("an identity");
-    let newer = Identity::new(CollectSettings::default().identity().expect("settings")).expect("an identity");
-    assert_eq!(ids_after(&older), ["module.py:1"]);
-    assert_eq!(ids_after(&newer).len(), fs::read_to_string(&input[0]).expect("a file").matches("def ").count());
-    assert_eq!(older.differences_to_part(&newer), ["item_rules (was 1, is 6)"]);
+    write(folder.path(), "setup.cfg", "[metadata]\nLICENSE = ISC");
+    assert_eq!(collected(folder.path(), &[])["fees.py"]["license"], json!("ISC"));
 }
 
 #[test]

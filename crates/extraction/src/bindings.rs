@@ -2,10 +2,9 @@
 
 use std::cell::OnceCell;
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashMap;
 use python::{
     Module,
-    changes::changed_names,
     imports::{AllowedImports, Import, imports_of},
     scope::defined_names,
 };
@@ -29,8 +28,6 @@ pub struct Bindings<'m, 'a> {
     pub imports: HashMap<&'m str, Import>,
     /// For each statement, the imported names that it uses. They are found when they are first needed.
     imported_names: Vec<OnceCell<Vec<ImportedName>>>,
-    /// The names whose values the module changes directly. Only runs of 0.10.0 and older look at these.
-    pub changed_names: HashSet<&'m str>,
 }
 
 /// An imported module, function or class.
@@ -50,7 +47,6 @@ impl<'m, 'a> Bindings<'m, 'a> {
             defining_statements: HashMap::default(),
             imports: HashMap::default(),
             imported_names: module.statements.iter().map(|_| OnceCell::new()).collect(),
-            changed_names: changed_by_older_rules(module, allowed_imports),
         };
         for index in 0..module.statements.len() {
             bindings.add_statement(index);
@@ -68,14 +64,6 @@ impl<'m, 'a> Bindings<'m, 'a> {
         }
         bindings
     }
-}
-
-/// Returns the names whose values count as changed in a run of 0.10.0 or older, and none for a later run.
-pub(crate) fn changed_by_older_rules<'a>(module: &Module<'a>, allowed_imports: &AllowedImports) -> HashSet<&'a str> {
-    if allowed_imports.is_exact {
-        return HashSet::default();
-    }
-    changed_names(module.statements.iter().map(|statement| statement.node))
 }
 
 impl Bindings<'_, '_> {

@@ -77,7 +77,7 @@ pub fn ngram_hashes(word_hashes: &[u64]) -> impl Iterator<Item = u64> {
     word_hashes.windows(NGRAM_WORDS).map(hash)
 }
 
-/// Hashes the tokens of a function and its context, for `--collect reference` and for runs of 0.7.0 and older.
+/// Hashes the tokens of a function and its context, for `--collect reference`.
 pub fn token_hash(module: &Module, definition: &Definition, dependencies: Option<&Dependencies>) -> Fingerprint {
     let mut bytes = Vec::new();
     for index in program_statements(definition, dependencies) {

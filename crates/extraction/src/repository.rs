@@ -108,10 +108,6 @@ impl ContextSearch<'_> {
                 return Ok(Err(obstacle));
             }
         }
-
-        if walk.needs_value_that_another_file_changes(load)? {
-            return Ok(Err(Obstacle("another file changes a value".to_owned())));
-        }
         Ok(Ok(walk.copied))
     }
 }
@@ -236,22 +232,6 @@ impl NameWalk {
     fn set_origin(&mut self, name: String, origin: String) -> Result<(), Obstacle> {
         let first_origin = self.origins.entry(name.clone()).or_insert_with(|| origin.clone());
         if *first_origin == origin { Ok(()) } else { Err(Obstacle::of(&name, "has different meanings in two files")) }
-    }
-
-    /// Whether one of the visited files imports a value that the function needs, and changes it. Only runs of 0.10.0
-    /// and older know of such changes here.
-    fn needs_value_that_another_file_changes<E>(&self, load: &LoadFile<E>) -> Result<bool, E> {
-        let paths: BTreeSet<&String> = self.seen.iter().map(|name| &name.path).collect();
-        for importer in paths {
-            let Some(file) = load(importer)? else { continue };
-            for import in &file.changed_imports {
-                let Some(path) = find_file(import, importer, load)? else { continue };
-                if self.seen.contains(&NameInFile { path, name: import.name.clone() }) {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(false)
     }
 }
 

@@ -38,13 +38,11 @@ pub type LoadFile<'l, E> = dyn Fn(&str) -> Result<Option<Arc<RepositoryFile>>, E
 #[derive(Clone, Debug)]
 pub struct RepositoryFile {
     names: HashMap<String, BoundName>,
-    /// Imports of values that the module changes, such as `TABLE` in `TABLE["a"] = 1`. Only for runs of 0.10.0 and older.
-    pub(super) changed_imports: Vec<Import>,
     /// Whether the file has `from __future__ import annotations`.
     pub(super) postpones_annotations: bool,
     /// The names that are imported several times with the same meaning. In `names`, they are [`BoundName::Unusable`].
     repeated_imports: HashMap<String, BoundName>,
-    /// What the file may change while it is imported. It is empty for runs of 0.10.0 and older, and so is `source`.
+    /// What the file may change while it is imported.
     pub(crate) on_import: ModuleChanges,
     source: Arc<str>,
     /// The results of the methods with these names, found on demand.
@@ -117,27 +115,18 @@ impl RepositoryFile {
         let nodes = || module.statements.iter().map(|statement| statement.node);
         let mut file = Self {
             names: HashMap::default(),
-            changed_imports: Vec::new(),
             postpones_annotations: nodes().any(postpones_annotations),
             repeated_imports: HashMap::default(),
-            on_import: ModuleChanges::default(),
-            source: Arc::default(),
+            on_import: ModuleChanges::of(module, Extent::Import),
+            source: module.source.into(),
             in_all_functions: OnceLock::new(),
             imported_paths: OnceLock::new(),
         };
-        if allowed_imports.is_exact {
-            file.on_import = ModuleChanges::of(module, Extent::Import);
-            file.source = module.source.into();
-        }
-
-        let changed = crate::bindings::changed_by_older_rules(module, allowed_imports);
-        let mut imported = file.add_names(module, allowed_imports, &changed);
+        let mut imported = file.add_names(module, allowed_imports);
 
         // An imported name that is unusable only because it is bound several times may still have one meaning.
         let hidden = module.names_hidden_by_star_imports();
-        imported.retain(|name| {
-            matches!(file.names[*name], BoundName::Unusable(_)) && !changed.contains(name) && !hidden.contains(name)
-        });
+        imported.retain(|name| matches!(file.names[*name], BoundName::Unusable(_)) && !hidden.contains(name));
         if !imported.is_empty() {
             for (name, repeated) in module.repeated_imports(allowed_imports, |name| imported.contains(name)) {
                 let bound = BoundName::Import { index: repeated.first_index, import: repeated.import };
@@ -150,14 +139,8 @@ impl RepositoryFile {
         file
     }
 
-    /// Adds the names that the statements of the module bind, and returns those that an import binds. `changed` has the
-    /// names whose values the module changes.
-    fn add_names<'m>(
-        &mut self,
-        module: &'m Module,
-        allowed_imports: &AllowedImports,
-        changed: &HashSet<&str>,
-    ) -> HashSet<&'m str> {
+    /// Adds the names that the statements of the module bind, and returns those that an import binds.
+    fn add_names<'m>(&mut self, module: &'m Module, allowed_imports: &AllowedImports) -> HashSet<&'m str> {
         let mut imported = HashSet::default();
         for (index, statement) in module.statements.iter().enumerate() {
             let mut imports: HashMap<&str, Import> = imports_of(statement.node, allowed_imports).into_iter().collect();
@@ -169,10 +152,7 @@ impl RepositoryFile {
                     imported.insert(name);
                 }
 
-                let bound = if changed.contains(name) {
-                    self.changed_imports.extend(import);
-                    BoundName::Unusable("is changed after its definition")
-                } else if let Some(import) = import {
+                let bound = if let Some(import) = import {
                     BoundName::Import { index, import }
                 } else if defined_names(statement.node) != [name] {
                     BoundName::Unusable("is bound inside another statement, or together with other names")

@@ -1,7 +1,9 @@
 //! Finds functions that would run but give no useful samples, such as generators. These screens look only at the
 //! source.
 
-use python::{Module, scope::defined_names, statement::is_import, stdlib, syntax::Nodes, with_module};
+use python::{
+    Module, changes::changed_names, scope::defined_names, statement::is_import, stdlib, syntax::Nodes, with_module,
+};
 use records::reason::Reason;
 use ruff_python_ast::{Expr, Stmt, StmtFunctionDef};
 
@@ -89,7 +91,9 @@ impl Bindings<'_, '_> {
         }
 
         let program = || program_statements(definition, Some(dependencies));
-        if let Some(name) = program().find_map(|index| self.changed_name(index)) {
+        if !self.allowed_imports.is_exact
+            && let Some(name) = self.changed_name(program())
+        {
             failed.push((Reason::ChangedGlobal, format!("the module changes `{name}` after its definition")));
         }
         if let Some(read) = program().find_map(|index| self.external_read(index)) {
@@ -98,14 +102,13 @@ impl Bindings<'_, '_> {
         failed
     }
 
-    /// Returns a name that the statement defines and that the module changes later. Setting an attribute of an imported
-    /// module does not count.
-    fn changed_name(&self, index: usize) -> Option<&str> {
-        let node = self.module.statement(index).node;
-        if is_import(node) {
-            return None;
-        }
-        defined_names(node).into_iter().find(|name| self.changed_names.contains(name))
+    /// Returns a name that one of these statements defines, and that the module changes directly. Setting an attribute
+    /// of an imported module does not count.
+    fn changed_name(&self, statements: impl Iterator<Item = usize>) -> Option<&str> {
+        let changed = changed_names(self.module.statements.iter().map(|statement| statement.node));
+
+        let definitions = statements.map(|index| self.module.statement(index).node).filter(|node| !is_import(node));
+        definitions.flat_map(defined_names).find(|name| changed.contains(name))
     }
 
     /// Describes the first thing that the statement reads from outside the program.

@@ -77,8 +77,8 @@ pub struct AllowedImports {
     pub is_broad: bool,
     /// Whether every module is allowed.
     pub allows_all: bool,
-    /// Whether the collector is that of a release after 0.10.0. It resolves all names as Python does, and leaves
-    /// changed values to `extraction::ImportedFiles`.
+    /// Whether the code is copied out of a project, and is not a whole program, such as a model's rewrite. All names
+    /// are then resolved as Python does, and changed values are left to `extraction::ImportedFiles`.
     pub is_exact: bool,
     /// The standard modules that a module of the project hides. Their names mean that module.
     hidden_modules: Vec<&'static str>,

@@ -6,26 +6,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use runtime::{error::Failure, manifest::Identity};
+use runtime::error::Failure;
 use serde_json::{Value, json};
 
 use crate::{CollectSettings, Input, Listing, listing::input::InputKind, numbering::excluded::shard_files_of};
 
-/// Returns the `identity` of a command in a form that can be compared with the `saved` one. If that is of format 1, all
-/// local files are read.
-///
-/// # Errors
-/// A file cannot be read.
-pub fn comparable(
-    identity: &Identity,
-    saved: Option<&Identity>,
-    arguments: &[PathBuf],
-    settings: &CollectSettings,
-) -> Result<Identity, Failure> {
-    if !saved.is_some_and(Identity::has_content_hashes) {
-        return Ok(identity.clone());
-    }
-
+/// Returns the settings of an identity that describe files. All local files are read for that.
+pub(super) fn describe(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Value, Failure> {
     let mut excluded_files = Vec::new();
     for folder in &settings.exclude {
         excluded_files.extend(shard_files_of(folder)?);
@@ -35,7 +22,7 @@ pub fn comparable(
         arguments.iter().map(|argument| entry_of_argument(argument, settings)).collect::<Result<_, _>>()?;
     let decontaminate = entries_of_files(&settings.decontaminate)?;
     let exclude = entries_of_files(&excluded_files)?;
-    Ok(identity.with(json!({ "inputs": inputs, "decontaminate": decontaminate, "exclude": exclude }))?)
+    Ok(json!({ "inputs": inputs, "decontaminate": decontaminate, "exclude": exclude }))
 }
 
 /// Returns a list with one entry for each file.

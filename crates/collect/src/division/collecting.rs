@@ -18,7 +18,8 @@ const CHECKPOINTS_PER_SEGMENT: u64 = 25;
 
 impl Division {
     /// Does the first step, or the rest of it. If an earlier process has published the keys of this part, other parts
-    /// may rely on them. Those keys then stay as they are, and this process must find the same ones.
+    /// may rely on them. Those keys then stay as they are, and this process must find the same ones,
+    /// unless the run began with other rules.
     pub(super) fn collect(
         &self,
         progress: &mut SpoolProgress,
@@ -29,6 +30,9 @@ impl Division {
         fs::create_dir_all(&self.own_folder).with_context(|| format!("creating {}", self.own_folder.display()))?;
         let mail = self.mail_of(self.part);
         let published = mail.sent_by(Round::Keys, self.part)?;
+        if published.is_none() {
+            self.ensure_may_publish_keys()?;
+        }
 
         if self.must_start_over(&mail, progress, published.as_ref())? {
             self.forget_verdicts();
@@ -47,7 +51,7 @@ impl Division {
 
         match published {
             None => mail.finish(Round::Keys, &progress.sent),
-            Some(published) if published == progress.sent => Ok(()),
+            Some(published) if published == progress.sent || self.may_find_other_items(settings) => Ok(()),
             Some(_) => Err(Failure::Usage(format!(
                 "part {} finds other functions than it has stored in {}; use the version of case2code that stored them \
                  with a new --state or --work-dir, or start the run from scratch with another --shared-index",

@@ -18,6 +18,7 @@
 
 mod collecting;
 mod comparison;
+mod compat;
 mod keys;
 mod mail;
 mod share;
@@ -55,6 +56,8 @@ pub struct Division {
     pub shared_folder: SharedFolder,
     /// Identifies the version of the program, because another version may find other items.
     pub collector: String,
+    /// The rules with which the run began. See [`crate::CURRENT_RULES`].
+    pub item_rules: u64,
     /// Whether this part compares the keys of parts that have not done so, instead of waiting for them.
     pub compares_for_others: bool,
     /// Ends the work between two items.
@@ -92,7 +95,11 @@ impl Division {
 
             let compare_for = |part| self.compare(part, &sent_keys, settings);
             let sent_verdicts = self.wait_for_all(Round::Verdicts, &find_stopped, compare_for)?;
-            let verdicts = self.receive_verdicts(&sent_verdicts, progress.items())?;
+            let verdicts = if sent_keys[self.part as usize] == progress.sent {
+                self.receive_verdicts(&sent_verdicts, progress.items())?
+            } else {
+                self.verdicts_by_id(&progress, &sent_keys, &sent_verdicts)?
+            };
             saved_state::replace(&verdicts_file, &verdicts)?;
         }
 

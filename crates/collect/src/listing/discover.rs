@@ -22,7 +22,6 @@ use crate::{
     CollectSettings, Digests, Input, Inputs,
     origin::Origins,
     reading::{subjects, unique_ids::hash},
-    settings::CollectorVersion,
 };
 
 /// The origins of this many files are found together.
@@ -98,7 +97,7 @@ impl Listing {
     pub(crate) fn unchecked(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Self, Failure> {
         let mut listed = InputsBuilder::default();
         let mut skipped = Skipped::default();
-        let mut origins = Origins::new(settings.threads(), settings.item_rules);
+        let mut origins = Origins::new(settings.threads());
         if arguments.is_empty() {
             listed.push(Input::stdin());
         }
@@ -113,7 +112,7 @@ impl Listing {
                 let mut inputs = inputs_of(&path, settings, &mut skipped)?.iter().peekable();
                 while inputs.peek().is_some() {
                     let mut batch = Vec::from_iter(inputs.by_ref().take(FILES_AT_ONCE));
-                    add_origins(&mut batch, &path, &mut origins, settings)?;
+                    add_origins(&mut batch, &path, &mut origins)?;
                     listed.extend(batch);
                 }
             }
@@ -241,15 +240,9 @@ fn samples_in(dataset: &Path) -> Result<Inputs, Failure> {
 }
 
 /// Sets the origin of each Python file and notebook among the inputs of an argument.
-fn add_origins(
-    inputs: &mut [Input],
-    argument: &Path,
-    origins: &mut Origins,
-    settings: &CollectSettings,
-) -> Result<(), Failure> {
+fn add_origins(inputs: &mut [Input], argument: &Path, origins: &mut Origins) -> Result<(), Failure> {
     let sources: Vec<&mut Input> = inputs.iter_mut().filter(|input| input.kind.is_source()).collect();
-    // Runs up to 0.6.0, which have the collector `V1`, do not search for origins.
-    if sources.is_empty() || settings.item_rules == CollectorVersion::V1 {
+    if sources.is_empty() {
         return Ok(());
     }
 

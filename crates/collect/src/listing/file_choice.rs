@@ -74,7 +74,7 @@ struct FolderContents<'a> {
 
 impl<'a> FolderContents<'a> {
     fn of(found: &Inputs, settings: &'a CollectSettings) -> Self {
-        let stale_shards = StaleShards::among(found.iter(), settings);
+        let stale_shards = StaleShards::among(found.iter());
 
         let is_table_on_hub = |input: Input| input.is_on_hub() && input.kind == InputKind::Rows;
         let is_source_below_top =
@@ -143,11 +143,7 @@ pub(crate) struct StaleShards {
 
 impl StaleShards {
     /// Reads the state files among the inputs.
-    pub fn among(inputs: impl Iterator<Item = Input>, settings: &CollectSettings) -> Self {
-        if settings.has_older_listing {
-            return Self { current_shards: HashMap::new() };
-        }
-
+    pub fn among(inputs: impl Iterator<Item = Input>) -> Self {
         let read_state = |state_file: Input| {
             let folder = state_file.path.parent()?.to_owned();
             let shards = SavedShards::read(state_file.open().ok()?)?;

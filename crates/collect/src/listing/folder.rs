@@ -15,10 +15,7 @@ use super::{
     input_list::InputsBuilder,
     skipped::{SkipReason, Skipped},
 };
-use crate::{
-    CollectSettings, Input, Inputs,
-    settings::{CollectorVersion, Files},
-};
+use crate::{CollectSettings, Input, Inputs, settings::Files};
 
 /// A folder with one of these entries is a virtual environment.
 const ENVIRONMENT_MARKS: [&str; 2] = ["pyvenv.cfg", "conda-meta"];
@@ -81,10 +78,10 @@ impl FolderWalk<'_> {
         ignore_files: IgnoreFiles,
     ) -> Result<(), Failure> {
         // Some Git repositories ignore `*`, and add their files by force. Such a repository looks empty, so it is
-        // walked again without its ignore files. Runs up to 0.6.0 do not do that.
+        // walked again without its ignore files.
         let is_empty_subfolder = number != FolderTree::ROOT && tree.entries(number).len() == 0;
         let may_be_all_ignored = is_empty_subfolder && ignore_files == IgnoreFiles::Obeyed;
-        if may_be_all_ignored && self.settings.item_rules > CollectorVersion::V1 && folder.join(".git").exists() {
+        if may_be_all_ignored && folder.join(".git").exists() {
             return self.add_all(folder, IgnoreFiles::Disregarded);
         }
 

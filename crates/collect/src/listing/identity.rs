@@ -11,21 +11,22 @@ use serde_json::{Value, json};
 
 use super::input::FileVersion;
 use crate::{
-    CollectSettings, Digests, Input, Inputs,
-    compat::file_times,
-    numbering::excluded::shard_files_of,
-    parsing::benchmark_tables::{MatchedFolders, tables_of},
-    settings::CollectorVersion,
+    CollectSettings, Digests, Input, Inputs, numbering::excluded::shard_files_of, parsing::benchmark_tables::tables_of,
 };
+
+/// The version of the rules by which raw code becomes items. A new run stores it under [`ITEM_RULES`], and keeps it.
+///
+/// Raise it if an input gives other items than before, because the parts of a run rely on the numbers of items.
+pub const CURRENT_RULES: u64 = 6;
 
 /// What an identity hashes of one file. The label is its name, with further texts that must not change, such as an ETag
 /// or a hash of its bytes.
-type LabelAndVersion = (String, FileVersion);
+pub(crate) type LabelAndVersion = (String, FileVersion);
 
 /// Identifies the input files of a run, which can only resume with the same ones.
 ///
-/// A run compares the bytes of local files. Runs of 0.7.0 and older, and other commands, compare names, sizes and
-/// modification times. Objects in a store have an ETag instead.
+/// A run compares the bytes of local files. Other commands compare names, sizes and modification times.
+/// Objects in a store have an ETag instead.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InputIdentity {
     /// The command's arguments.
@@ -53,11 +54,6 @@ impl InputIdentity {
             return Err(Failure::Usage(message.into()));
         }
 
-        if settings.predates_0_8() {
-            let versions = inputs.iter().map(file_times::label_and_version);
-            return Ok((Self::of_versions(arguments, versions), Digests::default()));
-        }
-
         let digests = Digests::of(inputs, settings.threads())?;
         Ok((Self::of_versions(arguments, versions_of(&digests)), digests))
     }
@@ -81,11 +77,10 @@ impl InputIdentity {
     /// # Errors
     /// [`Failure::Unavailable`] if a file does not exist.
     pub fn of_benchmarks(arguments: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
-        let tables = tables_of(arguments, commits, MatchedFolders::Read)?;
-        Ok(Self::of_unread_tables(arguments, &tables))
+        Ok(Self::of_unread_tables(arguments, &tables_of(arguments, commits)?))
     }
 
-    fn of_unread_tables(arguments: &[PathBuf], tables: &[Input]) -> Self {
+    pub(crate) fn of_unread_tables(arguments: &[PathBuf], tables: &[Input]) -> Self {
         let label_and_version = |table: &Input| match &table.object {
             Some(object) => (format!("{}\0{}", object.url, object.version), FileVersion::of_size(object.size)),
             None => (table.path.display().to_string(), table.version.unwrap_or_default()),
@@ -93,19 +88,7 @@ impl InputIdentity {
         Self::of_versions(arguments, tables.iter().map(label_and_version))
     }
 
-    /// Returns the identity of the tables in the output folders of earlier runs, without reading them.
-    ///
-    /// # Errors
-    /// A folder cannot be read.
-    pub fn of_outputs(folders: &[PathBuf]) -> Result<Self, Failure> {
-        let mut files = Vec::new();
-        for folder in folders {
-            files.extend(shard_files_of(folder)?);
-        }
-        Ok(Self { arguments: as_texts(folders), ..Self::of_files(&files)? })
-    }
-
-    fn of_versions(arguments: &[PathBuf], files: impl Iterator<Item = LabelAndVersion>) -> Self {
+    pub(crate) fn of_versions(arguments: &[PathBuf], files: impl Iterator<Item = LabelAndVersion>) -> Self {
         let mut identity = Self { arguments: as_texts(arguments), ..Self::default() };
         let mut hasher = blake3::Hasher::new();
 
@@ -126,13 +109,9 @@ impl CollectSettings {
     /// [`Failure::Unavailable`] if such a file cannot be read.
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
-        // `item_rules` is the version of the collector. The identity of a run begun by 0.6.0 or older has no such
-        // field, and must stay as it is.
-        if self.item_rules > CollectorVersion::V1 {
-            identity[ITEM_RULES] = json!(self.item_rules as u8);
-        }
+        identity[ITEM_RULES] = json!(CURRENT_RULES);
         if !self.decontaminate.is_empty() {
-            identity["decontaminate"] = json!(self.benchmark_identity(MatchedFolders::Read)?);
+            identity["decontaminate"] = json!(self.benchmark_identity()?);
         }
         if !self.exclude.is_empty() {
             identity["exclude"] = json!(self.excluded_identity()?);
@@ -141,22 +120,14 @@ impl CollectSettings {
     }
 
     /// Returns the identity of the tables that `--decontaminate` names.
-    pub(crate) fn benchmark_identity(&self, matched_folders: MatchedFolders) -> Result<InputIdentity, Failure> {
-        let tables = tables_of(&self.decontaminate, &self.commits, matched_folders)?;
-        if self.predates_0_8() {
-            return Ok(InputIdentity::of_unread_tables(&self.decontaminate, &tables));
-        }
-
+    fn benchmark_identity(&self) -> Result<InputIdentity, Failure> {
+        let tables = tables_of(&self.decontaminate, &self.commits)?;
         let digests = Digests::of(&Inputs::from_iter(tables), self.threads())?;
         Ok(InputIdentity::of_versions(&self.decontaminate, versions_of(&digests)))
     }
 
     /// Returns the identity of the tables that `--exclude` names.
     fn excluded_identity(&self) -> Result<InputIdentity, Failure> {
-        if self.predates_0_8() {
-            return InputIdentity::of_outputs(&self.exclude);
-        }
-
         let mut hashed_tables = Vec::new();
         let mut sizes_of_rejections = Vec::new();
         for folder in self.excluded_paths() {
@@ -164,7 +135,7 @@ impl CollectSettings {
                 let metadata = fs::metadata(&table)?;
                 // Tables of rejections are large, and nothing else needs to read them. So only their sizes count.
                 let has_rejections = table.parent().is_some_and(|parent| parent.ends_with("rejected"));
-                if has_rejections && self.item_rules > CollectorVersion::V3 {
+                if has_rejections {
                     sizes_of_rejections.push((String::new(), FileVersion::of_size(metadata.len())));
                 } else {
                     hashed_tables.push(Input::local(table, String::new(), Some(&metadata)));
@@ -178,7 +149,7 @@ impl CollectSettings {
 }
 
 /// Labels each file with the hash of its bytes. Its modification time does not count then.
-fn versions_of(digests: &Digests) -> impl Iterator<Item = LabelAndVersion> {
+pub(crate) fn versions_of(digests: &Digests) -> impl Iterator<Item = LabelAndVersion> {
     digests.iter().map(|file| (format!("{}\0{}", file.name, file.hash), FileVersion::of_size(file.bytes)))
 }
 

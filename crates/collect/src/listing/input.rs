@@ -38,7 +38,7 @@ pub struct Input {
     pub(crate) object: Option<Object>,
     /// The version that a local file had when it was listed. `None` if its metadata could not be read.
     pub(crate) version: Option<FileVersion>,
-    /// The repository and the licence of a source file's folder. `None` in a run of 0.6.0 or older.
+    /// The repository and the licence of a source file's folder. `None` for other local files.
     pub(crate) origin: Option<Arc<Origin>>,
 }
 

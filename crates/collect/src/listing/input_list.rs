@@ -221,7 +221,7 @@ mod tests {
                 modified_s: -5,
                 modified_ns: 7,
             }),
-            origin: number.is_multiple_of(5).then(|| Origin::unknown(true).into()),
+            origin: number.is_multiple_of(5).then(|| Origin::default().into()),
             ..Input::local(OsStr::from_bytes(b"not\xffutf8").into(), format!("{number}.py"), None)
         };
         let inputs: Inputs = (0..100).map(input).collect();

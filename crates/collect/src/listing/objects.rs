@@ -12,12 +12,7 @@ use super::{
     probe,
     skipped::{SkipReason, Skipped},
 };
-use crate::{
-    CollectSettings,
-    compat::file_names::is_legacy_name,
-    origin::Origin,
-    settings::{CollectorVersion, Files},
-};
+use crate::{CollectSettings, compat::file_names::is_legacy_name, origin::Origin, settings::Files};
 
 /// Lists the inputs that a URL names, sorted by path. Like a local argument, it may name a file, a folder or a pattern.
 ///
@@ -28,11 +23,9 @@ pub(crate) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skip
     let mut inputs = Vec::new();
 
     // Each folder that a pattern matches is read as if it were an argument.
-    if !settings.has_older_listing {
-        for subfolder in std::mem::take(&mut found.subfolders) {
-            let subfolder_url = url_of_folder(&subfolder);
-            inputs.extend(inputs_of(subfolder, &subfolder_url, settings, skipped)?);
-        }
+    for subfolder in std::mem::take(&mut found.subfolders) {
+        let subfolder_url = url_of_folder(&subfolder);
+        inputs.extend(inputs_of(subfolder, &subfolder_url, settings, skipped)?);
     }
     inputs.extend(inputs_of(found, url, settings, skipped)?);
 
@@ -65,7 +58,7 @@ fn inputs_of(
         let start = if named == Named::Folder { folder.len() } else { start_of_file_name };
         object.key[start..].to_owned()
     };
-    let inputs = objects.into_iter().map(|object| input_of(name_of(&object), object, settings)).collect();
+    let inputs = objects.into_iter().map(|object| input_of(name_of(&object), object)).collect();
 
     match named {
         Named::Folder => choose_in_folder(inputs, url, settings, skipped),
@@ -74,15 +67,14 @@ fn inputs_of(
     }
 }
 
-fn input_of(name: String, object: Object, settings: &CollectSettings) -> Input {
-    let has_origin = settings.item_rules > CollectorVersion::V1;
+fn input_of(name: String, object: Object) -> Input {
     Input {
         path: PathBuf::from(&object.url),
         kind: InputKind::of_name(&name),
         name,
         object: Some(object),
         version: None,
-        origin: has_origin.then(|| Origin::unknown(settings.predates_0_8()).into()),
+        origin: Some(Origin::default().into()),
     }
 }
 
@@ -117,7 +109,7 @@ fn choose_among_matches(
     settings: &CollectSettings,
     skipped: &mut Skipped,
 ) -> Result<Vec<Input>, Failure> {
-    let stale_shards = StaleShards::among(inputs.iter().cloned(), settings);
+    let stale_shards = StaleShards::among(inputs.iter().cloned());
     for input in inputs.extract_if(.., |input| stale_shards.contains(input)) {
         skipped.add(SkipReason::Stale, input.display_path());
     }

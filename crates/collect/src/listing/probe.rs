@@ -199,9 +199,9 @@ fn find_code(table: Table, settings: &CollectSettings) -> Result<(), TableProble
                 has_content_column |= has_empty_content;
 
                 // The corpus may only have failed to download this row's code, so the search goes on. It ends if the
-                // header shows that no row has code. A run of 0.9.0 or older always ends it here.
+                // header shows that no row has code.
                 let no_row_has_code = has_header && !has_content_column;
-                if no_row_has_code || !settings.is_after_0_9() {
+                if no_row_has_code {
                     break;
                 }
             }

@@ -76,6 +76,11 @@ impl Skipped {
         }
     }
 
+    /// The number of files and folders that are skipped for this reason.
+    pub(crate) fn count(&self, reason: SkipReason) -> usize {
+        self.by_reason.get(&reason).map_or(0, |skipped| skipped.count)
+    }
+
     /// Returns one line for each reason.
     pub fn lines(&self) -> impl Iterator<Item = String> {
         self.by_reason.iter().map(|(reason, SkippedPaths { count, first_paths })| {

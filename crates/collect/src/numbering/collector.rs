@@ -1,8 +1,7 @@
 //! Turns the parser's candidates into items, numbered in the order of the input.
 //!
 //! The checks that depend on earlier functions happen here, on one thread. So the number of threads that parse changes
-//! nothing. The parts of a run choose their items by number. The numbers must therefore not change, so a run keeps
-//! using the collector of the version that began it (`item_rules` in its saved settings).
+//! nothing. The parts of a run choose their items by number, so other numbers need other [`crate::CURRENT_RULES`].
 
 use std::{ops::Range, path::PathBuf, sync::Arc};
 
@@ -185,9 +184,8 @@ impl Collector {
         };
         let outcome = outcome.map_err(|rejection| secrets.mask(rejection, &self.settings));
 
-        // Only runs that began after 0.9.0 leave a repeated rejection out at this point.
         let was_rejected_before = outcome.as_ref().is_err_and(|rejection| self.excluded.has_rejection(rejection));
-        if was_rejected_before && self.settings.is_after_0_9() {
+        if was_rejected_before {
             self.left_out += 1;
             return Ok(None);
         }
@@ -205,11 +203,6 @@ impl Collector {
     /// Adds a function that an earlier run has finished to the index, so that its copies are rejected as they would be
     /// without `--exclude`. Returns `None` if the function is a copy itself.
     fn note_finished(&mut self, mut function: Box<ParsedFunction>) -> anyhow::Result<Option<Found>> {
-        // Runs of 0.9.0 and older skip such a function without adding it to the index.
-        if !self.settings.is_after_0_9() {
-            return Ok(None);
-        }
-
         let is_original = self.compare_with_earlier(&mut function)?.is_none();
         self.left_out += 1;
         Ok(is_original.then_some(Found::Finished(self.left_out, function)))

@@ -1,17 +1,13 @@
 //! Reads what the licence files and the package metadata of one folder say.
-//!
-//! In this file, `predates_0_8` says that the run reads licences as release 0.7.0 did.
 
 use std::{fs, path::Path};
 
 use super::{
     metadata,
     names::{Declaration, families_in},
-    older,
     small_files::read,
     statement,
 };
-use crate::settings::CollectorVersion;
 
 /// A file with one of these words in its name is a licence file.
 const LICENSE_WORDS: [&str; 5] = ["license", "licence", "copying", "unlicense", "licenses"];
@@ -28,18 +24,11 @@ const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_
 const LICENSES_FOLDER: &str = "LICENSES";
 
 /// Returns the declarations of the licence files and metadata files among `names`, which are entries of `folder`.
-pub(super) fn declarations_in(folder: &Path, names: &[String], version: CollectorVersion) -> Vec<Declaration> {
-    let predates_0_8 = version.predates_0_8();
-    let mut declarations: Vec<Declaration> =
-        names.iter().filter_map(|name| of_license_file(folder, name, predates_0_8)).collect();
-    if !predates_0_8 {
-        declarations.extend(names.iter().filter_map(|name| of_further_terms(folder, name)));
-    }
-
-    // Release 0.7.0 looks into the folder of licences only if there is no licence file.
-    let reads_licenses_folder = !predates_0_8 || declarations.is_empty();
-    if reads_licenses_folder && names.iter().any(|name| name == LICENSES_FOLDER) {
-        declarations.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER), predates_0_8));
+pub(super) fn declarations_in(folder: &Path, names: &[String]) -> Vec<Declaration> {
+    let mut declarations: Vec<Declaration> = names.iter().filter_map(|name| of_license_file(folder, name)).collect();
+    declarations.extend(names.iter().filter_map(|name| of_further_terms(folder, name)));
+    if names.iter().any(|name| name == LICENSES_FOLDER) {
+        declarations.extend(of_licenses_folder(&folder.join(LICENSES_FOLDER)));
     }
 
     // The text of the LGPL 3 only adds to that of the GPL 3, so a project under the LGPL ships both texts. The GPL is
@@ -50,8 +39,8 @@ pub(super) fn declarations_in(folder: &Path, names: &[String], version: Collecto
 
     for name in names.iter().filter(|name| metadata::FILES.contains(&name.as_str())) {
         let text = read(&folder.join(name)).unwrap_or_default();
-        let fields = metadata::licenses_in(name, &text, version);
-        declarations.extend(fields.iter().map(|field| of_text(field, predates_0_8)));
+        let fields = metadata::licenses_in(name, &text);
+        declarations.extend(fields.iter().map(|field| statement::of_file(field)));
     }
     declarations
 }
@@ -86,13 +75,8 @@ fn sorted_names(folder: &Path, is_wanted: impl Fn(&String) -> bool) -> Option<Ve
     Some(names)
 }
 
-/// Judges the text of a licence file, or a field of metadata.
-fn of_text(text: &str, predates_0_8: bool) -> Declaration {
-    if predates_0_8 { older::of_text(text) } else { statement::of_file(text) }
-}
-
 /// Returns `None` if the file is no licence file.
-fn of_license_file(folder: &Path, name: &str, predates_0_8: bool) -> Option<Declaration> {
+fn of_license_file(folder: &Path, name: &str) -> Option<Declaration> {
     let kind = LicenseName::of(name)?;
     let path = folder.join(name);
     if path.is_dir() {
@@ -100,7 +84,7 @@ fn of_license_file(folder: &Path, name: &str, predates_0_8: bool) -> Option<Decl
     }
 
     let declaration = match read(&path) {
-        Some(text) if covers_whole_folder(name, predates_0_8) => of_text(&text, predates_0_8),
+        Some(text) if covers_whole_folder(name) => statement::of_file(&text),
         _ => Declaration::Unclear,
     };
     if declaration.exact().is_some() {
@@ -110,16 +94,15 @@ fn of_license_file(folder: &Path, name: &str, predates_0_8: bool) -> Option<Decl
     match kind {
         // A file such as `apache.txt` may be about something else.
         LicenseName::OfLicense => None,
-        LicenseName::General if predates_0_8 => Some(Declaration::Unclear),
         LicenseName::General => Some(declaration),
     }
 }
 
 /// Whether a licence file with this name applies to everything in its folder. A file such as `LICENSE.fonts` covers
 /// only a part of its folder, and does not say which.
-fn covers_whole_folder(name: &str, predates_0_8: bool) -> bool {
+fn covers_whole_folder(name: &str) -> bool {
     // A file such as `LICENSE_HEADER` has the notice for all source files.
-    if !predates_0_8 && name.to_lowercase().contains("header") {
+    if name.to_lowercase().contains("header") {
         return true;
     }
 
@@ -128,9 +111,9 @@ fn covers_whole_folder(name: &str, predates_0_8: bool) -> bool {
     families_in(name).other_words.split_whitespace().all(is_neutral)
 }
 
-fn of_licenses_folder(folder: &Path, predates_0_8: bool) -> Vec<Declaration> {
+fn of_licenses_folder(folder: &Path) -> Vec<Declaration> {
     let declaration_of = |name: String| match read(&folder.join(name)) {
-        Some(text) => of_text(&text, predates_0_8),
+        Some(text) => statement::of_file(&text),
         None => Declaration::Unclear,
     };
 

@@ -22,7 +22,6 @@ use super::{
     small_files::read,
     statement,
 };
-use crate::settings::CollectorVersion;
 
 /// What a list says about one file.
 pub(super) struct ListedLicense<'l> {
@@ -240,9 +239,7 @@ fn declaration_of_package(metadata_folder: &Path) -> Declaration {
         let folders =
             [metadata_folder.to_owned(), metadata_folder.join("licenses"), metadata_folder.join("license_files")];
         for folder in folders {
-            // Runs that 0.7.0 began never get here, and all later ones read these folders alike.
-            let version = CollectorVersion::default();
-            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default(), version));
+            declarations.extend(declarations_in(&folder, &names_in(&folder).unwrap_or_default()));
         }
     }
 

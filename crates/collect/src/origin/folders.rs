@@ -21,7 +21,6 @@ use super::{
     names::Declaration,
     small_files,
 };
-use crate::settings::CollectorVersion;
 
 /// The code in such a folder is other people's, so the licence of the project around it does not hold. The names are in
 /// lower case, and without `_` and `-`.
@@ -43,20 +42,17 @@ struct FolderFacts {
 }
 
 impl FolderFacts {
-    fn read(path: &Path, version: CollectorVersion) -> Result<Self, Failure> {
-        let predates_0_8 = version.predates_0_8();
+    fn read(path: &Path) -> Result<Self, Failure> {
         let names = evidence::names_beside_code(path);
         let declarations = match &names {
             None => vec![Declaration::Unclear],
-            Some(names) if predates_0_8 => evidence::declarations_in(path, names, version),
             Some(names) => {
                 let about_folder: Vec<String> = names.iter().filter(|name| !is_sidecar(name)).cloned().collect();
-                evidence::declarations_in(path, &about_folder, version)
+                evidence::declarations_in(path, &about_folder)
             }
         };
 
-        // Release 0.7.0 knows neither lists of files nor sidecars.
-        let names = if predates_0_8 { Vec::new() } else { names.unwrap_or_default() };
+        let names = names.unwrap_or_default();
         Ok(Self {
             declaration: Declaration::agreed(&declarations),
             lists: FileLists::read(path, &names),
@@ -82,12 +78,11 @@ struct ParentFolder<'a> {
 pub(crate) struct Origins {
     folders: HashMap<PathBuf, FolderFacts>,
     threads: usize,
-    version: CollectorVersion,
 }
 
 impl Origins {
-    pub fn new(threads: usize, version: CollectorVersion) -> Self {
-        Self { folders: HashMap::new(), threads, version }
+    pub fn new(threads: usize) -> Self {
+        Self { folders: HashMap::new(), threads }
     }
 
     /// Returns the origin of each of the `files`, which were found through an `argument` of the command.
@@ -116,9 +111,8 @@ impl Origins {
     fn read_folders<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) -> Result<(), Failure> {
         let unread: BTreeSet<&Path> = paths.into_iter().filter(|path| !self.folders.contains_key(*path)).collect();
         let threads = self.threads.min(unread.len());
-        let version = self.version;
 
-        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path, version))) {
+        for (path, facts) in parallel::map(threads, unread, |path| (path, FolderFacts::read(path))) {
             self.folders.insert(path.to_owned(), facts?);
         }
         Ok(())
@@ -139,9 +133,6 @@ impl Origins {
             }
         }
 
-        if self.version.predates_0_8() {
-            return Ok(folder);
-        }
         // The metadata of an installed package lies beside the package.
         Ok(installation_folder(folder).unwrap_or(folder))
     }
@@ -151,15 +142,13 @@ impl Origins {
         let paths = file.ancestors().skip(1).take_while(|folder| folder.starts_with(top));
         let mut parents: Vec<ParentFolder> =
             paths.map(|path| ParentFolder { path, facts: &self.folders[path] }).collect();
-        let mut origin = Origin::unknown(self.version.predates_0_8());
+        let mut origin = Origin::default();
 
         if let Some((depth, tree)) = nearest_work_tree(&parents) {
             let clone = parents[depth].path;
             parents.truncate(depth + 1);
 
-            if self.version.predates_0_8() {
-                origin.checkout = tree.checkout.clone();
-            } else if let Some(checkout) = tree.checkout_of(relative(file, clone)) {
+            if let Some(checkout) = tree.checkout_of(relative(file, clone)) {
                 origin.checkout = checkout;
             } else {
                 // The file is not tracked, so the licences in the folders of the clone's project do not apply to the

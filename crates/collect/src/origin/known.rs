@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use records::Meta;
 
-use super::{git::Checkout, header, older};
+use super::{git::Checkout, header};
 
 /// What the surroundings of a file say about its repository and its licence.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,16 +19,9 @@ pub(crate) struct Origin {
     /// Whether `license` also holds for a file that names a licence of its own. If the two differ, the licence is
     /// unknown.
     pub(super) is_binding: bool,
-    /// Whether the run reads licences as 0.7.0 did.
-    pub(super) predates_0_8: bool,
 }
 
 impl Origin {
-    /// Returns the origin of a file without surroundings.
-    pub fn unknown(predates_0_8: bool) -> Self {
-        Self { predates_0_8, ..Self::default() }
-    }
-
     /// Returns the entries of `meta` for a file with this source. What is unknown is left out.
     pub fn meta(&self, source: &str) -> Meta {
         let Checkout { name, url, commit } = self.checkout.clone();
@@ -46,13 +39,8 @@ impl Origin {
 
     /// Returns the licence of a file with this source, which may name a licence of its own.
     pub fn license_of(&self, source: &str) -> Option<String> {
-        let inherited = self.license.as_deref();
-        if self.predates_0_8 {
-            return older::license_of(source, inherited);
-        }
-
         let Some(declaration) = header::declaration_of(source) else { return self.license.clone() };
-        let confirmed = inherited.filter(|license| declaration.confirms(license));
+        let confirmed = self.license.as_deref().filter(|license| declaration.confirms(license));
         if self.is_binding && confirmed.is_none() {
             return None;
         }

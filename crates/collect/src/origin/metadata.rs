@@ -4,22 +4,19 @@ use config::{Config, File, FileFormat};
 use python::syntax::{Nodes, last_name, text_of};
 
 use super::small_files::{IniEntry, ini_entries};
-use crate::settings::CollectorVersion;
 
 /// The files that can have the metadata of a package.
 pub(super) const FILES: [&str; 4] = ["pyproject.toml", "setup.cfg", "setup.py", "PKG-INFO"];
 
 /// Returns the licence fields and licence classifiers in one of the [`FILES`]. A file that does not parse has none.
-pub(super) fn licenses_in(file: &str, text: &str, version: CollectorVersion) -> Vec<String> {
+pub(super) fn licenses_in(file: &str, text: &str) -> Vec<String> {
     let metadata = match file {
         "pyproject.toml" => of_pyproject(text).unwrap_or_default(),
         "setup.py" => of_setup(text).unwrap_or_default(),
-        "setup.cfg" => {
-            let ignores_case = |entry: &IniEntry| version > CollectorVersion::V5 && !entry.is_indented;
-            of_lines(text, "metadata", |entry| {
-                entry.key == "license" || ignores_case(entry) && entry.key.eq_ignore_ascii_case("license")
-            })
-        }
+        "setup.cfg" => of_lines(text, "metadata", |entry| {
+            // An indented line may belong to a description, such as `License: see below`.
+            entry.key == "license" || !entry.is_indented && entry.key.eq_ignore_ascii_case("license")
+        }),
         _ => {
             // In `PKG-INFO`, the description of the package follows the first empty line.
             let headers = text.split("\n\n").next().unwrap_or_default();
@@ -44,7 +41,7 @@ pub(super) fn licenses_of_package(text: &str) -> Vec<String> {
     const FOLD: &str = "\u{1}";
     let unfolded = text.replace("\n ", FOLD).replace("\n\t", FOLD);
 
-    let licenses = licenses_in("PKG-INFO", &unfolded, CollectorVersion::default());
+    let licenses = licenses_in("PKG-INFO", &unfolded);
     licenses.into_iter().map(|field| field.replace(FOLD, "\n")).collect()
 }
 

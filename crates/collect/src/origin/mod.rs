@@ -12,7 +12,6 @@
 //! - `statement` judges a whole text. `texts` aligns its `words` with the `references`, which are the known licences.
 //!   `sentences` judges the rest of the text by a `vocabulary`, after `paragraphs` has split it.
 //! - [`names`] reads and compares the names of licences.
-//! - `older` reads licences as release 0.7.0 did.
 
 mod comments;
 mod evidence;
@@ -23,7 +22,6 @@ pub(crate) mod header;
 mod known;
 mod metadata;
 pub(crate) mod names;
-mod older;
 mod paragraphs;
 mod references;
 pub(crate) mod rows;

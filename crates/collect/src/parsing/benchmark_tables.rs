@@ -7,37 +7,22 @@ use runtime::{error::Failure, output_folder::SampleFiles};
 
 use crate::{Input, listing::input::InputKind};
 
-/// What happens to the folders that the pattern in a URL matches.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MatchedFolders {
-    /// Their tables are read.
-    Read,
-    /// They are left out, as releases up to 0.4.0 did.
-    LeftOut,
-}
-
 /// Lists the tables that the arguments name. A folder stands for the tables in it.
-pub(crate) fn tables_of(
-    arguments: &[PathBuf],
-    commits: &Commits,
-    matched_folders: MatchedFolders,
-) -> Result<Vec<Input>, Failure> {
+pub(crate) fn tables_of(arguments: &[PathBuf], commits: &Commits) -> Result<Vec<Input>, Failure> {
     let mut tables = Vec::new();
     for argument in arguments {
         match argument.to_str().filter(|text| remote::is_url(text)) {
-            Some(url) => tables.extend(tables_at_url(url, commits, matched_folders)?),
+            Some(url) => tables.extend(tables_at_url(url, commits)?),
             None => tables.extend(local_tables(argument)?),
         }
     }
     Ok(tables)
 }
 
-fn tables_at_url(url: &str, commits: &Commits, matched_folders: MatchedFolders) -> Result<Vec<Input>, Failure> {
+fn tables_at_url(url: &str, commits: &Commits) -> Result<Vec<Input>, Failure> {
     let found = remote::find(url, commits)?;
     let mut objects = found.objects;
-    if matched_folders == MatchedFolders::Read {
-        objects.extend(found.subfolders.into_iter().flat_map(|subfolder| subfolder.objects));
-    }
+    objects.extend(found.subfolders.into_iter().flat_map(|subfolder| subfolder.objects));
 
     let mut tables = Vec::new();
     for object in objects {

@@ -12,7 +12,7 @@ use remote::hub::Commits;
 use runtime::error::Failure;
 use serde_json::Value;
 
-use super::benchmark_tables::{MatchedFolders, tables_of};
+use super::benchmark_tables::tables_of;
 use crate::Input;
 
 const COLUMNS: [&str; 6] = ["prompt", "canonical_solution", "code", "original_code", "text", "task_id"];
@@ -28,9 +28,6 @@ pub struct Benchmarks {
     ngrams: HashMap<u64, usize>,
     /// The fingerprints of the functions in solutions.
     fingerprints: HashMap<Fingerprint, usize>,
-    /// The hashes of the functions' structure. A run begun by version 0.7.0 or older compares these instead of
-    /// fingerprints.
-    structures: HashMap<Fingerprint, usize>,
 }
 
 /// One row of a benchmark.
@@ -62,7 +59,7 @@ impl Benchmarks {
         // Each argument is one benchmark, and may stand for several tables.
         let mut tables_by_benchmark = Vec::new();
         for argument in files {
-            tables_by_benchmark.push(tables_of(std::slice::from_ref(argument), commits, MatchedFolders::Read)?);
+            tables_by_benchmark.push(tables_of(std::slice::from_ref(argument), commits)?);
         }
 
         for (benchmark, tables) in tables_by_benchmark.into_iter().enumerate() {
@@ -152,12 +149,11 @@ impl Benchmarks {
             self.add_words(task, &word_hashes(code));
         }
 
-        for SimilarityHashes { code_words, docstring_words, structure, .. } in hashes {
+        for SimilarityHashes { code_words, docstring_words, .. } in hashes {
             self.add_words(task, &code_words);
             for words in &docstring_words {
                 self.add_words(task, words);
             }
-            self.structures.entry(structure).or_insert(task);
         }
         for function in functions {
             self.fingerprints.entry(function.fingerprint()).or_insert(task);
@@ -196,15 +192,6 @@ impl Benchmarks {
             }
         }
         self.overlap_in_words(words)
-    }
-
-    /// Like [`Self::overlap`], as 0.7.0 and older releases computed it.
-    pub(crate) fn older_overlap(&self, function: &SimilarityHashes) -> Option<Overlap> {
-        if let Some(overlap) = self.overlap_in_words(function) {
-            return Some(overlap);
-        }
-        let task = self.structures.get(&function.structure)?;
-        Some(self.overlap_with(*task, "it is a function of"))
     }
 
     /// Looks for a shared n-gram, first in the code of a function and then in its docstrings.

@@ -45,10 +45,8 @@ pub(crate) fn candidates_of(
         Ok(raw) => raw,
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
-    // Runs of 0.9.0 and older mask secrets as soon as a rejection is made. Later runs do that only at the end.
-    let masks_at_once = !settings.is_after_0_9();
     let must_pass_tests = settings.copies_exactly();
-    let source = Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), masks_at_once, must_pass_tests });
+    let source = Arc::new(EnclosingSource { raw, location, secrets: secrets.to_vec(), must_pass_tests });
 
     if source.raw.is_subject {
         return Ok(vec![subjects::seed_of(&source)]);
@@ -86,12 +84,6 @@ fn candidates_of_module(
         None => settings.allowed_imports(),
     };
     let parsed = python::with_module_for(&text, &allowed_imports, |module| {
-        // A run of 0.7.0 or older keeps rejecting newer syntax, so that its items do not change.
-        if settings.predates_0_8()
-            && let Some(error) = &module.newer_syntax
-        {
-            return reject_all(Reason::SyntaxError, location.syntax_error_detail(error, header_lines));
-        }
         let home = &HomeModule::new(module, &allowed_imports, header_lines, repository);
         let checker = FunctionChecker { benchmarks, settings, module, bindings: None, home };
         check_module(checker, &allowed_imports, source)
@@ -169,10 +161,7 @@ fn check_functions(
     let header_lines = home.header_lines;
     let raw = &source.raw;
     let mut outline = Outline::of(module);
-    outline.follows_constructors = !settings.predates_0_8();
-    if settings.copies_exactly() {
-        outline.changes_on_import = Box::new(|attribute| home.names().may_change_attribute(attribute));
-    }
+    outline.changes_on_import = Box::new(|attribute| home.names().may_change_attribute(attribute));
     let extractor = Extractor::new(checker, &outline);
 
     // In a file that belongs to no repository, somebody may have put similar functions together on purpose. So they
@@ -209,8 +198,8 @@ fn check_functions(
     Ok(candidates)
 }
 
-/// Checks one function or method. Only a top-level function has a `definition`. Returns `None` if the settings do not
-/// count the function as an item.
+/// Checks one function or method. Only a top-level function has a `definition`. Returns `None` if the function is
+/// no item: `--collect reference` knows only top-level functions.
 fn check_function<'a>(
     checker: &FunctionChecker,
     extractor: &Extractor<'_, 'a>,
@@ -218,10 +207,10 @@ fn check_function<'a>(
     definition: Option<&Definition>,
 ) -> Result<Option<CheckResult>, Failure> {
     let checked_copy = definition.map(|definition| checker.check_copy(definition)).transpose()?;
-    if checker.settings.counts_all_functions() || extractor.is_independent(found) {
-        return extractor.check(found, checked_copy).map(Some);
+    if checker.settings.collect == CollectProfile::Reference {
+        return Ok(checked_copy);
     }
-    Ok(checked_copy)
+    extractor.check(found, checked_copy).map(Some)
 }
 
 /// Rejects a function if it is a near twin of an accepted function a little earlier in the same file.

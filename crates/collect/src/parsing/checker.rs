@@ -38,10 +38,10 @@ pub(crate) struct FunctionChecker<'m, 'a> {
 
 /// Returns the top-level functions of a module. The `reasons` of each are the basic requirements that it fails.
 pub(crate) fn definitions_in(module: &Module, settings: &CollectSettings) -> Vec<Definition> {
-    if settings.is_after_0_9() && settings.collect != CollectProfile::Reference {
-        extraction::definitions_with_all_parameters(module)
-    } else {
+    if settings.collect == CollectProfile::Reference {
         extraction::definitions(module)
+    } else {
+        extraction::definitions_with_all_parameters(module)
     }
 }
 
@@ -62,7 +62,7 @@ impl FunctionChecker<'_, '_> {
     fn check_in_repository(&self, definition: &Definition, message: String) -> Result<CheckResult, Failure> {
         let Self { home, settings, .. } = *self;
         // Without a repository, the search only finds out why a name is missing.
-        let can_explain = settings.copies_exactly() && settings.collect != CollectProfile::SelfContained;
+        let can_explain = settings.collect != CollectProfile::SelfContained;
         if home.repository.is_none() && !can_explain {
             return Ok(Err((Reason::UndefinedGlobal, message)));
         }
@@ -87,7 +87,7 @@ impl FunctionChecker<'_, '_> {
 
     /// Adds the cause to a message that lists missing names. A hint at a flag says enough.
     pub fn explained(&self, message: String, Obstacle(cause): &Obstacle) -> String {
-        let is_clear = message.contains(Rejection::FLAG_HINT) || !self.settings.copies_exactly();
+        let is_clear = message.contains(Rejection::FLAG_HINT);
         if is_clear { message } else { format!("{message}: {cause}") }
     }
 
@@ -218,14 +218,12 @@ impl FunctionChecker<'_, '_> {
     /// Rejects a program that uses a string whose value differs from what its author saw. That is either a placeholder
     /// which the corpus has put in place of personal data, or the name of a module.
     fn check_texts(&self, program: &str) -> Result<(), Problem> {
-        let applies = |reason| self.settings.is_after_0_9() && self.settings.is_enabled(reason);
-
-        if applies(Reason::Redacted)
+        if self.settings.is_enabled(Reason::Redacted)
             && let Some(mark) = extraction::redaction_mark(program)
         {
             return Err((Reason::Redacted, format!("computes with the mark {mark}")));
         }
-        if applies(Reason::ReadsOutside) && extraction::reads_module_name(program) {
+        if self.settings.is_enabled(Reason::ReadsOutside) && extraction::reads_module_name(program) {
             return Err((Reason::ReadsOutside, "reads the name of a module".to_owned()));
         }
         Ok(())

@@ -85,7 +85,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
     }
 
     /// Whether this is a method that needs no object, and so counts as a function.
-    pub fn is_independent(&self, found: &FoundFunction) -> bool {
+    fn is_independent(&self, found: &FoundFunction) -> bool {
         self.may_extract() && self.outline.is_independent(found)
     }
 
@@ -195,25 +195,16 @@ impl<'m, 'a> Extractor<'m, 'a> {
             return Err(needs_class());
         }
 
-        let settings = self.checker.settings;
-        if settings.copies_exactly()
-            && found.is_method()
+        if found.is_method()
             && let Some(word) = SIGNS_OF_METHODS.iter().find(|word| function.program().contains(*word))
         {
             return Err((Reason::NeedsSelf, format!("uses `{word}`, which tells a method from its copy")));
         }
 
-        let problem = match settings.copies_exactly() {
-            _ if !settings.is_enabled(Reason::ChangedGlobal) => return Ok(()),
-            true if self.outline.has_alternative(found) => {
-                format!("another definition of `{}` may run instead", found.name)
-            }
-            false if self.outline.is_changed(found) => {
-                format!("the module changes `{}` after its definition", found.name)
-            }
-            _ => return Ok(()),
-        };
-        Err((Reason::ChangedGlobal, problem))
+        if self.checker.settings.is_enabled(Reason::ChangedGlobal) && self.outline.has_alternative(found) {
+            return Err((Reason::ChangedGlobal, format!("another definition of `{}` may run instead", found.name)));
+        }
+        Ok(())
     }
 
     /// Whether the context of a method defines its class. A prompt would show that class, and with it the answer.

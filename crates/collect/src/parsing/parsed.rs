@@ -44,10 +44,7 @@ pub(crate) struct EnclosingSource {
     pub location: SourceLocation,
     /// The secrets, such as passwords, that are defined or repeated in the code.
     pub secrets: Vec<String>,
-    /// Whether these secrets are masked as soon as a rejection is made, and not only at the end. The items of a run of
-    /// 0.9.0 or older depend on that.
-    pub masks_at_once: bool,
-    /// Whether its functions must pass the project's tests. That is not so in a run of 0.10.0 or older.
+    /// Whether its functions must pass the project's tests. That is not so with `--collect reference`.
     pub must_pass_tests: bool,
 }
 
@@ -87,12 +84,8 @@ impl Hashes {
 
         if needs_similarity || !benchmarks.is_empty() {
             let words = extraction::similarity_hashes(module, definition, dependencies);
-            let overlap = if settings.predates_0_8() {
-                benchmarks.older_overlap(&words)
-            } else {
-                benchmarks.overlap(&words, || extraction::canonical_with_helpers(module, definition, dependencies))
-            };
-            if let Some(overlap) = overlap {
+            let functions = || extraction::canonical_with_helpers(module, definition, dependencies);
+            if let Some(overlap) = benchmarks.overlap(&words, functions) {
                 return Err((Reason::Contaminated, overlap.detail));
             }
 
@@ -101,42 +94,17 @@ impl Hashes {
             }
         }
 
-        let exact = if settings.predates_0_8() || settings.collect == CollectProfile::Reference {
-            Self::of_tokens(module, definition, dependencies, settings)
-        } else {
-            Self::of_canonical_form(module, definition, dependencies, settings)
-        };
-        Ok(Self { similarity, ..exact })
-    }
+        if settings.collect == CollectProfile::Reference {
+            let fingerprint = extraction::token_hash(module, definition, dependencies);
+            return Ok(Self { fingerprint, similarity, unnamed: None });
+        }
 
-    /// Takes the fingerprint from the canonical form of a function.
-    fn of_canonical_form(
-        module: &Module,
-        definition: &Definition,
-        dependencies: Option<&Dependencies>,
-        settings: &CollectSettings,
-    ) -> Self {
         let function = extraction::canonical(module, definition, dependencies);
-        if settings.rejects_renamed_copies() {
-            Self { fingerprint: function.duplicate_key(), similarity: None, unnamed: function.into_unnamed() }
+        Ok(if settings.rejects_renamed_copies() {
+            Self { fingerprint: function.duplicate_key(), similarity, unnamed: function.into_unnamed() }
         } else {
-            Self { fingerprint: function.with_names(&function.name), similarity: None, unnamed: None }
-        }
-    }
-
-    /// Takes the fingerprint from the tokens of a function, for `--collect reference` and for runs of 0.7.0 and older.
-    fn of_tokens(
-        module: &Module,
-        definition: &Definition,
-        dependencies: Option<&Dependencies>,
-        settings: &CollectSettings,
-    ) -> Self {
-        if settings.rejects_renamed_copies()
-            && let Some(unnamed) = extraction::unnamed_code(module, definition, dependencies)
-        {
-            return Self { fingerprint: unnamed.fingerprint(), similarity: None, unnamed: Some(unnamed) };
-        }
-        Self { fingerprint: extraction::token_hash(module, definition, dependencies), similarity: None, unnamed: None }
+            Self { fingerprint: function.with_names(&function.name), similarity, unnamed: None }
+        })
     }
 }
 
@@ -223,10 +191,9 @@ impl EnclosingSource {
     pub fn reject_function(&self, function: &Function, line: u32, reason: Reason, message: &str) -> Box<Rejection> {
         let detail = self.location.detail_at(line, format!("`{}`: {message}", function.name));
 
-        let secrets_to_mask: &[String] = if self.masks_at_once { &self.secrets } else { &[] };
         let record = RawCode {
             id: function.id.clone(),
-            content: secrets::without_repeats(self.code_for(function), secrets_to_mask),
+            content: self.code_for(function).to_owned(),
             import_code: self.raw.import_code.clone(),
             meta: self.raw.meta.clone(),
             ..RawCode::default()

@@ -209,7 +209,7 @@ impl FirstPass {
         let settings = &*self.settings;
         let secret_values = secrets::values_in_all(row.iter().filter_map(RowEntry::code), settings);
         let known_secrets = KnownSecrets::of_file(&secret_values);
-        let surroundings_of_file = batch.enter_file(&row, &secret_values, settings).map(Arc::new);
+        let surroundings = batch.enter_file(&row, &secret_values, settings).map(Arc::new);
 
         for entry in row {
             let located = match entry {
@@ -220,15 +220,11 @@ impl FirstPass {
                 }
             };
 
-            // A run of 0.9.0 or older does not mask the secrets of other files in code that the reader has rejected.
-            let needs_other_files = located.code.is_ok() || settings.is_after_0_9();
-            let surroundings = if needs_other_files { surroundings_of_file.as_ref() } else { None };
-
             for mut candidate in candidates_of(located, &secret_values, &self.benchmarks, settings)? {
                 let is_finished = self.excluded.knows(&mut candidate);
                 for variant in seeds::variants(reject_if_secret(candidate, settings), settings.derive) {
                     if let Some(event) = self.event_of(variant, is_finished, &known_secrets) {
-                        batch.events.push(WaitingEvent { event: Ok(event), surroundings: surroundings.cloned() });
+                        batch.events.push(WaitingEvent { event: Ok(event), surroundings: surroundings.clone() });
                     }
                 }
             }

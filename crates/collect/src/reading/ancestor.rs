@@ -10,14 +10,13 @@ use serde_json::Value;
 use tables::Columns;
 
 use super::location::SourceLocation;
-use crate::settings::CollectorVersion;
 
 /// The columns that are read from a sample, in addition to those of any other row.
 pub(crate) const SAMPLE_COLUMNS: [&str; 8] =
     ["switched_code", "original_code", "function_name", "task", "level", "family", "meta", "split"];
 
 /// Returns what a row says about its function. Returns `None` if the row is not a sample.
-pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: CollectorVersion) -> Option<Ancestor> {
+pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation) -> Option<Ancestor> {
     let text = |column: &str| row.get(column).and_then(Value::as_str).filter(|text| !text.is_empty());
     let level = row.get("level").and_then(Value::as_f64).or_else(|| text("level")?.parse().ok());
 
@@ -33,12 +32,8 @@ pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation, rules: Colle
     let name = text("function_name").unwrap_or_default();
     let family = match text("family") {
         Some(family) => Some(family.to_owned()),
-        // A function that a model has mended stays in the family of its original code. Runs up to 0.8.0 do not keep it
-        // there.
-        None if rules > CollectorVersion::V3 => {
-            text("original_code").and_then(|code| extraction::family_of(code, name))
-        }
-        None => None,
+        // A function that a model has mended stays in the family of its original code.
+        None => text("original_code").and_then(|code| extraction::family_of(code, name)),
     };
 
     // The split may be named by the file, by its folder, or by the column `split`.

@@ -15,7 +15,6 @@ use super::record::{PACKED, Packed};
 use crate::{
     CollectSettings,
     parsing::size_limit::{MAX_DEPTH, depth},
-    settings::CollectorVersion,
 };
 
 /// The columns to read besides `id` and `code`. All belong to records except `function_name`. Only samples have that
@@ -23,10 +22,9 @@ use crate::{
 pub(crate) const COLUMNS: [&str; 9] =
     ["name", "parameters", "context", "meta", "calls", "extraction", "validation", PACKED, "function_name"];
 
-/// Whether this run recognises records. A run that began with 0.8.0 or older took them for raw code. It goes on doing
-/// so, because its items must not change.
+/// Whether this run recognises records. Their code is in the column `code`.
 pub(crate) fn are_read(settings: &CollectSettings) -> bool {
-    settings.item_rules > CollectorVersion::V3 && matches!(settings.content_column.as_str(), "content" | "code")
+    matches!(settings.content_column.as_str(), "content" | "code")
 }
 
 /// Whether a row is a record. A record may lack columns: the user's filter may have dropped them, and CSV and Parquet
@@ -43,10 +41,7 @@ pub(crate) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
         return true;
     }
 
-    // The checks below recognise records that have lost some of the columns above. Runs of 0.9.0 lack these checks.
-    if !settings.is_after_0_9() {
-        return false;
-    }
+    // The checks below recognise records that have lost some of the columns above.
     if text_in(row, PACKED).and_then(Packed::read).is_some() {
         return true;
     }

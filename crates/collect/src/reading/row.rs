@@ -120,7 +120,7 @@ fn raw_code_of(row: &Columns, location: &SourceLocation, settings: &CollectSetti
 
     let mut raw = RawCode { id, content, import_code, meta, ..RawCode::default() };
     if settings.derive > 0 {
-        add_sample_columns(&mut raw, row, location, settings);
+        add_sample_columns(&mut raw, row, location);
     }
 
     // A row may hold a single method. It becomes a function if it does not need its object.
@@ -197,8 +197,8 @@ fn meta_of(row: &Columns, settings: &CollectSettings) -> Result<Meta, String> {
 }
 
 /// If the row is a sample of a finished dataset, adds what it says about its function.
-fn add_sample_columns(raw: &mut RawCode, row: &Columns, location: &SourceLocation, settings: &CollectSettings) {
-    let Some(mut ancestor) = ancestor_in(row, location, settings.item_rules) else { return };
+fn add_sample_columns(raw: &mut RawCode, row: &Columns, location: &SourceLocation) {
+    let Some(mut ancestor) = ancestor_in(row, location) else { return };
 
     // CSV has the column `meta` as text.
     if let Some(cell) = row.get("meta")

@@ -53,7 +53,7 @@ impl Iterator for RowGroups {
         if group.is_empty() {
             group.push(self.rows.next()?);
         }
-        let Some(repository) = repository_name(&group[0], &self.settings) else { return Some(group) };
+        let Some(repository) = repository_name(&group[0]) else { return Some(group) };
 
         self.fill(&mut group, &repository);
         self.hold_back_start_of_next_group(&mut group, &repository);
@@ -71,9 +71,8 @@ impl RowGroups {
 
     /// Adds rows to the group of a repository, until the group ends, is full, or has a failure.
     fn fill(&mut self, group: &mut RowGroup, repository: &str) {
-        let ends_group = |row: &RowOrFailure| {
-            is_accepted(row) && file_of(row, &self.settings).is_some_and(|file| file.repository != repository)
-        };
+        let ends_group =
+            |row: &RowOrFailure| is_accepted(row) && file_of(row).is_some_and(|file| file.repository != repository);
 
         let mut bytes = 0;
         while bytes < MAX_GROUP_BYTES && group.last().is_some_and(Result::is_ok) {
@@ -86,12 +85,11 @@ impl RowGroups {
     /// The next repository may begin with rejected rows, which [`Self::fill`] has already added to this group. Moves
     /// those rows to the next group.
     fn hold_back_start_of_next_group(&mut self, group: &mut RowGroup, repository: &str) {
-        let Some(next_file) = self.rows.peek().and_then(|row| file_of(row, &self.settings)) else { return };
+        let Some(next_file) = self.rows.peek().and_then(|row| file_of(row)) else { return };
         if next_file.repository == repository {
             return;
         }
-        let is_from_next_repository =
-            |row| file_of(row, &self.settings).is_some_and(|file| file.repository == next_file.repository);
+        let is_from_next_repository = |row| file_of(row).is_some_and(|file| file.repository == next_file.repository);
 
         // The group keeps its first row, and all rows up to its last accepted one.
         let kept_rows = group.iter().rposition(is_accepted).map_or(1, |last| last + 1);
@@ -106,7 +104,7 @@ impl RowGroups {
 fn connect_by_repository(group: &mut RowGroup, main_repository: &str, settings: &Arc<CollectSettings>) {
     let mut rows_by_repository = HashMap::<String, Vec<_>>::new();
     for row in group {
-        if let Some(name) = repository_name(row, settings) {
+        if let Some(name) = repository_name(row) {
             rows_by_repository.entry(name).or_default().push(row);
         }
     }
@@ -120,10 +118,10 @@ fn connect_by_repository(group: &mut RowGroup, main_repository: &str, settings: 
 
 /// Makes a [`Repository`] of these rows, and tells each row its place in it.
 fn connect(rows: &mut [&mut RowOrFailure], settings: &Arc<CollectSettings>) {
-    let repository = Repository::of_rows(sources_by_path(rows, settings), facts_of(rows, settings), settings);
+    let repository = Repository::of_rows(sources_by_path(rows), facts_of(rows), settings);
 
     for row in rows {
-        let Some(path) = file_of(row, settings).map(|file| file.path.to_owned()) else { continue };
+        let Some(path) = file_of(row).map(|file| file.path.to_owned()) else { continue };
         if let Ok([RowEntry::Code(located), ..]) = row.as_deref_mut() {
             located.repository = Some(RepositoryPath { repository: Arc::clone(&repository), path });
         }
@@ -131,10 +129,10 @@ fn connect(rows: &mut [&mut RowOrFailure], settings: &Arc<CollectSettings>) {
 }
 
 /// A path that occurs twice is left out, because its rows may be from different versions of the repository.
-fn sources_by_path(rows: &[&mut RowOrFailure], settings: &CollectSettings) -> HashMap<String, String> {
+fn sources_by_path(rows: &[&mut RowOrFailure]) -> HashMap<String, String> {
     let mut sources = HashMap::new();
     let mut repeated_paths = HashSet::new();
-    for file in rows.iter().filter_map(|row| file_of(row, settings)) {
+    for file in rows.iter().filter_map(|row| file_of(row)) {
         let earlier_source = sources.insert(file.path.to_owned(), file.source.to_owned());
         if earlier_source.is_some() {
             repeated_paths.insert(file.path);
@@ -145,18 +143,16 @@ fn sources_by_path(rows: &[&mut RowOrFailure], settings: &CollectSettings) -> Ha
     sources
 }
 
-fn facts_of(rows: &[&mut RowOrFailure], settings: &CollectSettings) -> RowFacts {
+fn facts_of(rows: &[&mut RowOrFailure]) -> RowFacts {
     let mut facts = RowFacts::default();
     for row in rows {
-        let Some(file) = file_of(row, settings) else { continue };
+        let Some(file) = file_of(row) else { continue };
         let Some(Ok(raw)) = code_of(row) else {
             facts.rejected.insert(file.path.to_owned());
             continue;
         };
 
-        if !settings.predates_0_8()
-            && let Some(license) = value_of(&raw.meta, "license")
-        {
+        if let Some(license) = value_of(&raw.meta, "license") {
             facts.licenses.insert(file.path.to_owned(), license.to_string());
         }
     }
@@ -164,23 +160,19 @@ fn facts_of(rows: &[&mut RowOrFailure], settings: &CollectSettings) -> RowFacts 
 }
 
 /// Returns the file that a row holds, if the row names a repository and a path.
-fn file_of<'a>(row: &'a RowOrFailure, settings: &CollectSettings) -> Option<RowFile<'a>> {
+fn file_of(row: &RowOrFailure) -> Option<RowFile<'_>> {
     let (meta, source) = match code_of(row)? {
         Ok(raw) => (&raw.meta, raw.content.as_str()),
-        // A rejected row counts too, because it may contain a secret, such as a password. Runs of 0.9.0 and older leave
-        // it out.
-        Err(rejection) if settings.is_after_0_9() => {
-            (rejection.record["meta"].as_object()?, rejection.record["content"].as_str()?)
-        }
-        Err(_) => return None,
+        // A rejected row counts too, because it may contain a secret, such as a password.
+        Err(rejection) => (rejection.record["meta"].as_object()?, rejection.record["content"].as_str()?),
     };
 
     let (repository, path) = repository_and_path(meta)?;
     Some(RowFile { repository, path, source })
 }
 
-fn repository_name(row: &RowOrFailure, settings: &CollectSettings) -> Option<String> {
-    file_of(row, settings).map(|file| file.repository.to_owned())
+fn repository_name(row: &RowOrFailure) -> Option<String> {
+    file_of(row).map(|file| file.repository.to_owned())
 }
 
 /// Whether the reader has accepted the code of a row.

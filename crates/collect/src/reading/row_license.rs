@@ -11,7 +11,6 @@ use super::{
 use crate::{
     CollectSettings,
     origin::{names::is_satisfied, rows},
-    settings::CollectorVersion,
 };
 
 /// Returns the licence of a row: a name, or a list of names.
@@ -27,9 +26,7 @@ pub(crate) fn settle(raw: &mut RawCode, row: &Columns, settings: &CollectSetting
         return in_column.or_else(|| value_of(&raw.meta, "license")).cloned();
     }
 
-    if !settings.predates_0_8()
-        && let Some(corrected) = corrected_by_code(in_column, &raw.content)
-    {
+    if let Some(corrected) = corrected_by_code(in_column, &raw.content) {
         raw.meta.retain(|key, _| !LICENSE.contains(&key.as_str()) && *key != settings.license_column);
         if !corrected.is_null() {
             raw.meta.insert("license".to_owned(), corrected.clone());
@@ -43,7 +40,7 @@ fn license_in_column<'a>(raw: &RawCode, row: &'a Columns, settings: &CollectSett
     let value = value_of(row, &settings.license_column)?;
 
     // A record of `collect` has an empty text for an unknown licence.
-    let stands_for_unknown = raw.collected.is_some() && settings.is_after_0_9() && *value == "";
+    let stands_for_unknown = raw.collected.is_some() && *value == "";
     if stands_for_unknown { None } else { Some(value) }
 }
 
@@ -75,9 +72,8 @@ pub(crate) fn check(license: Option<&Value>, settings: &CollectSettings) -> Resu
 fn is_accepted(name: &str, settings: &CollectSettings) -> bool {
     let is_listed = settings.licenses.iter().any(|accepted| accepted.trim().eq_ignore_ascii_case(name.trim()));
 
-    // The name may also be an expression such as `MIT OR Apache-2.0`. Runs of 0.6.0 and older do not read those.
-    let reads_expressions = settings.item_rules > CollectorVersion::V1;
-    is_listed || (reads_expressions && is_satisfied(name, &settings.licenses))
+    // The name may also be an expression such as `MIT OR Apache-2.0`.
+    is_listed || is_satisfied(name, &settings.licenses)
 }
 
 /// Lists the names in a licence that are not blank.

@@ -86,11 +86,10 @@ impl Repository {
         Self::new(FileStorage::Rows(files), FileStorage::empty(), facts, settings)
     }
 
-    /// Makes a repository of all Python files and notebooks of the input. A run of 0.9.0 or older leaves out the notebooks.
+    /// Makes a repository of all Python files and notebooks of the input.
     pub fn of_inputs(inputs: &Inputs, settings: &Arc<CollectSettings>) -> Arc<Self> {
         let files_of_kind = |kind| FileStorage::Inputs(inputs.clone(), kind);
-        let notebooks = if settings.is_after_0_9() { files_of_kind(InputKind::Notebook) } else { FileStorage::empty() };
-        Self::new(files_of_kind(InputKind::Python), notebooks, RowFacts::default(), settings)
+        Self::new(files_of_kind(InputKind::Python), files_of_kind(InputKind::Notebook), RowFacts::default(), settings)
     }
 
     fn new(modules: FileStorage, notebooks: FileStorage, rows: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {

@@ -40,9 +40,7 @@ impl Surroundings {
         repository.position(path)?;
 
         let project_root = project_root_of(file);
-        // A run of 0.9.0 or older searches for secrets only in the project.
-        let secrets_root =
-            if repository.settings.is_after_0_9() { repository.secrets.root_of(path, depth_of(file)) } else { None };
+        let secrets_root = repository.secrets.root_of(path, depth_of(file));
 
         // The shorter path is that of the outer folder.
         let outermost_root = [secrets_root, project_root].into_iter().flatten().min_by_key(|root| root.len())?;
@@ -129,10 +127,8 @@ fn secrets_of_file(repository: &Repository, path: &str) -> Result<Vec<String>, F
 
     // A file that is too large to be collected may still contain secrets. So it is read with the size limit of a whole
     // project, and not with that of `--max-line-bytes`.
-    let mut settings = CollectSettings::clone(&repository.settings);
-    if settings.is_after_0_9() {
-        settings.max_line_bytes = MAX_PROJECT_BYTES;
-    }
+    let settings =
+        CollectSettings { max_line_bytes: MAX_PROJECT_BYTES, ..CollectSettings::clone(&repository.settings) };
 
     let codes = source_file::read(&input, &settings)?;
     Ok(secrets::values_in_all(codes.iter(), &settings))

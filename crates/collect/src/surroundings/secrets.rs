@@ -23,17 +23,12 @@ use std::collections::BTreeSet;
 use records::{Function, Origin, RawCode, Rejection, reason::Reason};
 
 use self::{
-    masking::{mask_text, repeated_in},
+    masking::{mask_text, repeated_in, without_repeats},
     search::find,
 };
 use crate::{CollectProfile, CollectSettings};
 
-pub(crate) use self::{
-    known::KnownSecrets,
-    masking::{MASK, without_repeats},
-    project::ProjectSecrets,
-    search::has_secret,
-};
+pub(crate) use self::{known::KnownSecrets, masking::MASK, project::ProjectSecrets, search::has_secret};
 
 /// At most this many secrets of a file are looked for in its other code.
 const MAX_FILE_VALUES: usize = 256;
@@ -51,7 +46,7 @@ pub(crate) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String>
         return Vec::new();
     }
 
-    let passed = if settings.is_after_0_9() { passed::in_source(source) } else { Vec::new() };
+    let passed = passed::in_source(source);
     let found = find(source).into_iter().map(|finding| &source[finding.range]);
     let values: BTreeSet<&str> = found.chain(passed.iter().map(String::as_str)).collect();
 
@@ -67,9 +62,7 @@ pub(crate) fn values_in_all<'a>(
 ) -> Vec<String> {
     let text_of = |code: &'a Result<RawCode, Box<Rejection>>| match code {
         Ok(raw) => Some(raw.content.as_str()),
-        Err(rejection) if settings.is_after_0_9() => rejection.record["content"].as_str(),
-        // Runs up to 0.9.0 search only accepted code.
-        Err(_) => None,
+        Err(rejection) => rejection.record["content"].as_str(),
     };
 
     codes.filter_map(text_of).flat_map(|text| values_in(text, settings)).take(MAX_FILE_VALUES).collect()

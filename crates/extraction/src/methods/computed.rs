@@ -55,9 +55,6 @@ pub(super) fn find<'a>(
     pieces: &mut [Piece<'a>],
 ) -> Result<Vec<ComputedAttribute<'a>>, Problem> {
     let Some(class) = pieces[FUNCTION].class else { return Ok(Vec::new()) };
-    if !outline.follows_constructors {
-        return Ok(Vec::new());
-    }
 
     let is_recursive = pieces.iter().any(|piece| piece.refers_to(FUNCTION));
     let finder = ComputationFinder { outline, class, is_recursive };

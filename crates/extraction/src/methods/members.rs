@@ -145,7 +145,7 @@ impl<'a> Outline<'_, 'a> {
             return Some(value);
         }
 
-        let is_constant = declaration.is_fixed && self.follows_constructors && self.stays_constant(class, name, value);
+        let is_constant = declaration.is_fixed && self.stays_constant(class, name, value);
         is_constant.then_some(value)
     }
 

@@ -7,7 +7,6 @@ use std::cell::OnceCell;
 use foldhash::{HashMap, HashSet};
 use python::{
     Module,
-    changes::changed_names,
     statement::{Statement, contains_statement},
     syntax::{last_name, variable},
 };
@@ -79,9 +78,6 @@ pub struct Outline<'m, 'a> {
     pub(super) change_counts: OnceCell<HashMap<&'a str, usize>>,
     /// The offsets at which the independent methods start (see [`Self::is_independent`]). Filled on demand.
     independent_starts: OnceCell<HashSet<TextSize>>,
-    /// Whether the extraction restricts attributes to the values that `__init__` can give them. It is false for runs of
-    /// release 0.7.0, in which attributes may get any values.
-    pub follows_constructors: bool,
     /// Says whether a value with this name in the body of a class may change on import.
     pub changes_on_import: Box<dyn Fn(&str) -> bool + 'm>,
     /// The class whose body is being visited, while the outline is built.
@@ -111,7 +107,6 @@ impl<'m, 'a> Outline<'m, 'a> {
             classes_by_name: HashMap::default(),
             change_counts: OnceCell::new(),
             independent_starts: OnceCell::new(),
-            follows_constructors: true,
             changes_on_import: Box::new(|_| false),
             visited_class: None,
         };
@@ -141,12 +136,6 @@ impl<'m, 'a> Outline<'m, 'a> {
         let source = &self.module.source[..function.node.end().to_usize()];
         let start = source[..function.node.start().to_usize()].trim_end_matches([' ', '\t']).len();
         [&source[start..], "\n"].concat()
-    }
-
-    /// Whether the module changes a top-level function after its definition, as in `count.step = 2`.
-    pub fn is_changed(&self, function: &FoundFunction) -> bool {
-        let statements = self.module.statements.iter().map(|statement| statement.node);
-        !function.is_method() && changed_names(statements).contains(function.name)
     }
 
     /// Whether a function under `if` or `try` has the name of another one. The machine then decides which one counts.

@@ -9,9 +9,7 @@ use records::{Rejection, Sample, reason::Reason};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{
-    parsing::parsed::short, reading::unique_ids::hash, settings::CollectorVersion, surroundings::secrets::MASK,
-};
+use crate::{parsing::parsed::short, reading::unique_ids::hash, surroundings::secrets::MASK};
 
 /// The hashes of a function that a run has worked on. The manifest of a shard stores them.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -22,30 +20,30 @@ pub struct KnownFunction {
     pub(super) digests: Vec<u64>,
     /// See [`keys_of`].
     pub(super) keys: Vec<u64>,
-    /// Whether the function has failed. Manifests of 0.9.0 lack this field.
+    /// Whether the function has failed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_failed: bool,
 }
 
 impl KnownFunction {
-    /// The first version of the [`CollectorVersion`] that hashes functions as the constructors below do.
-    pub const RULES: u8 = CollectorVersion::V4 as u8;
+    /// The version of the hashes below. Raise it when they change, so that the hashes in stored manifests are not used.
+    pub const RULES: u8 = 4;
 
     /// Returns the hashes of a sample's function.
     pub fn of_sample(Sample { id, code, traits, .. }: &Sample) -> anyhow::Result<Self> {
         let row = json!({ "id": id, "code": code, "original_code": traits.original_code, "family": traits.family });
-        Self::of_row(&row, CollectorVersion::default())
+        Self::of_row(&row)
     }
 
     /// Returns the hashes of a rejected function.
     pub fn of_rejection(rejection: &Rejection) -> anyhow::Result<Self> {
-        Self::of_row(&json!(rejection), CollectorVersion::default())
+        Self::of_row(&json!(rejection))
     }
 
     /// Hashes a row of samples or of rejections. The column `record` of a rejection must be an object, not its text.
-    pub(super) fn of_row(row: &Value, rules: CollectorVersion) -> anyhow::Result<Self> {
+    pub(super) fn of_row(row: &Value) -> anyhow::Result<Self> {
         let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
-        let CodeHashes { digests, keys } = CodeHashes::of_row(row, id, rules);
+        let CodeHashes { digests, keys } = CodeHashes::of_row(row, id);
 
         let mut ids = Vec::new();
         if id.contains('@') && !digests.is_empty() {
@@ -64,7 +62,7 @@ struct CodeHashes {
 }
 
 impl CodeHashes {
-    fn of_row(row: &Value, id: &str, rules: CollectorVersion) -> Self {
+    fn of_row(row: &Value, id: &str) -> Self {
         let record = &row["record"];
 
         // A function of `--derive` is recognised by its family, which stands for the parent that it was derived from.
@@ -79,8 +77,8 @@ impl CodeHashes {
         let keys = versions.iter().flat_map(|version| keys_of(id, version)).collect();
 
         let digests = if program.is_some() {
-            digests_of_versions(&versions, rules)
-        } else if row["reason"] == "license" && rules > CollectorVersion::V2 {
+            digests_of_versions(&versions)
+        } else if row["reason"] == "license" {
             // No code has this digest, so the file is collected again. Its functions were never looked at, and its
             // licence may be clear by now.
             vec![hash(&record.to_string())]
@@ -102,10 +100,7 @@ fn program_of(row: &Value) -> Option<String> {
 }
 
 /// `versions` has the program of a row, and then its original if it was mended.
-fn digests_of_versions(versions: &[&str], rules: CollectorVersion) -> Vec<u64> {
-    // Up to 0.8.0, the original has no digest.
-    let versions = if rules > CollectorVersion::V3 { versions } else { &versions[..1] };
-
+fn digests_of_versions(versions: &[&str]) -> Vec<u64> {
     let programs = versions.iter().filter_map(|version| program_digest(version));
     // As a parent of `--derive`, the function is recognised by its family.
     let families = versions.iter().filter_map(|version| extraction::family_of(version, ""));

@@ -11,6 +11,7 @@
 //!
 //! The family of a function stands for the parent from which `--derive` has made it.
 
+mod compat;
 mod known;
 mod rejections;
 mod table_hashes;
@@ -24,7 +25,7 @@ use anyhow::{anyhow, ensure};
 use records::{Function, Rejection};
 use runtime::{
     error::Failure,
-    output_folder::{SampleFiles, is_written_by_us, numbered_files, saved_identity},
+    output_folder::{SampleFiles, is_written_by_us, numbered_files},
     parallel,
 };
 
@@ -33,7 +34,7 @@ use self::{
     rejections::RejectionSet,
     table_hashes::TableHashes,
 };
-use crate::{CollectSettings, parsing::parsed::Candidate, reading::unique_ids::hash, settings::CollectorVersion};
+use crate::{CollectSettings, parsing::parsed::Candidate, reading::unique_ids::hash};
 
 pub use self::{known::KnownFunction, table_hashes::KnownFunctions};
 
@@ -42,12 +43,9 @@ pub use self::{known::KnownFunction, table_hashes::KnownFunctions};
 pub(crate) struct Excluded {
     /// For the hash of each function's id, the digests of its code. If there are none, the id alone decides.
     digests_by_id: HashMap<u64, Vec<u64>>,
-    /// The [`keys_of`] all functions. This is empty if the current run began with 0.7.0 or earlier.
+    /// The [`keys_of`] all functions.
     function_keys: HashSet<u64>,
     rejections: RejectionSet,
-    /// Whether code that an earlier run's collector has rejected remains excluded, even if it would be accepted now.
-    /// Runs up to 0.9.0 do that.
-    keeps_rejected_out: bool,
 }
 
 impl Excluded {
@@ -56,28 +54,19 @@ impl Excluded {
     /// # Errors
     /// [`Failure::Usage`] if a folder is not an output of case2code.
     pub fn read(settings: &CollectSettings) -> Result<Self, Failure> {
-        let mut excluded = Self { keeps_rejected_out: !settings.is_after_0_9(), ..Self::default() };
+        let mut excluded = Self::default();
 
         for (argument, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
             excluded
-                .add_output(path, settings)
+                .add_output(path)
                 .map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", argument.display())))?;
         }
 
-        if settings.predates_0_8() {
-            excluded.function_keys.clear();
-        }
         excluded.rejections.sort();
         Ok(excluded)
     }
 
-    fn add_output(&mut self, folder: &Path, settings: &CollectSettings) -> anyhow::Result<()> {
-        let rules = settings.item_rules;
-        // If this run allows more imports than the earlier one, it may accept code that was rejected then. With
-        // `keeps_rejected_out`, that code would never be checked again, so this folder's rejections are ignored.
-        // Without it, rejected code is checked again in any case.
-        let forgets_rejections = allows_further_imports(folder, settings)? && self.keeps_rejected_out;
-
+    fn add_output(&mut self, folder: &Path) -> anyhow::Result<()> {
         let tables = shard_files_of(folder)?;
         // Without `data/`, the argument may be any table or folder, so its content is checked.
         if let Some(first) = tables.first()
@@ -88,15 +77,13 @@ impl Excluded {
 
         let mut rows = 0;
         let mut tables = tables.into_iter();
-        let read_table = |table: PathBuf| TableHashes::read(&table, rules);
+        let read_table = |table: PathBuf| TableHashes::read(&table);
         let add_table = |hashes: anyhow::Result<TableHashes>| {
             let hashes = hashes?;
             rows += hashes.rows;
 
-            if !forgets_rejections {
-                hashes.rejections.into_iter().for_each(|key| self.rejections.add(key));
-            }
-            self.add_functions(hashes.functions, rules);
+            hashes.rejections.into_iter().for_each(|key| self.rejections.add(key));
+            self.add_functions(hashes.functions);
             anyhow::Ok(())
         };
         parallel::for_each_in_order(|| tables.next(), read_table, add_table)?;
@@ -105,12 +92,9 @@ impl Excluded {
         Ok(())
     }
 
-    fn add_functions(&mut self, functions: Vec<KnownFunction>, rules: CollectorVersion) {
-        // Runs up to 0.9.0 give a failed function no second chance.
-        let retries_failed = rules > CollectorVersion::V4;
-
+    fn add_functions(&mut self, functions: Vec<KnownFunction>) {
         for KnownFunction { ids, digests, keys, has_failed } in functions {
-            if has_failed && retries_failed {
+            if has_failed {
                 continue;
             }
             self.function_keys.extend(keys);
@@ -136,16 +120,6 @@ impl Excluded {
     ///
     /// A rejected candidate may still change. So the caller asks [`Self::has_rejection`] later, when it is final.
     pub fn knows(&self, candidate: &mut Candidate) -> bool {
-        if self.knows_function(candidate) {
-            return true;
-        }
-
-        let Ok(parsed) = candidate else { return false };
-        self.keeps_rejected_out && self.rejections.has(&parsed.function.id, parsed.source.code_for(&parsed.function))
-    }
-
-    /// Like [`Self::knows`], but it looks only among the functions that earlier runs have worked on.
-    fn knows_function(&self, candidate: &mut Candidate) -> bool {
         if self.digests_by_id.is_empty() {
             return false;
         }
@@ -218,14 +192,6 @@ impl<'a> CandidateCode<'a> {
     fn short_hash(&self) -> u64 {
         hash(&[self.code, &self.program].concat()) >> 32
     }
-}
-
-/// Whether `settings` allow an import that the run in `folder` did not allow.
-fn allows_further_imports(folder: &Path, settings: &CollectSettings) -> anyhow::Result<bool> {
-    let local_folder = remote::local_path(folder, remote::Needed::Tables)?;
-    let Ok(Some(earlier)) = saved_identity(&local_folder) else { return Ok(false) };
-
-    Ok(settings.imports.iter().any(|name| !earlier.imports.contains(name)))
 }
 
 /// Fails if the first row of a table is neither a sample nor a rejection.

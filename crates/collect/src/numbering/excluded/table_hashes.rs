@@ -6,21 +6,21 @@
 use std::{collections::BTreeMap, path::Path};
 
 use anyhow::{Context, anyhow};
-use records::reason::Reason;
 use runtime::output_folder::shard_manifest::{self, ShardManifest};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
+    compat::FailureNotes,
     known::{KnownFunction, code_of},
     rejections::rejection_key,
 };
-use crate::{reading::unique_ids::hash, settings::CollectorVersion};
+use crate::reading::unique_ids::hash;
 
 /// The second line of a shard's manifest.
 #[derive(Serialize, Deserialize)]
 pub struct KnownFunctions {
-    /// The version of the collector that hashed the functions.
+    /// The [`KnownFunction::RULES`] by which the functions were hashed.
     rules: u8,
     /// The functions in each table of the shard, by the folder of the table.
     pub by_folder: BTreeMap<String, Vec<KnownFunction>>,
@@ -41,19 +41,6 @@ impl Default for KnownFunctions {
     }
 }
 
-/// What `--exclude` reads of the notes in a manifest.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Notes {
-    of_functions: FunctionCounts,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct FunctionCounts {
-    rejected: BTreeMap<Reason, u64>,
-}
-
 /// What `--exclude` needs of one table.
 #[derive(Default)]
 pub(super) struct TableHashes {
@@ -65,27 +52,24 @@ pub(super) struct TableHashes {
 }
 
 impl TableHashes {
-    pub fn read(table: &Path, rules: CollectorVersion) -> anyhow::Result<Self> {
-        match Self::in_manifest(table, rules)? {
+    pub fn read(table: &Path) -> anyhow::Result<Self> {
+        match Self::in_manifest(table)? {
             Some(hashes) => Ok(hashes),
-            None => Self::of_rows(table, rules).with_context(|| format!("reading {}", table.display())),
+            None => Self::of_rows(table).with_context(|| format!("reading {}", table.display())),
         }
     }
 
     /// Reads the hashes from the manifest. Returns `None` if the manifest is missing or cannot be used instead of the
     /// table.
-    fn in_manifest(table: &Path, rules: CollectorVersion) -> anyhow::Result<Option<Self>> {
-        // A run with an older collector hashes functions in another way than manifests do.
-        if (rules as u8) < KnownFunction::RULES {
-            return Ok(None);
-        }
-
+    fn in_manifest(table: &Path) -> anyhow::Result<Option<Self>> {
         // A table is at `OUT/data/part-00003.parquet`, so the output folder is two levels above it.
         let Some(out) = table.ancestors().nth(2) else { return Ok(None) };
         let name = table.strip_prefix(out)?.to_string_lossy();
         let Some((folder, shard)) = folder_and_shard(&name) else { return Ok(None) };
 
-        let Some(manifest) = ShardManifest::<Notes>::open(&shard_manifest::path(out, shard))? else { return Ok(None) };
+        let Some(manifest) = ShardManifest::<FailureNotes>::open(&shard_manifest::path(out, shard))? else {
+            return Ok(None);
+        };
         if !manifest.head.has_unchanged(out, &name) {
             return Ok(None);
         }
@@ -93,7 +77,7 @@ impl TableHashes {
         let (head, mut known, items) = manifest.body::<KnownFunctions>()?;
         let functions = known.by_folder.remove(folder).unwrap_or_default();
         let is_rejected_folder = folder == "rejected";
-        if known.rules != KnownFunction::RULES || (is_rejected_folder && hides_failures(&head.notes, &functions)) {
+        if known.rules != KnownFunction::RULES || (is_rejected_folder && head.notes.hide_failures(&functions)) {
             return Ok(None);
         }
 
@@ -105,7 +89,7 @@ impl TableHashes {
         Ok(Some(Self { rows: items.len(), functions, rejections }))
     }
 
-    fn of_rows(table: &Path, rules: CollectorVersion) -> anyhow::Result<Self> {
+    fn of_rows(table: &Path) -> anyhow::Result<Self> {
         let columns = ["id", "code", "original_code", "record", "family", "stage", "reason"];
         let mut hashes = Self::default();
 
@@ -115,19 +99,18 @@ impl TableHashes {
             if let Some(record) = row["record"].as_str().and_then(|text| serde_json::from_str(text).ok()) {
                 row["record"] = record;
             }
-            hashes.add_row(&row, rules)?;
+            hashes.add_row(&row)?;
         }
         Ok(hashes)
     }
 
-    fn add_row(&mut self, row: &Value, rules: CollectorVersion) -> anyhow::Result<()> {
+    fn add_row(&mut self, row: &Value) -> anyhow::Result<()> {
         self.rows += 1;
 
         // A record with a lineage is a function that a model has derived, so the run has worked on it.
         let is_rejected_by_collector = row["stage"] == "collect" && row["record"].get("lineage").is_none();
-        // Up to 0.8.0, every row counts as a known function.
-        if !is_rejected_by_collector || rules <= CollectorVersion::V3 {
-            self.functions.push(KnownFunction::of_row(row, rules)?);
+        if !is_rejected_by_collector {
+            self.functions.push(KnownFunction::of_row(row)?);
         } else if row["reason"] != "license" {
             // A rejection for the licence is not remembered, because the licence may be clear by now.
             let id = row["id"].as_str().context("no column `id`")?;
@@ -142,11 +125,4 @@ fn folder_and_shard(name: &str) -> Option<(&str, u64)> {
     let (folder, rest) = name.split_once("/part-")?;
     let shard = rest.split('.').next()?.parse().ok()?;
     Some((folder, shard))
-}
-
-/// Whether a manifest counts failed functions without marking them, as those of 0.9.0 do. Only the table then says
-/// which functions have failed.
-fn hides_failures(notes: &Notes, rejected_functions: &[KnownFunction]) -> bool {
-    let counts_failures = notes.of_functions.rejected.keys().any(|reason| reason.is_failure());
-    counts_failures && !rejected_functions.iter().any(|function| function.has_failed)
 }

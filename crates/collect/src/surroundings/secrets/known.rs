@@ -48,7 +48,7 @@ impl KnownSecrets {
     /// Returns the rejection as it is stored: without secrets, and shortened if it is too long.
     pub fn mask(&self, mut rejection: Box<Rejection>, settings: &CollectSettings) -> Box<Rejection> {
         if is_active(settings) {
-            self.mask_repeats(&mut rejection, settings);
+            self.mask_repeats(&mut rejection);
 
             // The remaining secrets are found by their name or their shape.
             let mut seen_secrets = Vec::new();
@@ -60,23 +60,16 @@ impl KnownSecrets {
     }
 
     /// Masks the known secrets in the detail and the record of a rejection.
-    fn mask_repeats(&self, rejection: &mut Rejection, settings: &CollectSettings) {
-        // Runs up to 0.9.0 look only for the secrets of other files, and search only the `content` of the record.
-        let is_after_0_9 = settings.is_after_0_9();
-        let file_secrets: &[String] = if is_after_0_9 { &self.of_file } else { &[] };
-        let searched = if is_after_0_9 { Some(&mut rejection.record) } else { rejection.record.get_mut("content") };
-
+    fn mask_repeats(&self, rejection: &mut Rejection) {
         let mask = |text: &mut String| {
-            let secrets = self.in_text(text, file_secrets);
+            let secrets = self.in_text(text, &self.of_file);
             if !secrets.is_empty() {
                 *text = without_repeats(text, &secrets);
             }
         };
 
         mask(&mut rejection.detail);
-        if let Some(searched) = searched {
-            for_each_text(searched, &mask);
-        }
+        for_each_text(&mut rejection.record, &mask);
     }
 
     /// Returns those of `file_secrets` and of the other files' secrets that a text contains. The longest come first. If
