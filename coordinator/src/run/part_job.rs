@@ -174,12 +174,11 @@ impl PartJob {
         places: &Places,
         shards: &mut Shards,
     ) -> Result<(RunOpen, Identity), Failure> {
-        let identity = setup.identity.with(&services)?;
-        let comparable_identity = setup.comparable_identity.with(services)?;
-        places.ensure_continues(&comparable_identity)?;
+        let identity = setup.identity.with(services)?;
+        places.ensure_continues(&identity)?;
         self.join(&identity, PartState::Running).await?;
 
-        finish::begin(shards.folder(), &comparable_identity)?;
+        finish::begin(shards.folder(), &identity)?;
         places.destination.claim(Some(&identity)).await?;
 
         let run_id = match shards.run() {

@@ -16,8 +16,6 @@ pub struct RunSetup {
     pub items_identity: Identity,
     /// `items_identity`, together with the settings of the later stages.
     pub identity: Identity,
-    /// `identity` in the form of the release that began the run, so that it can be compared with the saved identity.
-    pub comparable_identity: Identity,
     pub retry: Option<RetryInput>,
 }
 

@@ -16,8 +16,8 @@ use super::{
     statement::{Statement, is_import},
 };
 
-/// Syntax that is newer than this version is accepted too, and noted in [`Module::newer_syntax`]. Whether such code
-/// runs depends on the version of Python in the sandbox.
+/// Syntax that is newer than this version is accepted too. Whether such code runs depends on the version
+/// of Python in the sandbox.
 const TARGET_VERSION: PythonVersion = PythonVersion::PY313;
 
 /// The stack of any thread is large enough for a tree of this depth. Deeper trees get [`DEEP_STACK_BYTES`].
@@ -67,8 +67,6 @@ pub struct Module<'a> {
     pub inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
     pub statements: Vec<Statement<'a>>,
-    /// The first place with syntax that Python 3.13 lacks.
-    pub newer_syntax: Option<SyntaxError>,
 }
 
 /// Parses `source` and passes the module to `work`. The stack is large enough for deeply nested source.
@@ -163,7 +161,6 @@ impl<'a> Module<'a> {
             lines: OnceCell::new(),
             inner_imports: imports.is_broad.then_some(imports),
             statements: tree.suite().iter().map(Statement::new).collect(),
-            newer_syntax: unsupported.first().map(error_for),
         })
     }
 

@@ -62,9 +62,8 @@ fn code_of_notebook(
     location: &SourceLocation,
     settings: &CollectSettings,
 ) -> Vec<CodeOrRejection> {
-    // The prose is searched for a licence. Runs of 0.7.0 and older do not do that.
-    let reads_prose = !settings.predates_0_8();
-    let mut prose = if reads_prose { notebook.prose() } else { String::new() };
+    // The prose is searched for a licence.
+    let mut prose = notebook.prose();
     let is_python_2 = notebook.is_python_2();
     let cells = notebook.code_cells();
 
@@ -75,11 +74,9 @@ fn code_of_notebook(
 
     // The module will lack the cells that are not valid Python, but the comments at their start may name a licence. It
     // is not known yet which cells those are, so the first comments of every cell are added to the prose.
-    if reads_prose {
-        for cell in &cells {
-            let first_comments = cell.code.lines().take_while(|line| line.starts_with(['#', '%']));
-            prose.extend(first_comments.map(|line| format!("{line}\n")));
-        }
+    for cell in &cells {
+        let first_comments = cell.code.lines().take_while(|line| line.starts_with(['#', '%']));
+        prose.extend(first_comments.map(|line| format!("{line}\n")));
     }
 
     let JoinedCells { module, rejections } = join_cells(cells, "cell", &location.file, location);
