@@ -80,9 +80,7 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollam
 	./deploy/tests/slurm
 	./deploy/tests/gvisor
 	./deploy/tests/watched_runs.py
-	[ -d target/compose ] || micromamba create -q -y -p '$(CURDIR)/target/compose' -c conda-forge docker-compose=2
-	COMPOSE=docker-compose ./deploy/tests/fleet
-	COMPOSE='$(CURDIR)/target/compose/bin/docker-compose' ./deploy/tests/fleet
+	./deploy/tests/fleet
 	./deploy/tests/cluster
 	./deploy/tests/stock-host
 

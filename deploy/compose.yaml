@@ -1,7 +1,6 @@
-# A fleet on one machine, for Compose v2 and v1.29. In this folder:
+# A fleet on one machine, for Compose 2 or newer. In this folder:
 #   ./init               # once: writes the settings, with random passwords, to .env
 #   docker compose up
-# COMPOSE_FILE in a new .env adds compose.standing.yaml. Without that file, this one starts the old fleet (docs/legacy.md).
 
 x-logs: &logs
   driver: json-file
@@ -21,20 +20,20 @@ x-locked: &locked
 # The services that run `case2code`.
 x-of-coordinator: &of-coordinator
   <<: *locked
-  image: &image ${IMAGES:-case2code}/coordinator:${TAG:-0.11.0}
+  image: ${IMAGES:-case2code}/coordinator:${TAG:-0.12.0}
   depends_on:
     rabbitmq: {condition: service_healthy}
-    coordinator-image: {condition: service_started}
 
 x-environment: &environment
   AMQP_URL: "amqp://case2code:${BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
-  CASE2CODE_RUN: "${RUN:-demo}"
   CASE2CODE_STARTUP_WAIT: "120"
   CASE2CODE_CONFIG: /etc/case2code/settings.toml
 
 # deploy/fleet sets CPUS, BROKER_CPUS, OUTPUT_USERNS and HOST_ADDRESS if the engine needs other values.
 services:
   rabbitmq:
+    # Compose 1 dies on Docker 26 or newer when it replaces a container. It cannot read this line, so it prints it and starts nothing.
+    x-needs: "${NEVER_SET:+This fleet needs Compose 2 or newer. Install it, and type `docker compose`. See docs/compose.md.}"
     image: &rabbitmq "${RABBITMQ_IMAGE:-rabbitmq:4.3.6-management}"
     restart: unless-stopped
     # The image starts as root, changes the owner of the volume and then switches to the user rabbitmq.
@@ -66,12 +65,9 @@ services:
       retries: 30
       start_period: 5m # a slow machine needs some minutes
 
-  # Only builds the image that several services use. Compose 1.29 would otherwise try to pull it for one of them.
-  coordinator-image:
-    image: *image
-    pull_policy: *pull
-    deploy: {replicas: 0}
-    networks: [broker]
+  # Owns the run: it collects the functions, and writes the samples.
+  coordinator:
+    <<: *of-coordinator
     build: &build
       context: ..
       dockerfile: deploy/Dockerfile
@@ -80,17 +76,17 @@ services:
         BINARIES: "${BINARIES:-compiled}"
         RUST: "${RUST_IMAGE:-rust:1.100-slim-trixie}"
         PACKAGES: "${PACKAGES:-}"
-
-  submit:
-    <<: *of-coordinator
     restart: on-failure:10 # not for ever, because wrong settings stay wrong
     user: &user "${OUTPUT_USER:-10001:10001}"
     userns_mode: &userns "${OUTPUT_USERNS:-}"
-    command: [submit, "${INPUT:-/input}", --state, "/data/.submit/${RUN:-demo}"]
+    command: [run, "${INPUT:-/input}", --out, "/data/${RUN:-demo}", --fleet, --run, "${RUN:-demo}", --stay]
     environment:
       <<: *environment
-      CASE2CODE_IN_FLIGHT: "${IN_FLIGHT:-100000}"
+      CASE2CODE_RUN: "${RUN:-demo}" # for `status` in this container
       CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-}"
+      CASE2CODE_MODEL: "${LLM_MODEL:-}"
+      CASE2CODE_WRITER: "${LLM_WRITER:-}"
+      CASE2CODE_PRICE: "${PRICE:-}"
       HF_TOKEN: "${HF_TOKEN:-}"
       HF_ENDPOINT: "${HF_ENDPOINT:-}"
       SSL_CERT_DIR: /etc/case2code/authorities
@@ -101,20 +97,21 @@ services:
       - &output "${OUTPUT_DIR:-../output}:/data"
     tmpfs: ["/tmp:mode=1777,size=64m"]
     networks: [broker, edge]
-    mem_limit: 1g
-    cpus: ${CPUS:-1.0}
+    mem_limit: 3g
+    cpus: ${BROKER_CPUS:-2.0}
 
-  sink:
+  # The command line, for `status`, `dead` and `purge`: docker compose run --rm case2code status
+  case2code:
     <<: *of-coordinator
+    restart: "no"
+    profiles: [command-line] # `up` does not start it
     user: *user
     userns_mode: *userns
-    command: [sink, --out, "/data/${RUN:-demo}"]
-    restart: "${SINK_RESTART:-on-failure}"
+    command: [status]
     environment:
       <<: *environment
-      CASE2CODE_STAY: "${SINK_STAYS:-false}"
+      CASE2CODE_RUN: "${RUN:-demo}"
     volumes:
-      - ${INPUT_DIR:-../examples}:/input:ro # for --decontaminate with --derive
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
       - *output
     tmpfs: ["/tmp:mode=1777,size=64m"]
@@ -122,38 +119,11 @@ services:
     mem_limit: 2g
     cpus: ${CPUS:-1.0}
 
-  # compose.standing.yaml starts this in place of submit and the sink.
-  coordinator:
-    <<: *of-coordinator
-    restart: on-failure:10
-    deploy: {replicas: 0}
-    user: *user
-    userns_mode: *userns
-    command: [run, "${INPUT:-/input}", --out, "/data/${RUN:-demo}", --fleet, --run, "${RUN:-demo}", --stay]
-    environment:
-      <<: *environment
-      CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-}"
-      CASE2CODE_MODEL: "${LLM_MODEL:-}"
-      CASE2CODE_WRITER: "${LLM_WRITER:-}"
-      CASE2CODE_PRICE: "${PRICE:-}"
-      HF_TOKEN: "${HF_TOKEN:-}"
-      HF_ENDPOINT: "${HF_ENDPOINT:-}"
-      SSL_CERT_DIR: /etc/case2code/authorities
-    volumes:
-      - ./authorities:/etc/case2code/authorities:ro,z
-      - ${INPUT_DIR:-../examples}:/input:ro
-      - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
-      - *output
-    tmpfs: ["/tmp:mode=1777,size=64m"]
-    networks: [broker, edge]
-    mem_limit: 3g
-    cpus: ${BROKER_CPUS:-2.0}
-
   worker-llm:
     <<: *locked
     restart: unless-stopped
     stop_grace_period: 19m # it waits for the answers that are paid for, and a request may take 18 minutes
-    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.11.0}
+    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.12.0}
     build: {<<: *build, target: worker-llm}
     environment:
       <<: *environment
@@ -162,9 +132,7 @@ services:
       CASE2CODE_REVIEWER_API_KEY: "${CASE2CODE_REVIEWER_API_KEY:-}"
       CASE2CODE_READER_API_KEY: "${CASE2CODE_READER_API_KEY:-}"
       CASE2CODE_MODEL: "${LLM_MODEL:-}"
-      CASE2CODE_WRITER: "${LLM_WRITER:-}"
-      CASE2CODE_PRICE: "${PRICE:-}"
-      CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
+      SETTINGS_CHECKSUM: &checksum "${SETTINGS_CHECKSUM:-}" # with `make fleet`, a worker is replaced when its settings file has changed
       SSL_CERT_DIR: /etc/case2code/authorities
     volumes:
       - ./authorities:/etc/case2code/authorities:ro,z
@@ -179,7 +147,7 @@ services:
 
   # Runs the programs, one at a time in each container. worker-exec reaches it over a socket in the volume `sandboxes`.
   sandbox:
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.11.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.12.0}
     build: {<<: *build, target: worker-exec}
     pull_policy: *pull
     command: [sandbox, /run/sandboxes]
@@ -208,13 +176,12 @@ services:
   worker-exec:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.11.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.12.0}
     environment:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
       CASE2CODE_SANDBOX: socket:/run/sandboxes
-      CASE2CODE_SLOTS: "${SANDBOXES:-2}"
-      CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
+      SETTINGS_CHECKSUM: *checksum
     volumes:
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
       - sandboxes:/run/sandboxes:ro
@@ -253,6 +220,7 @@ services:
     command: [serve, --address, "0.0.0.0:8080"]
     environment:
       <<: *environment
+      CASE2CODE_RUN: serve
       CASE2CODE_TOKEN: "${SERVE_TOKEN:-}"
     volumes: ["${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro"]
     ports: ["127.0.0.1:${SERVE_PORT:-8080}:8080"]
@@ -293,7 +261,7 @@ services:
     logging: *logs
     environment:
       GF_SECURITY_ADMIN_PASSWORD: "${GRAFANA_PASSWORD:?run deploy/init first}"
-      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/legacy.json
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/pipeline.json
       # The dashboards need no plugins, so Grafana has nothing to download or to report.
       GF_PLUGINS_PREINSTALL_DISABLED: "true"
       GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: "false"

@@ -2,6 +2,8 @@
 
 NO_PODMAN="Podman cannot run this fleet, because it refuses the limit on a sandbox's files (nr_inodes).
 Install Docker Engine, which may be rootless. \`make demo\` and \`case2code run\` need no engine."
+GET_COMPOSE="Its package is docker-compose-v2 on Ubuntu, docker-compose on Debian 13 and Fedora,
+and docker-compose-plugin in Docker's own repositories."
 
 # engine_fact NAME: prints a field of `docker info` as JSON, or nothing if the engine lacks it.
 engine_fact() { docker info --format "{{json .$1}}" 2>/dev/null || true; }
@@ -27,8 +29,13 @@ find_compose() {
   elif docker-compose version >/dev/null 2>&1; then
     compose=(docker-compose)
   else
-    fail "this needs Docker Compose. Its package is docker-compose-v2 on Ubuntu, docker-compose on Debian and Fedora,
-and docker-compose-plugin in Docker's own repositories."
+    fail "this needs Docker Compose 2 or newer. $GET_COMPOSE"
+  fi
+  local version
+  version=$("${compose[@]}" version --short 2>/dev/null) || fail "COMPOSE=${compose[*]} does not run"
+  if [[ ${version#v} == 1.* ]]; then
+    fail "this needs Docker Compose 2 or newer, because $version dies on Docker 26 or newer when it replaces a container.
+$GET_COMPOSE"
   fi
 }
 
@@ -90,7 +97,7 @@ If that exists, the engine has other files than this shell, as outside a dev con
     72) fail "the containers' user $user cannot write to ${out%/*}; change its owner, or OUTPUT_USER in deploy/.env" ;;
     *)
       tail -n 15 <<<"$said" >&2
-      fail "a first container has not started, for the reason above. The fleet needs Docker 20.10 and Compose 1.29, or newer."
+      fail "a first container has not started, for the reason above. The fleet needs Docker 20.10 or newer."
       ;;
   esac
 }

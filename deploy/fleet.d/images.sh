@@ -28,7 +28,7 @@ build_images() {
   : >build.log
   export BUILDX_NO_DEFAULT_ATTESTATIONS=1 # they would give an unchanged image a new id
   # One after another: without BuildKit, builds that run at the same time would each compile everything.
-  for service in coordinator-image worker-llm sandbox; do
+  for service in coordinator worker-llm sandbox; do
     "${compose[@]}" build $service >>build.log 2>&1 || { tail -n 20 build.log >&2; fail "the build has failed"; }
   done
 }
@@ -50,7 +50,7 @@ choose_images() {
   local registry run_tag
   registry=$(setting IMAGE_REGISTRY)
   IMAGES=$(setting IMAGES case2code)
-  TAG=$(setting TAG 0.11.0)
+  TAG=$(setting TAG 0.12.0)
   export IMAGES TAG
   run_tag=run-${RUN:0:60}-$(echo "$out $TAG $(setting PACKAGES)" | checksum)
   if [ -d "$out" ] && has_images "$run_tag"; then

@@ -7,9 +7,7 @@ from typing import Any
 
 
 def count_of(sink: dict[str, Any]) -> str:
-    functions = sink.get("functions")
-    if functions is None:  # the run has the images of an older release
-        return f"{sink['outcomes']} items"
+    functions = sink["functions"]
     total = functions["expected"]
     of_total = "" if total is None else f"/{total}" if functions["is_exact"] else f"/~{total}"
     return f"{functions['done']}{of_total} functions, {sink['samples']} samples written"

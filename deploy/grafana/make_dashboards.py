@@ -11,7 +11,7 @@ import pathlib
 import re
 import sys
 
-from queries import (PROCESSES as I, RUN, WITH_STANDING, budget_used, idle_time, in_range, items_of_old_fleet, mean, now, of_old_fleet, of_workers, per_second, quantile,
+from queries import (PROCESSES as I, RUN, WITH_STANDING, budget_used, idle_time, in_range, mean, now, per_second, quantile,
                      queues, rate, share_done, states, total, unseen_parts, usage, whole, work)
 
 HERE = pathlib.Path(__file__).parent / "dashboards"
@@ -51,9 +51,9 @@ PIPELINE = [
     ("Budget used", "percentunit", "stat", "The share of --max-cost or --max-tokens-total; with parts, in the one that has used most. Near 100 %, fewer functions begin.",
      [(budget_used(), "{{name}}")], {"noValue": "no limit", **colours("green", (0.9, "orange"))}),
     ("Alerts", "short", "table", "The alerts of all runs. Each needs a person, and docs/fleet.md says what to do.",
-     [(f'max by (alertname, run, instance, queue, program, host, setting, endpoint) (ALERTS{{alertname=~"{ALERT_NAMES}", alertstate="firing"}})', "")], {"noValue": "none"}),
+     [(f'max by (alertname, run, instance, queue, endpoint) (ALERTS{{alertname=~"{ALERT_NAMES}", alertstate="firing"}})', "")], {"noValue": "none"}),
     ("Functions a second", "ops", "timeseries", "The functions that are finished, as samples or rejected. Each point is the mean of at least four scrapes, so a shorter run looks flatter and longer than it was.",
-     [(work("functions"), "{{name}}")], {"noValue": "needs `case2code run`"}),
+     [(work("functions"), "{{name}}")]),
     ("Load of LLM servers and sandboxes", "percentunit", "timeseries", "The line near 100 % is the bottleneck of all runs: add GPUs, or worker-exec. If both are low and the queues are empty, the budget or the coordinator's collecting sets the pace.",
      [(f"sum({mean('case2code_llm_in_flight')}) / sum({mean('case2code_llm_limit')})", "LLM servers"),
       (f"sum({mean('case2code_exec_slots_busy')}) / sum({mean('case2code_exec_slots')})", "sandboxes"),
@@ -74,13 +74,13 @@ PIPELINE = [
     ("Duplicates and dead letters", "short", "timeseries", "Duplicates come after a lost connection and do no harm. `case2code dead` explains the dead letters.",
      [(whole(now("case2code_sink_duplicates_total")), "{{name}}: duplicates"),
       (whole(now("case2code_sink_set_aside_total")), "{{name}}: dead letters")]),
-    ("Shards", "short", "timeseries", "The shards of the sinks that are running. An open shard waits for outcomes. If there are more and more, see `case2code status`.",
+    ("Shards", "short", "timeseries", "The shards of the coordinators that are running. An open shard waits for outcomes. If there are more and more, see `case2code status`.",
      [(whole(now("case2code_sink_shards_total")), "{{name}}: written"), (whole(now("case2code_sink_open_shards")), "{{name}}: open")]),
     ("Failed attempts", "ops", "timeseries", "With `unavailable`, the LLM server or the sandbox is down. With `failed`, it works but fails for some records.",
      [(per_second("case2code_stage_failed_total", "stage, reason"), "{{stage}}: {{reason}}")]),
-    ("Free disk space of the sink", "bytes", "timeseries", "The alert SinkDisk fires below 5 GB.",
+    ("Free disk space of the coordinator", "bytes", "timeseries", "The alert SinkDisk fires below 5 GB.",
      [(f"min by (run) (case2code_sink_disk_free_bytes{{{RUN}}})", "{{run}}")]),
-    ("Disk errors", "ops", "timeseries", "Failed attempts of the sink to write. It tries again and loses nothing. `case2code status` names the cause.",
+    ("Disk errors", "ops", "timeseries", "Failed attempts of the coordinator to write. It tries again and loses nothing. `case2code status` names the cause.",
      [(per_second("case2code_sink_disk_errors_total", "run", of=RUN), "{{run}}")]),
     ("The collector waits for the workers", "bool", "timeseries", "It waits while enough functions are under way, a kind of worker is missing, or the budget is nearly spent.",
      [(now("case2code_submit_window_full"), "{{run}}")]),
@@ -207,19 +207,6 @@ BROKER = [
     ("Connections", "short", "timeseries", "If they keep growing, a process loses its connections.",
      [("rabbitmq_connections", "{{instance}}")]),
 ]
-ITEMS_DONE, ITEMS = of_old_fleet("case2code_sink_outcomes_total"), items_of_old_fleet()
-ITEMS_A_SECOND = whole(f"deriv(case2code_sink_outcomes_total{{{RUN}}}[5m])")
-OLD_FLEET = [
-    ("Items done", "percentunit", "stat", "The share of the items whose outcome is on disk. Their number is an estimate until submit has read the whole input.",
-     [(f"clamp_max({ITEMS_DONE} / ({ITEMS} > 0), 1)", "{{name}}")], {"noValue": "unknown", "max": 1}),
-    ("Time for the other items", "s", "stat", "How long they take at the pace of the last five minutes.",
-     [(f"({ITEMS} - {ITEMS_DONE} > 0) / ({ITEMS_A_SECOND} > 0)", "{{name}}")], {"noValue": "no estimate"}),
-    ("Samples of the sinks", "locale", "stat", "The samples in finished shards.", [(of_old_fleet("case2code_sink_samples_total"), "{{name}}")]),
-    ("Cost of the workers", "short", "stat", "An estimate for the selected time range, in the currency of the workers' --price.",
-     [(of_workers("case2code_llm_cost_total"), "{{run}}")], {"noValue": "needs --price", "decimals": 2}),
-    ("Prompt tokens of the workers", "short", "stat", "An estimate for the selected time range.", [(of_workers("case2code_llm_prompt_tokens_total"), "{{run}}")]),
-    ("Completion tokens of the workers", "short", "stat", "An estimate for the selected time range.", [(of_workers("case2code_llm_completion_tokens_total"), "{{run}}")]),
-]
 
 
 def variable(name: str, query: str) -> dict[str, object]:
@@ -282,7 +269,7 @@ def dashboard(uid, title, rows):
 
 
 ALL = {"pipeline": ("Pipeline", PIPELINE), "llm": ("LLM", LLM), "execution": ("Execution", EXECUTION), "broker": ("Broker", BROKER),
-       "rewards": ("Rewards", REWARDS), "legacy": ("Old fleet", OLD_FLEET)}
+       "rewards": ("Rewards", REWARDS)}
 for name, (title, rows) in ALL.items():
     text = json.dumps(dashboard(f"case2code-{name}", f"Case2Code: {title}", rows), indent=1) + "\n"
     path = HERE / f"{name}.json"

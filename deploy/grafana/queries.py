@@ -104,19 +104,3 @@ def idle_time() -> str:
     """Seconds since the last outcome, in the parts from which one is due."""
     is_due = last_state(', state=~"running|failed"')
     return whole(f"clamp_min(time() - {LAST_PROGRESS}, 0) and on (run) ({is_due})", "max")
-
-
-def of_old_fleet(metric: str) -> str:
-    """The last value of a submit or sink, summed over the parts."""
-    return whole(f"max by (run) ({in_range(metric)})")
-
-
-def items_of_old_fleet() -> str:
-    """A sink learns their number only when submit has ended. Until then, submit has an estimate."""
-    known, estimated = in_range("case2code_sink_items"), in_range("case2code_submit_expected_items")
-    return whole(f"max by (run) ({known}) > 0 or max by (run) ({estimated})")
-
-
-def of_workers(counter: str) -> str:
-    """What the workers of each run have counted in the time range."""
-    return f'sum by (run) (increase({counter}{{run=~"$run", run!="_standing"}}[$__range]))'

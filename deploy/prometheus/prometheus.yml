@@ -9,7 +9,7 @@ alerting:
 scrape_configs:
   - job_name: case2code
     dns_sd_configs:
-      - {names: [coordinator, submit, sink, worker-llm, worker-exec, serve], type: A, port: 9090, refresh_interval: 5s}
+      - {names: [coordinator, worker-llm, worker-exec, serve], type: A, port: 9090, refresh_interval: 5s}
     relabel_configs: # the name of an instance: worker-exec 172.18.0.5
       - source_labels: [__meta_dns_name, __address__]
         regex: (.+);(.+):.+

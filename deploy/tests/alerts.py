@@ -34,7 +34,7 @@ def coordinator(states, instance="pod", since=0, works=True, uses_tokens=False, 
 
 def queues(served_for, names=("functions", "inputs", "repairs", "outcomes")):
     """Queues with begun functions, which lose their consumers after some minutes."""
-    series = {'rabbitmq_detailed_queue_messages{queue="a.run"}': f"0x{MINUTES}"}
+    series = {}
     for name in names:
         series[f'rabbitmq_detailed_queue_messages{{queue="a.{name}"}}'] = f"7x{MINUTES}"
         series[f'rabbitmq_detailed_queue_messages_ready{{queue="a.{name}"}}'] = f"7x{MINUTES}"

@@ -15,13 +15,14 @@ program() {
   return 1
 }
 
-# Sets COMPOSE, unless it names a program already, and gets the base images.
+# Gets the base images. Unless COMPOSE names a program already, sets it to Docker's plugin, or else to conda-forge's build.
 prepare_builds() {
   install_missing strip=binutils python3=python3
-  docker compose version >/dev/null 2>&1 || install_missing docker-compose=docker-compose
-  if [ -z "${COMPOSE:-}" ]; then
+  if [ -z "${COMPOSE:-}" ] && docker compose version >/dev/null 2>&1; then
     COMPOSE='docker compose'
-    if command -v docker-compose >/dev/null; then COMPOSE=docker-compose; fi
+  elif [ -z "${COMPOSE:-}" ]; then
+    [ -d target/compose ] || micromamba create -q -y -p "$PWD/target/compose" -c conda-forge docker-compose=2
+    COMPOSE=$PWD/target/compose/bin/docker-compose
   fi
   deploy/tests/images debian:trixie-slim python:3.13-slim-trixie rabbitmq:4.3.6-management
   if [ -z "${CASE2CODE_BIN:-}" ]; then cargo build --locked --workspace --bins --examples; fi
@@ -38,7 +39,7 @@ copy_fleet() {
   done
   mv "$1/dist/builtin-llm" "$1"
   cp -r .dockerignore Makefile deploy examples "$1"
-  rm -f "$1/deploy/.env"
+  rm -f "$1"/deploy/{.env,compose.override.y*ml}
 }
 
 # build_fleet FOLDER: the same, and builds the images case2code/*:test there.

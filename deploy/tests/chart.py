@@ -1,6 +1,6 @@
 """Lints and renders the chart, without a cluster. kubernetes.py checks the results against the schemas.
 
-needs: helm, kubectl, promtool and PyYAML
+needs: helm, promtool and PyYAML
 """
 
 import itertools
@@ -215,7 +215,7 @@ class Network(unittest.TestCase):
     def test_with_the_cluster_of_the_operator(self):
         manual = (DEPLOY.parent / "docs/kubernetes.md").read_text()
         values = re.search(r"```yaml\n(.*?)```", manual.partition("## A broker of three nodes")[2], re.S)[1]
-        of_operator = (DEPLOY / "kubernetes/rabbitmq-operator/cluster.yaml").read_text()
+        of_operator = (DEPLOY / "rabbitmq/cluster.yaml").read_text()
         cluster, *policies = yaml.safe_load_all(of_operator.replace("namespace: case2code", "namespace: team"))
         documents = render(MODEL + values + "runs: {a: {corpus: /data/code, out: /data/a}}")
         self.assertFalse(of_kind(documents, "StatefulSet")[1:], "only the pod for files is left")
@@ -224,23 +224,14 @@ class Network(unittest.TestCase):
             self.assertTrue(reaches(documents + policies, pod, broker, 5672))
         self.assertTrue(reaches(documents + policies, broker, broker, 25672))
         self.assertFalse(reaches(documents + policies, Host("team"), broker, 5672))
+        operator = Host("rabbitmq-system", {"app.kubernetes.io/component": "rabbitmq-operator"})
+        self.assertTrue(reaches(documents + policies, operator, broker, 15672))
 
         def settings(text):
             return {line for line in text.splitlines() if not line.startswith(("#", "load_definitions"))}
 
         shipped = settings((DEPLOY / "rabbitmq/rabbitmq.conf").read_text())
         self.assertLessEqual(shipped, settings(cluster["spec"]["rabbitmq"]["additionalConfig"]))
-
-    def test_the_example_overlay(self):
-        with tempfile.TemporaryDirectory() as folder:
-            copy = shutil.copytree(DEPLOY, Path(folder, "deploy"), ignore=shutil.ignore_patterns(".env"))
-            subprocess.check_output([copy / "init"])
-            text = subprocess.check_output(["kubectl", "kustomize", copy / "kubernetes/overlays/example"])
-        documents = list(yaml.safe_load_all(text))
-        broker = Host("case2code", {"app.kubernetes.io/name": "rabbitmq"})
-        self.check(documents, {**pods(documents, "case2code"), "broker": broker}, {"broker": (broker, 5672)})
-        for client in Host("keda"), Host("rabbitmq-system", {"app.kubernetes.io/component": "rabbitmq-operator"}):
-            self.assertTrue(reaches(documents, client, broker, 15672))
 
 
 class Scaling(unittest.TestCase):

@@ -15,10 +15,10 @@ import re
 from grafana import PANELS, Screen, ask, boards, expect
 
 # Panels that can be empty in a run without problems.
-EMPTY = {"State", "Time left", "Since the last outcome", "Time for the other items", "Budget used", "Alerts", "Rejections by the workers",
+EMPTY = {"State", "Time left", "Since the last outcome", "Budget used", "Alerts", "Rejections by the workers",
          "Asked again, by reason", "Repairs", "Mean reward, by level", "Uses of tools for each answer", "Time to score an answer, 90 %"}
 # Metrics that appear only after their event has happened.
-UNSEEN = re.compile("case2code_(writer_asked_again|writer_repairs|settings_differ)")
+UNSEEN = re.compile("case2code_(writer_asked_again|writer_repairs)")
 NAME = re.compile(r"\b((?:case2code|rabbitmq|process)_[a-z0-9_]+)\b")
 FIRST_SCREEN_ROWS = 24
 
@@ -32,21 +32,16 @@ def check_running(screen):
 
 def check_finished(screen, manifest):
     """Compares the panels with run.json. Returns the area under each rate, as a share of its total."""
-    run, counts, usage = screen.run, manifest["counts"], manifest.get("usage")
+    run, counts, usage = screen.run, manifest["counts"], manifest["usage"]
     functions = counts["items"] - counts["rejected_by_stage"].get("collect", 0)
-    totals = {"Items done": 1, "Samples written": counts["samples"], "Samples of the sinks": counts["samples"], "Yield": counts["accepted"] / functions}
-    areas = {}
-    if usage:
-        expect("State", screen.values("State"), {f"{run}: finished": 1})
-        del totals["Items done"]
-        totals |= {"Functions done": 1, "Tokens of the run": usage["prompt_tokens"] + usage["completion_tokens"], "Requests of the run": usage["calls"],
-                   "Prompt tokens of the run": usage["prompt_tokens"], "Completion tokens of the run": usage["completion_tokens"]}
-        areas["Functions a second", run] = functions
-        if usage["calls"]:
-            totals["Cost of the run"] = usage["cost"]
-            areas |= {("Cost an hour", run): 3600 * usage["cost"], ("Tokens a second", "completion"): usage["completion_tokens"]}
-    else:
-        assert screen.values("Cost of the workers")[run] > 0
+    expect("State", screen.values("State"), {f"{run}: finished": 1})
+    totals = {"Samples written": counts["samples"], "Yield": counts["accepted"] / functions, "Functions done": 1,
+              "Tokens of the run": usage["prompt_tokens"] + usage["completion_tokens"], "Requests of the run": usage["calls"],
+              "Prompt tokens of the run": usage["prompt_tokens"], "Completion tokens of the run": usage["completion_tokens"]}
+    areas = {("Functions a second", run): functions}
+    if usage["calls"]:
+        totals["Cost of the run"] = usage["cost"]
+        areas |= {("Cost an hour", run): 3600 * usage["cost"], ("Tokens a second", "completion"): usage["completion_tokens"]}
     for title, total in totals.items():
         expect(title, screen.values(title), {run: total})
     for title in "Time left", "Since the last outcome":

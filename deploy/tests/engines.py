@@ -25,6 +25,8 @@ with open(home / "calls", "a") as calls:
 image = home / words[-1].replace("/", "_")
 if words[0] in ("info", "version") and "--format" in words:
     print(json.dumps(facts.get(words[-1].removeprefix("{{json .").removesuffix("}}"))))
+elif words[-1] == "--short":
+    print(facts.get("compose", "2.40.1"))
 elif words[0] == "tag":
     source = home / words[1].replace("/", "_")
     image.write_text(source.read_text() if source.exists() else facts.get("build", "first"))
@@ -103,16 +105,25 @@ class Engines(unittest.TestCase):
         self.assertEqual(self.fleet(PACKAGES="numpy pandas")["SANDBOX_MEMORY"], "1312m")
         self.assertEqual(self.fleet(PACKAGES="numpy", SANDBOX_MEMORY="2g")["SANDBOX_MEMORY"], "2g")
 
-    def test_a_new_and_an_older_installation_get_standing_workers(self):
-        self.assertEqual(self.fleet()["COMPOSE_FILE"], "compose.yaml:compose.standing.yaml")
+    def test_only_compose_1_is_refused(self):
+        self.assertIsNone(self.fleet({"compose": "1.29.2"}))
+        self.assertIn("Compose 2 or newer", self.said)
+        self.assertEqual(self.targets_of("run") + self.targets_of("build"), [])
+        for version in "v2.26.1", "5.0.0", "10.1.0":
+            self.assertTrue(self.fleet({"compose": version}), version)
+
+    def test_an_older_installation_is_converted_and_keeps_no_orphans(self):
+        self.fleet()
         settings = self.home / "deploy/.env"
-        settings.write_text(settings.read_text().replace("\nCOMPOSE_FILE", "\n# COMPOSE_FILE"))
-        (self.home / "deploy/compose.override.yaml").touch()
-        self.assertEqual(self.fleet()["COMPOSE_FILE"], "compose.yaml:compose.override.yaml:compose.standing.yaml")
+        current = settings.read_text()
+        settings.write_text(f"COMPOSE_FILE=compose.yaml:compose.standing.yaml\n{current}")
+        self.fleet()
+        self.assertEqual(settings.read_text(), current)
+        self.assertEqual(self.targets_of("up"), ["--remove-orphans"])
 
     def test_a_run_keeps_its_images(self):
         tag = self.fleet(RUN="first")["TAG"]
-        self.assertEqual(self.targets_of("build"), ["coordinator-image", "worker-llm", "sandbox"])
+        self.assertEqual(self.targets_of("build"), ["coordinator", "worker-llm", "sandbox"])
         (self.home / "output/first").mkdir()
         self.assertEqual(self.fleet(RUN="second")["TAG"], tag)
         edited = {"build": "edited"}

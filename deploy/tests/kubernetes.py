@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds every overlay and the chart, checks them against the Kubernetes schemas and the custom resources' own, and against our policy.
+"""Builds the chart and the broker of three nodes, checks them against the Kubernetes schemas and the custom resources' own, and against our policy.
 
 needs: kubectl (or kustomize), helm, kubernetes-validate and PyYAML (PyPI). usage: kubernetes.py [VERSION...]
 """
@@ -19,12 +19,11 @@ import yaml
 
 import chart
 
-# A copy, because deploy/init creates files that the overlays need.
+# A copy, because deploy/init creates files that the broker needs.
 COPY = tempfile.TemporaryDirectory()
 DEPLOY = pathlib.Path(shutil.copytree(pathlib.Path(__file__).parent.parent, f"{COPY.name}/deploy"))
 (DEPLOY / ".env").unlink(missing_ok=True)
 subprocess.run([DEPLOY / "init"], check=True, stdout=subprocess.DEVNULL)
-HERE = DEPLOY / "kubernetes"
 # The fields of custom resources that we use, from the published schemas of KEDA 2, the Prometheus operator and the RabbitMQ
 # cluster operator 2. `!` marks a required field, and `*` stands for any name. Other fields are errors.
 SELECTOR = {"matchLabels": {"*": str}, "matchExpressions": [{"key!": str, "operator!": str, "values": [str]}]}
@@ -37,9 +36,8 @@ CUSTOM = {
         "pollingInterval": int, "cooldownPeriod": int, "minReplicaCount": int, "maxReplicaCount": int,
         "advanced": {"restoreToOriginalReplicaCount": bool, "horizontalPodAutoscalerConfig": {
             "name": str, "behavior": {"scaleDown": SCALING, "scaleUp": SCALING}}},
-        "triggers!": [{"type!": str, "name": str, "metadata!": {"*": str}, "authenticationRef": {"name!": str, "kind": str}}],
+        "triggers!": [{"type!": str, "name": str, "metadata!": {"*": str}}],
     },
-    "TriggerAuthentication": {"secretTargetRef": [{"parameter!": str, "name!": str, "key!": str}]},
     "PodMonitor": {
         "jobLabel": str, "selector!": SELECTOR, "namespaceSelector": {"any": bool, "matchNames": [str]},
         "podMetricsEndpoints!": [{"port": str, "path": str, "interval": str, "params": {"*": [str]},
@@ -56,7 +54,8 @@ CUSTOM = {
         "override": {"statefulSet": {"spec": {"template": {"spec": dict}}}},
     },
 }
-OVERLAYS = sorted(path.name for path in (HERE / "overlays").iterdir())
+# What the values of chart.py name, and their user would create.
+USERS_OWN = {"keys", "ours", "key", "passwords", "urls"}
 
 
 def build(folder):
@@ -84,7 +83,7 @@ def custom(value, schema, place="spec"):
 
 
 def references(documents):
-    """What the documents of an overlay name and nobody has, and what has to agree between them."""
+    """What the documents name and nobody has, and what has to agree between them."""
     has = {}
     for document in documents:
         if document["kind"] in ("Secret", "ConfigMap"):
@@ -104,6 +103,8 @@ def references(documents):
             if not isinstance(to, dict) or to.get("optional"):
                 continue
             name = to.get("name") or to.get("secretName")
+            if name in USERS_OWN:
+                continue
             keys = has.get((kind, name))
             wanted = [to["key"]] if "key" in to else [item["key"] for item in to.get("items", [])]
             wrong.extend([f"{place}: no {kind} {name}"] if keys is None else
@@ -114,16 +115,11 @@ def references(documents):
     for document in documents:
         place = f"{document['kind']} {document['metadata']['name']}"
         look(document.get("spec"), place)
-        if document["metadata"].get("namespace") != "case2code" and document["kind"] != "Namespace":
-            wrong.append(f"{place}: not in the namespace")
-        if document["kind"] == "TriggerAuthentication":
-            for to in document["spec"]["secretTargetRef"]:
-                if to["key"] not in has.get(("Secret", to["name"]), {}):
-                    wrong.append(f"{place}: no key {to['key']} in Secret {to['name']}")
-        # Passwords may be only in Secrets.
-        if document["kind"] != "Secret" and re.search(r"://[^/\s:@]+:[^/\s:@]+@|default_pass|\"password\"", str(document)):
+        # Passwords may be only in Secrets. $(NAME) and <name> are placeholders.
+        if document["kind"] != "Secret" and re.search(r"://[^/\s:@]+:(?!\$\()[^/\s:@]+@|default_pass|\"password\": \"(?!<)", str(document)):
             wrong.append(f"{place}: a password")
-    wrong += credentials(has["Secret", "broker"])
+    if ("Secret", "broker") in has:
+        wrong += credentials(has["Secret", "broker"])
     return wrong
 
 
@@ -132,7 +128,7 @@ def credentials(secret):
     data = {key: base64.b64decode(value).decode() for key, value in secret.items()}
     users = {user["name"]: base64.b64decode(user["password_hash"]) for user in json.loads(data["definitions.json"])["users"]}
     wrong = []
-    for key in ("AMQP_URL", "EXEC_AMQP_URL", "HTTP_URL"):
+    for key in ("AMQP_URL", "EXEC_AMQP_URL"):
         url = urllib.parse.urlsplit(data.get(key, ""))
         stored = users.get(url.username, b"")
         if stored[4:] != hashlib.sha256(stored[:4] + (url.password or "").encode()).digest():
@@ -193,15 +189,14 @@ def newest():
 
 
 versions, wrong, documents = sys.argv[1:] or newest(), [], 0
-everything = {overlay: build(HERE / "overlays" / overlay) for overlay in OVERLAYS}
-everything["files.yaml"] = list(yaml.safe_load_all((HERE / "input/files.yaml").read_text()))
+everything = {"broker of three nodes": [*build(DEPLOY / "rabbitmq"), yaml.safe_load((DEPLOY / "rabbitmq/monitor.yaml").read_text())]}
 everything["chart"] = chart.render(chart.EVERYTHING)
 everything["customised chart"] = chart.render(chart.CUSTOMISED)
 everything["chart with existing parts"] = chart.render(chart.EXISTING)
-for overlay, built in everything.items():
+for source, built in everything.items():
     documents += len(built)
     for document in built:
-        place = f"{overlay}: {document['kind']} {document['metadata']['name']}"
+        place = f"{source}: {document['kind']} {document['metadata']['name']}"
         if document["kind"] in CUSTOM:
             wrong += [f"{place}: {problem}" for problem in custom(document.get("spec"), CUSTOM[document["kind"]])]
         else:
@@ -211,8 +206,7 @@ for overlay, built in everything.items():
                 except Exception as error:
                     wrong.append(f"{place} ({version}): {error}")
         wrong += [f"{place}: {problem}" for problem in policy(document)]
-    if overlay in OVERLAYS:
-        wrong += [f"{overlay}: {problem}" for problem in references(built)]
+    wrong += [f"{source}: {problem}" for problem in references(built)]
 print(f"{documents} documents of {', '.join(everything)} against Kubernetes {', '.join(versions)}: {len(wrong)} wrong")
 print("\n".join(wrong), file=sys.stderr)
 sys.exit(bool(wrong))

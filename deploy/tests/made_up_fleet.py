@@ -123,14 +123,11 @@ class MadeUpFleet:
             for part in ("bucket le=10", "bucket le=+Inf", "count"):
                 self.add(f"case2code_{name}_seconds_{part} {labels} {own}", since, until, done, is_new=not before)
 
-    def sink(self, run, since, until, total, before=0):
-        """Returns a function that adds further series of this process."""
-
+    def coordinator(self, run, since, until, total, last_state, before=0):
         def add(series, value, factor=1, is_new=False):
             self.add(f"case2code_{series} run={run} instance=pod-{run}-{since}", since, until, value, factor, is_new)
 
         for series, factor in {
-            "outcomes_total": 40,
             "functions_total": 1,
             "samples_total": 0.75,
             "accepted_total": 0.75,
@@ -138,8 +135,6 @@ class MadeUpFleet:
             "rejected_total stage=collect reason=getter": 39,
         }.items():
             add(f"sink_{series}", lambda at: before + at - since, factor)
-        add("sink_items", lambda at: 40 * total * (before + at - since == total))
-        add("submit_expected_items", 40 * total)
         add("sink_last_progress_timestamp_seconds", lambda at: ORIGIN + at)
         if before or until > since:
             add("totals_time_seconds of=items", lambda at: ORIGIN + at)
@@ -147,10 +142,7 @@ class MadeUpFleet:
         for name, value in {**gauges, "disk_free_bytes": 9e9}.items():
             add(f"sink_{name}", value)
         add("sink_disk_errors_total", 0, is_new=True)
-        return add
 
-    def coordinator(self, run, since, until, total, last_state, before=0):
-        add = self.sink(run, since, until, total, before)
         usage = {"tokens": 1000, "prompt_tokens": 800, "completion_tokens": 200, "requests": 6, "cost": 0.01}
         for measure, factor in {**usage, "share_of_limit": 0.5 / total}.items():
             add(f"run_usage measure={measure}", lambda at: before + at - since, factor)

@@ -48,7 +48,7 @@ LEVELS = {
     "Time for one record": {"execute 50 %": 5, "execute 90 %": 9},
     "Duplicates and dead letters": {"a: duplicates": 3, "a: dead letters": 1},
     "Shards": {"a: written": 7, "a: open": 2},
-    "Free disk space of the sink": {"a": 9e9},
+    "Free disk space of the coordinator": {"a": 9e9},
     "The collector waits for the workers": {"a": 1},
     "Processes": {"worker 1": 1},
     "Requests at the servers, of the limit": {"gpu": 0.75},
@@ -96,17 +96,6 @@ def headlines(state, done, total, run="a", idle_s=0):
     }
 
 
-def of_old_fleet(done, total, run="a"):
-    return {
-        "Items done": {run: done / total},
-        "Time for the other items": {run: total - done} if done < total else {},
-        "Samples of the sinks": {run: 0.75 * done},
-        "Cost of the workers": {run: 0.01 * done},
-        "Prompt tokens of the workers": {run: 800 * done},
-        "Completion tokens of the workers": {run: 200 * done},
-    }
-
-
 def check(screen, panels, tolerance=1e-9):
     for title, expected in panels.items():
         expect(title, screen.values(title), expected, tolerance)
@@ -119,7 +108,7 @@ def check_areas(screen, functions, tolerance):
 
 class Panels(unittest.TestCase):
     def test_every_panel_has_an_expected_value(self):
-        self.assertCountEqual(PANELS, RATES | LEVELS | headlines("running", 1, 2) | of_old_fleet(1, 2))
+        self.assertCountEqual(PANELS, RATES | LEVELS | headlines("running", 1, 2))
 
     def test_nine_of_ten_queries_are_short(self):
         lengths = sorted(len(target["expr"]) for panel in PANELS.values() for target in panel["targets"])
@@ -216,14 +205,6 @@ class Panels(unittest.TestCase):
             check(Screen(server, "a", ORIGIN + 1002), halfway)
             check(Screen(server, "a.part-1-of-2", ORIGIN + 1002), {"Samples written": {"a": 750}})
             check(Screen(server, "a", ORIGIN + 3000), {"State": {"a: finished": 2}, "Time left": {}})
-
-    def test_the_old_fleet(self):
-        fleet = MadeUpFleet(SCRAPE_S, 3000)
-        fleet.workers("a", 2, 2002)
-        fleet.sink("a.part-0-of-1", 2, 2002, 2000)
-        with fleet.served() as server:
-            check(Screen(server, "a", ORIGIN + 1002), of_old_fleet(1000, 2000), 0.01)
-            check(Screen(server, "a", ORIGIN + 3000), of_old_fleet(2000, 2000) | {"Samples written": {"a": 1500}}, 0.01)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ def check_links(browser):
     for link in links:
         page, _, anchor = link.partition("#")
         assert not anchor or anchor in anchors[page], link
-    assert f"{BOOK}/legacy.html" in anchors
+    assert f"{BOOK}/upgrading.html" in anchors
     return sorted(anchors)
 
 

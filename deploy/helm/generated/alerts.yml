@@ -2,9 +2,9 @@
 # What wakes someone up. docs/fleet.md says what to do at each; `promtool test rules tests/*.yml` tests them.
 # A run that is finished, stopped or out of budget fires none.
 # BrokerDown, ProcessDown and CrashLoop come first: without these processes the others have nothing to go by.
-# In a run with parts, workers have the label run="NAME". submit and the sinks have run="NAME.part-K-of-N", and the names of
-# the queues begin with that. An alert about one part names the part. Rules that compare both sides join on `whole_run`.
-# The servers and sandboxes of standing workers have run="_standing". A coordinator has the labels of a sink.
+# In a run with parts, workers have the label run="NAME". Coordinators have run="NAME.part-K-of-N", and the names of the
+# queues begin with that. An alert about one part names the part.
+# The servers and sandboxes of workers serve all runs, and have run="_standing".
 groups:
   - name: case2code
     rules:
@@ -16,10 +16,9 @@ groups:
           summary: "Prometheus reaches no node of the broker: nothing moves"
           runbook: docs/fleet.md#alerts
       - alert: ProcessDown
-        # Coordinators, submit and the sink end on their own, and may stay targets. The alerts CoordinatorGone, SubmitStopped
-        # and WorkersWithoutSink watch them.
+        # A coordinator ends on its own, and may stay a target. The alert CoordinatorGone watches it.
         expr: |
-          up{job="case2code", instance!~"(coordinator|submit|sink) .+"} == 0
+          up{job="case2code", instance!~"coordinator .+"} == 0
           unless on (instance) last_over_time(case2code_sink_last_progress_timestamp_seconds[1d])
         for: 2m
         labels: {severity: ticket}
@@ -53,15 +52,6 @@ groups:
         annotations:
           summary: "Run {{ $labels.run }}: its coordinator has failed or was killed; read its log, and repeat its command"
           runbook: docs/fleet.md#alerts
-      - alert: SettingsDiffer
-        # A process reports its own difference, and each sink that sees it reports it too.
-        expr: |
-          max by (run, program, host, setting) (
-            label_replace(case2code_settings_differ, "run", "$1", "run", "(.+)\\.part-[0-9]+-of-[0-9]+")) > 0
-        labels: {severity: page}
-        annotations:
-          summary: "Run {{ $labels.run }}: the setting {{ $labels.setting }} of {{ $labels.program }} on {{ $labels.host }} differs from the run's"
-          runbook: docs/fleet.md#alerts
       - alert: RepeatedError
         # Without the broker, every process repeats an error.
         expr: max by (run, instance) (case2code_process_problems) > 0 unless on () ALERTS{alertname="BrokerDown"}
@@ -70,60 +60,26 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} logs an error again and again; `case2code status` shows it"
           runbook: docs/fleet.md#alerts
-      - alert: SubmitStopped
-        # The sink knows the number of items as soon as all are submitted.
-        expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process=~"submit|run"}
-        for: 3m
-        labels: {severity: page}
-        annotations:
-          summary: "Run {{ $labels.run }}: not all items are submitted, and submit is not running"
-          runbook: docs/fleet.md#alerts
-      - alert: WorkersWithoutSink
-        # The queue .run has a message from the first submit until the sink is done.
-        expr: |
-          max by (run) (
-            count by (whole_run) (label_replace(case2code_process_info{process=~"worker-.+"}, "whole_run", "$1", "run", "(.+)"))
-            * on (whole_run) group_right ()
-            group by (run, whole_run) (label_replace(
-              label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} > 0, "run", "$1", "queue", "(.+)\\.run"),
-              "whole_run", "$1", "run", "(.+?)(\\.part-[0-9]+-of-[0-9]+)?")))
-          unless on (run) case2code_process_info{process=~"sink|run"}
-        for: 15m
-        labels: {severity: ticket}
-        annotations:
-          summary: "Run {{ $labels.run }}: {{ $value }} workers are up and nobody takes what they do"
-          runbook: docs/fleet.md#alerts
       - alert: NoProgress
-        # A run with a slow model still uses tokens. A sink knows neither its tokens nor a state.
+        # A run with a slow model still uses tokens.
         expr: |
           (time() - max by (run) (case2code_sink_last_progress_timestamp_seconds) > 600)
           and on (run) (max by (run) (case2code_sink_items) == 0 or max by (run) (case2code_sink_items) > max by (run) (case2code_sink_outcomes_total))
-          and on (run) (
-            case2code_run_state{state="running", run!=""} == 1
-            or sum by (run) (label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}, "run", "$1", "queue", "(.+)\\.[^.]+")) > 0
-            unless on (run) case2code_run_state)
+          and on (run) case2code_run_state{state="running", run!=""} == 1
           unless on (run) changes(case2code_run_usage{measure="tokens"}[10m]) > 0
         labels: {severity: page}
         annotations:
           summary: "Run {{ $labels.run }}: no outcome reached the disk for 10 minutes; `case2code status` says why"
           runbook: docs/fleet.md#alerts
       - alert: QueueWithoutConsumers
-        # Two cases have other reasons: workers that reach no LLM server at their start, and outcomes that came twice and
-        # are left over when the sink is done. The queues of a run without a working coordinator are meant to wait.
+        # The queues of a run without a working coordinator are meant to wait. If worker-llm reaches no server, LlmAllDown fires.
         expr: |
           max by (run, queue) (
             label_replace(
-              label_replace(
-                (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}) > 0)
-                unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers) > 0)
-                unless on (queue) label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} == 0, "queue", "$1.outcomes", "queue", "(.+)\\.run"),
-                "run", "$1", "queue", "(.+)\\.[^.]+"),
-              "whole_run", "$1", "run", "(.+?)(\\.part-[0-9]+-of-[0-9]+)?")
-            unless on (whole_run) label_replace(ALERTS{alertname="LlmAllDown"}, "whole_run", "$1", "run", "(.+)"))
-          and on (run) (
-            case2code_run_state{state="running"} == 1
-            or case2code_process_info{process=~"submit|sink|serve|eval|solve"}
-            or label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} > 0, "run", "$1", "queue", "(.+)\\.run"))
+              (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}) > 0)
+              unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers) > 0),
+              "run", "$1", "queue", "(.+)\\.[^.]+"))
+          and on (run) (case2code_run_state{state="running"} == 1 or case2code_process_info{process=~"serve|eval|solve"})
           unless on (queue) (
             rabbitmq_detailed_queue_messages_ready{queue!~".+\\.(inputs|outcomes)"}
             and on () ALERTS{alertname="LlmAllDown", run="_standing"})
@@ -185,7 +141,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "Run {{ $labels.run }}: the sink's disk is nearly full, or refuses writes"
+          summary: "Run {{ $labels.run }}: the coordinator's disk is nearly full, or refuses writes"
           runbook: docs/fleet.md#alerts
       - alert: PublisherBlocked
         expr: |

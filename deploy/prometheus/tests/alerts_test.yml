@@ -31,7 +31,7 @@ tests:
     input_series:
       - {series: 'up{job="case2code", instance="a"}', values: "0x20"}
       - {series: 'up{job="case2code", instance="b"}', values: "1x20"}
-      - {series: 'up{job="case2code", instance="submit 172.18.0.4"}', values: "1 0x20"}
+      - {series: 'up{job="case2code", instance="coordinator 172.18.0.4"}', values: "1 0x20"}
     alert_rule_test:
       - {eval_time: 1m, alertname: ProcessDown, exp_alerts: []}
       - eval_time: 4m
@@ -54,52 +54,13 @@ tests:
             exp_annotations:
               summary: "a was started 4 times again within 15 minutes"
               runbook: docs/fleet.md#alerts
-  - name: submit gives up, is done, and works
+  - name: a running run and no outcome for 10 minutes
     interval: 1m
     input_series:
-      - {series: 'case2code_sink_items{run="a", instance="1"}', values: "0x20"}
-      - {series: 'case2code_process_info{run="a", process="submit", instance="2"}', values: "1 1 _ 1 _x20"}
-      - {series: 'case2code_sink_items{run="b", instance="3"}', values: "0 100x20"}
-      - {series: 'case2code_sink_items{run="c", instance="4"}', values: "0x20"}
-      - {series: 'case2code_process_info{run="c", process="submit", instance="5"}', values: "1x20"}
-    alert_rule_test:
-      - {eval_time: 6m, alertname: SubmitStopped, exp_alerts: []}
-      - eval_time: 13m
-        alertname: SubmitStopped
-        exp_alerts:
-          - exp_labels: {severity: page, run: a}
-            exp_annotations:
-              summary: "Run a: not all items are submitted, and submit is not running"
-              runbook: docs/fleet.md#alerts
-  - name: workers whose sink does not start, with one, of an evaluation, and of a run that is done
-    interval: 1m
-    input_series:
-      - {series: 'case2code_process_info{run="a", process="worker-llm", instance="1"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="a", process="worker-exec", instance="2"}', values: "1x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="a.run"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="b", process="worker-exec", instance="3"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="b", process="sink", instance="4"}', values: "1x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="b.run"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="c", process="worker-exec", instance="5"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="c", process="eval", instance="6"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="d", process="worker-exec", instance="7"}', values: "1x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="d.run"}', values: "0x30"}
-    alert_rule_test:
-      - {eval_time: 14m, alertname: WorkersWithoutSink, exp_alerts: []}
-      - eval_time: 17m
-        alertname: WorkersWithoutSink
-        exp_alerts:
-          - exp_labels: {severity: ticket, run: a}
-            exp_annotations:
-              summary: "Run a: 2 workers are up and nobody takes what they do"
-              runbook: docs/fleet.md#alerts
-  - name: work in the queues and no outcome for 10 minutes
-    interval: 1m
-    input_series:
-      - {series: 'case2code_sink_last_progress_timestamp_seconds{run="demo", instance="sink:9090"}', values: "0x30"}
-      - {series: 'case2code_sink_items{run="demo", instance="sink:9090"}', values: "100x30"}
-      - {series: 'case2code_sink_outcomes_total{run="demo", instance="sink:9090"}', values: "40x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="demo.inputs"}', values: "60x30"}
+      - {series: 'case2code_sink_last_progress_timestamp_seconds{run="demo", instance="coordinator"}', values: "0x30"}
+      - {series: 'case2code_sink_items{run="demo", instance="coordinator"}', values: "100x30"}
+      - {series: 'case2code_sink_outcomes_total{run="demo", instance="coordinator"}', values: "40x30"}
+      - {series: 'case2code_run_state{run="demo", state="running"}', values: "1x30"}
     alert_rule_test:
       - {eval_time: 9m, alertname: NoProgress, exp_alerts: []}
       - eval_time: 11m
@@ -115,7 +76,7 @@ tests:
       - {series: 'case2code_sink_last_progress_timestamp_seconds{run="demo"}', values: "0x30"}
       - {series: 'case2code_sink_items{run="demo"}', values: "100x30"}
       - {series: 'case2code_sink_outcomes_total{run="demo"}', values: "100x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="demo.inputs"}', values: "1x30"}
+      - {series: 'case2code_run_state{run="demo", state="running"}', values: "1x30"}
     alert_rule_test: [{eval_time: 20m, alertname: NoProgress, exp_alerts: []}]
   - name: a queue that nobody consumes, and one that someone does
     interval: 1m
@@ -124,11 +85,10 @@ tests:
       - {series: 'rabbitmq_detailed_queue_consumers{queue="demo.inputs"}', values: "0x20"}
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="demo.functions"}', values: "7x20"}
       - {series: 'rabbitmq_detailed_queue_consumers{queue="demo.functions"}', values: "2x20"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="demo.run"}', values: "1x20"}
-      - {series: 'case2code_process_info{run="done", process="sink"}', values: "1x20"}
-      # Outcomes that came twice, left over when the sink was done.
+      - {series: 'case2code_process_info{run="demo", process="serve"}', values: "1x20"}
+      # Outcomes that came twice are left over when the run is finished.
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="done.outcomes"}', values: "3x20"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="done.run"}', values: "0x20"}
+      - {series: 'case2code_run_state{run="done", state="running"}', values: "0x20"}
     alert_rule_test:
       - {eval_time: 4m, alertname: QueueWithoutConsumers, exp_alerts: []}
       - eval_time: 6m
@@ -182,18 +142,18 @@ tests:
   - name: a worker that reaches no LLM server at its start, and is started again every two minutes
     interval: 30s
     input_series:
-      - {series: 'case2code_llm_resting{run="demo", endpoint="a", instance="llm"}', values: "1 1 1 1 _ 1 1 1 1 _ 1 1 1 1 _ 1 1 1 1 _ 1 1 1 1 _ 1 1 1 1"}
-      - {series: 'process_start_time_seconds{job="case2code", run="demo", instance="llm"}', values: "0 0 0 0 _ 150 150 150 150 _ 300 300 300 300 _ 450 450 450 450 _ 600 600 600 600 _ 750 750 750 750"}
+      - {series: 'case2code_llm_resting{run="_standing", endpoint="a", instance="llm"}', values: "1 1 1 1 _ 1 1 1 1 _ 1 1 1 1 _ 1 1 1 1 _ 1 1 1 1 _ 1 1 1 1"}
+      - {series: 'process_start_time_seconds{job="case2code", run="_standing", instance="llm"}', values: "0 0 0 0 _ 150 150 150 150 _ 300 300 300 300 _ 450 450 450 450 _ 600 600 600 600 _ 750 750 750 750"}
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="demo.functions"}', values: "7x40"}
       - {series: 'rabbitmq_detailed_queue_consumers{queue="demo.functions"}', values: "0x40"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="demo.run"}', values: "1x40"}
+      - {series: 'case2code_run_state{run="demo", state="running"}', values: "1x40"}
     alert_rule_test:
       - {eval_time: 13m, alertname: CrashLoop, exp_alerts: []}
       - {eval_time: 13m, alertname: QueueWithoutConsumers, exp_alerts: []}
       - eval_time: 13m
         alertname: LlmAllDown
         exp_alerts:
-          - exp_labels: {severity: page, run: demo}
+          - exp_labels: {severity: page, run: _standing}
             exp_annotations:
               summary: "No worker reaches any LLM server"
               runbook: docs/fleet.md#alerts
@@ -211,7 +171,7 @@ tests:
             exp_annotations:
               summary: "15 sandboxes broke or did not open within 15 minutes"
               runbook: docs/fleet.md#alerts
-  - name: the sink's disk
+  - name: the coordinator's disk
     interval: 1m
     input_series: [{series: 'case2code_sink_disk_free_bytes{run="demo"}', values: "6e9x4 4e9x10"}]
     alert_rule_test:
@@ -221,7 +181,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, run: demo}
             exp_annotations:
-              summary: "Run demo: the sink's disk is nearly full, or refuses writes"
+              summary: "Run demo: the coordinator's disk is nearly full, or refuses writes"
               runbook: docs/fleet.md#alerts
   - name: publishes without confirms, and with
     interval: 30s
@@ -238,57 +198,31 @@ tests:
             exp_annotations:
               summary: "a waits for the broker's confirms and gets none"
               runbook: docs/fleet.md#alerts
-  - name: a worker with another setting, which two sinks see too, until it is restarted
-    interval: 1m
-    input_series:
-      - {series: 'case2code_settings_differ{run="big", instance="exec", program="worker-exec", host="node-7", setting="timeout"}', values: "1x4 stale"}
-      - {series: 'case2code_settings_differ{run="big.part-0-of-3", instance="sink-0", program="worker-exec", host="node-7", setting="timeout"}', values: "1x4 stale"}
-      - {series: 'case2code_settings_differ{run="big.part-1-of-3", instance="sink-1", program="worker-exec", host="node-7", setting="timeout"}', values: "1x4 stale"}
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: SettingsDiffer
-        exp_alerts:
-          - exp_labels: {severity: page, run: big, program: worker-exec, host: node-7, setting: timeout}
-            exp_annotations:
-              summary: "Run big: the setting timeout of worker-exec on node-7 differs from the run's"
-              runbook: docs/fleet.md#alerts
-      - {eval_time: 6m, alertname: SettingsDiffer, exp_alerts: []}
   - name: a process repeats an error, and later all do because the broker is down
     interval: 1m
     input_series:
       - {series: 'up{job="rabbitmq"}', values: "1x9 0x10"}
-      - {series: 'case2code_process_problems{run="demo", instance="sink"}', values: "0 0 1x20"}
+      - {series: 'case2code_process_problems{run="demo", instance="llm"}', values: "0 0 1x20"}
       - {series: 'case2code_process_problems{run="demo", instance="exec"}', values: "0x9 1x10"}
     alert_rule_test:
       - {eval_time: 2m, alertname: RepeatedError, exp_alerts: []}
       - eval_time: 4m
         alertname: RepeatedError
         exp_alerts:
-          - exp_labels: {severity: ticket, run: demo, instance: sink}
+          - exp_labels: {severity: ticket, run: demo, instance: llm}
             exp_annotations:
-              summary: "sink logs an error again and again; `case2code status` shows it"
+              summary: "llm logs an error again and again; `case2code status` shows it"
               runbook: docs/fleet.md#alerts
       - {eval_time: 13m, alertname: RepeatedError, exp_alerts: []}
-  - name: of three parts, the first works, the second has no sink, and the third is done
+  - name: of three parts, the first is stopped, the second takes no outcomes, and the third is finished
     interval: 1m
     input_series:
-      - {series: 'case2code_process_info{run="big", process="worker-llm", instance="llm"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="big", process="worker-exec", instance="exec"}', values: "1x30"}
-      - {series: 'case2code_process_info{run="big.part-0-of-3", process="sink", instance="sink-0"}', values: "1x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-0-of-3.run"}', values: "1x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-1-of-3.run"}', values: "1x30"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-2-of-3.run"}', values: "0x30"}
+      - {series: 'case2code_run_state{run="big.part-1-of-3", state="running"}', values: "1x30"}
+      - {series: 'case2code_run_state{run="big.part-2-of-3", state="running"}', values: "0x30"}
+      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-0-of-3.outcomes"}', values: "5x30"}
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-1-of-3.outcomes"}', values: "9x30"}
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-2-of-3.outcomes"}', values: "3x30"}
-      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.settings"}', values: "2x30"}
     alert_rule_test:
-      - eval_time: 17m
-        alertname: WorkersWithoutSink
-        exp_alerts:
-          - exp_labels: {severity: ticket, run: big.part-1-of-3}
-            exp_annotations:
-              summary: "Run big.part-1-of-3: 2 workers are up and nobody takes what they do"
-              runbook: docs/fleet.md#alerts
       - eval_time: 17m
         alertname: QueueWithoutConsumers
         exp_alerts:
@@ -299,8 +233,8 @@ tests:
   - name: the queues of parts have no consumers because the LLM servers are down
     interval: 1m
     input_series:
-      - {series: 'case2code_llm_resting{run="big", endpoint="a"}', values: "1x20"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-0-of-3.run"}', values: "1x20"}
+      - {series: 'case2code_llm_resting{run="_standing", endpoint="a"}', values: "1x20"}
+      - {series: 'case2code_run_state{run="big.part-0-of-3", state="running"}', values: "1x20"}
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-0-of-3.functions"}', values: "7x20"}
       - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-1-of-3.functions"}', values: "7x20"}
     alert_rule_test:
@@ -308,30 +242,22 @@ tests:
       - eval_time: 10m
         alertname: LlmAllDown
         exp_alerts:
-          - exp_labels: {severity: page, run: big}
+          - exp_labels: {severity: page, run: _standing}
             exp_annotations:
               summary: "No worker reaches any LLM server"
               runbook: docs/fleet.md#alerts
-  - name: one part stands still, without submit and with a full disk, while another works
+  - name: one part stands still with a full disk, while another works
     interval: 1m
     input_series:
-      - {series: 'case2code_process_info{run="big.part-0-of-3", process="submit"}', values: "1x20"}
       - {series: 'case2code_sink_items{run="big.part-0-of-3"}', values: "0x20"}
       - {series: 'case2code_sink_items{run="big.part-1-of-3"}', values: "0x20"}
       - {series: 'case2code_sink_last_progress_timestamp_seconds{run="big.part-0-of-3"}', values: "0+60x20"}
       - {series: 'case2code_sink_last_progress_timestamp_seconds{run="big.part-1-of-3"}', values: "0x20"}
       - {series: 'case2code_sink_disk_free_bytes{run="big.part-0-of-3"}', values: "9e9x20"}
       - {series: 'case2code_sink_disk_free_bytes{run="big.part-1-of-3"}', values: "0x20"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-0-of-3.outcomes"}', values: "7x20"}
-      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-1-of-3.outcomes"}', values: "7x20"}
+      - {series: 'case2code_run_state{run="big.part-0-of-3", state="running"}', values: "1x20"}
+      - {series: 'case2code_run_state{run="big.part-1-of-3", state="running"}', values: "1x20"}
     alert_rule_test:
-      - eval_time: 12m
-        alertname: SubmitStopped
-        exp_alerts:
-          - exp_labels: {severity: page, run: big.part-1-of-3}
-            exp_annotations:
-              summary: "Run big.part-1-of-3: not all items are submitted, and submit is not running"
-              runbook: docs/fleet.md#alerts
       - eval_time: 12m
         alertname: NoProgress
         exp_alerts:
@@ -344,7 +270,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, run: big.part-1-of-3}
             exp_annotations:
-              summary: "Run big.part-1-of-3: the sink's disk is nearly full, or refuses writes"
+              summary: "Run big.part-1-of-3: the coordinator's disk is nearly full, or refuses writes"
               runbook: docs/fleet.md#alerts
   - name: one of two LLM servers is down
     interval: 15s

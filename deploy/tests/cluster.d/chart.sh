@@ -1,5 +1,5 @@
 # Follows the manual from nothing to samples. Then two runs go on at once while pods of each kind are deleted and the
-# fleet is scaled. Wrong runs fail, sandboxes are walled in, and the samples outlast the release.
+# fleet is scaled. Wrong runs fail, a training loop loses its servers, sandboxes are walled in, and the samples outlast the release.
 namespace=samples
 install_missing prometheus=prometheus
 mkdir chart
@@ -52,6 +52,7 @@ timeout 1800 bash -e documented
 ends_as Complete first
 grep -q '"complete": true' OUT/run.json
 test -s OUT/data/part-00000.parquet
+if k logs deployment/fleet-worker-exec -c case2code | grep 'no sandbox'; then exit 1; fi
 kubectl label namespace $namespace pod-security.kubernetes.io/enforce=baseline
 k get secret fleet-passwords -o 'jsonpath={.data}' >passwords
 
@@ -170,7 +171,7 @@ step "wrong settings and a reached budget"
 upgrade -f - <<END
 workerExec: {replicas: 1}
 workerLlm: {replicas: 1}
-serve: {enabled: true, replicas: 1}
+serve: {enabled: true}
 runs:
   wrong: {corpus: /data/corpus, out: /data/wrong, settings: {shard-size: many}}
   missing: {corpus: "/data/corpuss/*.py", out: /data/missing}
@@ -209,14 +210,30 @@ test -z "$(k get jobs -l run=wrong -o name)"
 ends_as Complete poor
 k exec deployment/fleet-worker-llm -- test -s /cache/answers/format.json -a -s /authority/ca.crt
 
-step "rewards"
+step "derived functions with reviews"
+upgrade -f - <<END
+runs:
+  derived: {corpus: /data/corpus, out: /data/derived, settings: {derive: 1, max-functions: 12, review: on}}
+END
+ends_as Complete derived
+k cp fleet-files-0:/data/derived derived
+python3 deploy/tests/derived.py derived
+
+step "a training loop that loses its servers"
 k rollout status deployment --timeout 10m
 in_files sh -c 'case2code make-episodes /tmp/episodes.jsonl --from /data/poor >&2 && cat /tmp/episodes.jsonl' >episodes.jsonl
+: >played
 on-node env CASE2CODE_URL="http://$(k get service fleet-serve -o 'jsonpath={.spec.clusterIP}'):8080" PYTHONPATH="$root/python" \
   CASE2CODE_TOKEN="$(k get secret fleet-passwords -o 'jsonpath={.data.SERVE_TOKEN}' | base64 -d)" \
   python3 -B "$root/deploy/tests/training_loop.py" episodes.jsonl >played &
 training=$!
-soon test -s played
+has_played_more_than() { (($(wc -l <played) > $1)); }
+# The Service sends this client to one of the pods, so each is deleted in turn.
+for pod in $(k get pods -l app=serve -o name); do
+  soon has_played_more_than "$(wc -l <played)"
+  k delete "$pod" --grace-period 0 --force
+  k rollout status deployment fleet-serve --timeout 10m
+done
 touch episodes.jsonl.done
 wait $training
 

@@ -70,7 +70,7 @@ PY
   )
   printf 'without_screens = ["duplicate"]\nconcurrency = 4\nwriter = "openai"\nreview = "on"\nmutants = 10\n' >>settings.toml
   chmod -R a+rX ../input
-  set_in_env INPUT_DIR=../input INPUT=/input/functions.jsonl SHARD_SIZE=10 IN_FLIGHT=40 PRICE=100,400 \
+  set_in_env INPUT_DIR=../input INPUT=/input/functions.jsonl SHARD_SIZE=10 PRICE=100,400 \
     OPENAI_BASE_URL=http://host.docker.internal:18191/v1
 }
 

@@ -10,13 +10,17 @@ cd deploy
 write_corpus
 start_model
 # Grafana's image is not needed.
-echo 'services: {grafana: {image: "debian:trixie-slim", command: [sleep, infinity], init: true}}' >without-grafana.yaml
-set_in_env "$(grep ^COMPOSE_FILE= .env):without-grafana.yaml"
+echo 'services: {grafana: {image: "debian:trixie-slim", command: [sleep, infinity], init: true}}' >compose.override.yaml
+if [[ $(docker-compose version --short 2>/dev/null) == 1.* ]]; then
+  if docker-compose up -d >"$work/said" 2>&1; then fail "Compose 1 has started the fleet"; fi
+  grep -q 'needs Compose 2' "$work/said"
+  [ -z "$(containers_of_project)" ] || fail "Compose 1 has created containers"
+fi
 as_documented compose Start 2
 for service in coordinator worker-llm worker-exec sandbox prometheus grafana; do
   [ -n "$(running $service)" ] || fail "$service has not started"
 done
-[ -z "$(running submit)$(running sink)" ] || fail "the old fleet has started"
+[ -z "$(running case2code)" ] || fail "the command line has started as a service"
 soon has_shard demo
 remember_shard demo
 as_documented compose Start 3
@@ -30,16 +34,10 @@ if grep '^# code object from .*\.py$' <<<"$imports" >&2 || [[ $imports != *"typi
 fi
 is_healthy() { [ "$(docker inspect "$(running "$1")" --format '{{.State.Health.Status}}')" = healthy ]; }
 for service in coordinator worker-llm worker-exec rabbitmq; do soon is_healthy $service; done
-# KEDA asks the management API as the user `watcher`. Nobody else may use it, and `watcher` may change nothing.
-password() { sed -n "s|.*//$1:\(.*\)@.*|\1|p" rabbitmq/urls.env; }
-api=http://$(address rabbitmq):15672/api
-inputs='queues/%2F?page=1&use_regex=true&pagination=false&name=%5C.inputs%24&page_size=100'
-curl -fsS -u "watcher:$(password watcher)" "$api/$inputs" | grep -q '"name":"demo.inputs"'
-for request in "worker-exec GET" "watcher DELETE"; do
-  user=${request% *}
-  code=$(curl -sS -o "$work/api" -w '%{http_code}' -u "$user:$(password "$user")" -X "${request#* }" "$api/queues/%2F/demo.inputs")
-  [ "$code" = 401 ] || fail "the management API said $code to $request"
-done
+# The user of worker-exec cannot use the management API.
+user=worker-exec:$(sed -n 's/^EXEC_BROKER_PASSWORD=//p' .env)
+code=$(curl -sS -o "$work/api" -w '%{http_code}' -u "$user" "http://$(address rabbitmq):15672/api/queues/%2F/demo.inputs")
+[ "$code" = 401 ] || fail "the management API said $code to worker-exec"
 # Other containers reach the broker, but not Erlang's ports.
 reachable=$(docker exec "$(running worker-exec)" python3 -c '
 import socket

@@ -1,5 +1,5 @@
-# Upgrades installations of the last release in the middle of their runs, with each of its two fleets.
-release=3825c30
+# Upgrades installations of the last release in the middle of their runs: one with `submit` and `sink`, and one with a coordinator.
+release=c9f0b18
 if [ -z "${RELEASED_BIN:-}" ]; then
   mkdir -p target/$release
   git archive $release | tar -x -C target/$release
@@ -20,72 +20,67 @@ install_release() { # FOLDER
   write_corpus
 }
 # Like `git pull`, it keeps what the user has edited.
-pull() { tar -C "$work/current" -c --exclude={settings.toml,builtin-llm,definitions.json,urls.env} . | tar -x -C ..; }
+pull() {
+  tar -C "$work/current" -c --exclude={settings.toml,builtin-llm,definitions.json,urls.env} . | tar -x -C ..
+  rm compose.standing.yaml
+}
 has_new_workers() { [ "$(docker exec "$(running worker-llm)" worker-llm --version)" = "$("$work/current/dist/worker-llm" --version)" ]; }
+
+has_only_current_containers() {
+  has_new_workers || fail "the workers are those of $release"
+  [[ -z $(containers_of_project | grep -E 'submit|sink') && -n $(running coordinator) ]] || fail "the containers are $(containers_of_project)"
+}
+released_compose() { COMPOSE=${RELEASED_COMPOSE:-$COMPOSE} compose "$@"; }
 
 step "$release with submit and a sink"
 install_release old-fleet
-# An installation from before the standing fleet lacks this line.
 sed -i '/^COMPOSE_FILE=/d' .env
+set_in_env IN_FLIGHT=40
 # This fleet begins all functions at once. Those that the model holds back must leave room for the first ones.
 sed -i 's/^concurrency.*/concurrency = 256/' settings.toml
 start_model inf
-compose up -d --build
+released_compose up -d --build
 soon has_shard demo
 remember_shard demo
+[ -n "$(running sink)" ] || fail "$release has started no sink"
 
-step "the upgrade keeps that fleet"
-# An even older broker has other permissions. deploy/init and a restart upgrade them.
+step "after the upgrade, a coordinator finishes its run"
+# The broker of an even older installation does not let worker-exec read the plans.
 sed -i 's/(inputs|settings)/inputs/' rabbitmq/definitions.json
 quietly docker exec -u rabbitmq "$(running rabbitmq)" rabbitmqctl set_permissions worker-exec '^$' '\.worker-exec$' '\.inputs$'
+# On SIGTERM, worker-llm would wait for the answers that the model holds back.
+docker kill "$(running worker-llm)" >/dev/null
 pull
-set_in_env COMPOSE_PROFILES=monitoring
 quietly ./init --upgrade
-compose up -d --build --force-recreate
-has_new_workers
-[[ -n $(running sink) && -z $(running coordinator) ]] || fail "the installation has not kept its fleet"
+if grep -E '^(IN_FLIGHT|SAME_SETTINGS|SINK_)' .env; then fail "init has left these settings"; fi
+compose up -d --build --force-recreate --remove-orphans
+has_only_current_containers
 docker exec -u rabbitmq "$(running rabbitmq)" rabbitmqctl -q list_user_permissions worker-exec | grep -qF '\.(inputs|settings)$'
-# A worker with another setting is not ready, and an alert names the setting.
-other=$COMPOSE_PROJECT_NAME-other
-compose run -d --no-deps --use-aliases --name "$other" -e CASE2CODE_TEMPERATURE=0.123 worker-llm
-reaches 'count(ALERTS{alertname="SettingsDiffer", alertstate="firing", program="worker-llm", setting="temperature"})' 1
-if docker exec "$other" worker-llm probe; then fail "a worker with another setting is ready"; fi
-docker rm -f "$other" >/dev/null
 finishes demo
-compose run --rm sink status
-grep -q "$items of $items" "$work/said"
-check_dashboards demo
-[ "$(value 'count(last_over_time(ALERTS{alertname="SettingsDiffer", setting!="temperature"}[1h]))')" = 0 ] || fail "other settings differ"
+is_complete() { compose run --rm case2code status && grep -q complete "$work/said"; }
+soon is_complete
 
-step "its next run derives functions, and switches to the standing fleet"
-printf 'derive = 1\nmax_functions = 60\n' >>settings.toml
-set_in_env RUN=derived COMPOSE_PROFILES=
-start_model inf
+step "its next run derives functions"
+printf 'derive = 1\nmax_functions = 24\n' >>settings.toml
+set_in_env RUN=derived
 compose up -d
-soon has_shard derived
-set_in_env COMPOSE_FILE=compose.yaml:compose.standing.yaml
-is_under_way derived || fail "the run was not in mid-run"
-# The old worker-llm ends only when it has its answers.
-compose up -d &
-has_no_sink() { [ -z "$(running sink)" ]; }
-soon has_no_sink
-hurry
-wait $!
-[[ -z $(containers_of_project | grep -E 'submit|sink') && -n $(running coordinator) ]] || fail "the installation has not switched"
 soon test -e ../output/derived/run.json
 python3 "$root/deploy/tests/derived.py" ../output/derived
 remove_project
 
-step "$release with make fleet"
+step "$release with make fleet, and a Compose file of the user"
 install_release standing
+echo 'services: {coordinator: {labels: {owner: user}}}' >own.yaml
+set_in_env "$(grep ^COMPOSE_FILE= .env):own.yaml"
 start_model
 # The script follows the run, and the fleet goes on without it.
 begin_fleet() {
+  : >"$work/followed"
   RUN=demo ./fleet >"$work/followed" 2>&1 &
   soon grep -q 'samples written' "$work/followed"
   kill $!
 }
-begin_fleet
+COMPOSE=${RELEASED_COMPOSE:-$COMPOSE} begin_fleet
 soon has_shard demo
 remember_shard demo
 
@@ -94,6 +89,7 @@ pull
 begin_fleet
 grep -q 'Using the images with which this run began' "$work/followed"
 if has_new_workers; then fail "the run has not kept its images"; fi
-compose up -d --build
-has_new_workers
+compose up -d --build --remove-orphans
+has_only_current_containers
+[ "$(docker inspect "$(running coordinator)" --format '{{.Config.Labels.owner}}')" = user ] || fail "the user's file is not read"
 finishes demo

@@ -72,7 +72,7 @@ spec:
   ingress:
     - from: [{namespaceSelector: {}, podSelector: {matchLabels: {app.kubernetes.io/component: rabbitmq-operator}}}]
       ports: [{protocol: TCP, port: 15672}, {protocol: TCP, port: 15671}]
-    # The overlays admit these themselves, but the chart leaves your broker alone.
+    # The chart has no policy for a broker that it has not installed.
     - from: [{podSelector: {matchLabels: {app.kubernetes.io/name: rabbitmq}}}]
     - from: [{podSelector: {matchLabels: {app.kubernetes.io/part-of: case2code}}}]
       ports: [{protocol: TCP, port: 5672}]
