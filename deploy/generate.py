@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Copies the alerts, the dashboards and the broker's settings into the chart, because Helm reads nothing outside its folder.
+"""Copies the alerts, the dashboards and the broker's settings into the chart. Helm reads only the chart's folder.
 
 usage: generate.py [--check]     --check fails if a file is not what this would write
 """
