@@ -1,14 +1,16 @@
 //! A service that the workers need is down for a while. No item may be rejected for that.
 
-use std::process::{Command, Stdio};
-
 use crate::{
     context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_until_working},
+    engine::Engine,
+    fleet::{Fleet, FleetPlan},
     llm::Condition,
     process::wait_until,
-    test_broker::BrokerVersion,
     work::Work,
 };
+
+/// The default of `--sandbox-image`.
+const SANDBOX_IMAGE: &str = "python:3.13-slim-trixie";
 
 pub const CASES: &[Case] = &[
     Case { name: "llm-down", is_quick: true, broker: BrokerNeeds::VirtualHost, run: llm_down },
@@ -44,35 +46,19 @@ fn llm_nonsense(context: &mut CaseContext) -> Result<CaseReport, String> {
     })
 }
 
-/// Restarts the Docker engine of this machine while sandboxes run in it.
+/// Restarts a Docker engine while sandboxes run in it.
 fn engine_restarted(context: &mut CaseContext) -> Result<CaseReport, String> {
-    if context.version == BrokerVersion::Container {
-        return Err("the broker would go down with the engine: run it with --broker 3.10".into());
-    }
+    let mut engine = Engine::start_with(SANDBOX_IMAGE);
     let work = Work { sandbox: "docker", ..Work::usual() };
-    let mut fleet = context.start_fleet(&work, &[]);
+    let plan = FleetPlan::new(&work, context.name, &context.proxy.url(), context.folder);
+    let mut fleet = Fleet::start(plan.with_docker_host(engine.host()), &[]);
     wait_until_working(&fleet);
-    // `service docker stop` would do nothing if the engine was started in another way.
-    let stopped = Command::new("pkill").args(["-TERM", "-x", "dockerd"]).status();
-    if !stopped.is_ok_and(|status| status.success()) {
-        return Err("there is no dockerd process on this machine to stop".into());
-    }
-    // The engine stops answering long before its process ends, because it stops all containers first.
-    wait_until("the engine has ended", DEADLINE, || !is_running("dockerd"));
+    wait_until("a sandbox runs in that engine", DEADLINE, || engine.running_containers() > 0);
+
+    engine.stop();
     sleep_s(5);
-    let mut engine = Command::new("setsid");
-    engine.arg("dockerd").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    // The engine must outlive this test, so nothing waits for it.
-    drop(engine.spawn().expect("setsid is there"));
-    wait_until("the engine is back", DEADLINE, is_engine_ready);
+    engine.restart();
+
     let evidence = [Evidence::LogContains("exec-0", "sandbox")];
     context.finish(&mut fleet, &work, "engine stopped and started", &evidence)
-}
-
-fn is_running(program: &str) -> bool {
-    Command::new("pgrep").args(["-x", program]).output().is_ok_and(|output| output.status.success())
-}
-
-fn is_engine_ready() -> bool {
-    Command::new("docker").arg("info").output().is_ok_and(|output| output.status.success())
 }
