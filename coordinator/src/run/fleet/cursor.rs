@@ -39,9 +39,9 @@ pub struct Cursor {
     /// The first shard that is not sealed. Sealing gives all remaining items new numbers, so it makes a cursor useless.
     #[serde(default)]
     first_shard: u64,
-    /// Tell whether a later process finds the same functions as those that are published.
+    /// `None` until a function is published. A cursor that has got further without them cannot be checked, and is not used.
     #[serde(default)]
-    digests: ShardDigests,
+    digests: Option<ShardDigests>,
     /// The first shard that needs a digest. The functions of earlier shards all have outcomes.
     #[serde(default)]
     first_digest: u64,
@@ -86,7 +86,7 @@ impl Cursor {
                 cursor.finished = cursor.finished.split_off(&saved.next);
                 cursor.plan_id = saved.plan_id;
                 cursor.next = saved.next;
-                cursor.digests = digests;
+                cursor.digests = Some(digests);
             } else {
                 print_note!("the collector finds other functions than the queues have; they are published again");
             }
@@ -113,7 +113,7 @@ impl Cursor {
             plan_id: unique_id(),
             next: 0,
             first_shard: state.first_shard,
-            digests: ShardDigests::new(),
+            digests: None,
             first_digest: 0,
             finished,
             sharding,
@@ -135,8 +135,10 @@ impl Cursor {
 
     /// Whether this cursor has the `current` digests for all shards that still take outcomes.
     fn agrees_with(&self, current: &ShardDigests, shards: &Shards) -> bool {
+        let Some(saved) = &self.digests else { return self.next == 0 };
+
         let matters = |shard: u64| shard >= self.first_digest && shards.state().takes(shard);
-        let saved_entries = self.digests.iter().filter(|(shard, _)| matters(**shard));
+        let saved_entries = saved.iter().filter(|(shard, _)| matters(**shard));
         let current_entries = current.iter().filter(|(shard, _)| matters(**shard));
         saved_entries.eq(current_entries)
     }
@@ -149,13 +151,13 @@ impl Cursor {
         let Some((last_index, _)) = newly_published.last() else { return };
         self.next = last_index + 1;
 
-        let mut digests = std::mem::take(&mut self.digests);
+        let mut digests = self.digests.take().unwrap_or_default();
         let skipped: Vec<_> = self.finished.extract_if(..self.next, |_, _| true).collect();
         for &(index, key) in skipped.iter().chain(newly_published) {
             self.add_to_digests(&mut digests, index, key);
         }
         self.first_digest = self.sharding.shard_of(first_unfinished.min(self.next));
-        self.digests = digests.split_off(&self.first_digest);
+        self.digests = Some(digests.split_off(&self.first_digest));
 
         failpoint::pass("cursor.before_write");
         // The sink reports a full disk. If this write fails, a restart only publishes some functions twice.
