@@ -2,16 +2,15 @@
 
 use std::sync::Arc;
 
-use evaluate::{
-    DEFAULT_TOLERANCE,
-    comparison::Referee,
-    oracle::fresh_calls_within,
-    reward::Task,
-    runner::{NotRun, ProgramRunner},
-};
 use queue::stage::StageError;
 use records::{Comparison, Example, Sample, Unknown};
 use review::{Event, SandboxStep};
+use reward::{
+    DEFAULT_TOLERANCE, Task,
+    comparison::Referee,
+    oracle::fresh_calls_within,
+    runner::{NotRun, ProgramRunner},
+};
 use runtime::error::Failure;
 use sandbox::Executor;
 

@@ -1,13 +1,17 @@
 //! `case2code compare`: compares two runs, or tests whether two evaluations differ by more than chance.
 
-use std::{fmt::Display, path::PathBuf};
+use std::{
+    fmt::Display,
+    path::{Path, PathBuf},
+};
 
 use clap::Args;
 use evaluate::compare::compare;
+use inspect::compare::{RunComparison, StoredRun};
 use runtime::{error::Failure, output_folder::is_evaluation};
 use serde::Serialize;
 
-use crate::{command::print, compare::RunComparison};
+use crate::{command::print, snapshot::Readable};
 
 #[derive(Debug, Args)]
 pub(crate) struct CompareArgs {
@@ -27,7 +31,7 @@ impl CompareArgs {
         let Self { first, second, .. } = self;
         match (is_evaluation(first), is_evaluation(second)) {
             (true, true) => self.print(&compare(first, second)?),
-            (false, false) => self.print(&tokio::task::block_in_place(|| RunComparison::of(first, second))?),
+            (false, false) => self.print(&tokio::task::block_in_place(|| compare_runs(first, second))?),
             // This says what the other folder lacks.
             _ => compare(first, second).map(drop),
         }
@@ -40,4 +44,16 @@ impl CompareArgs {
             print(&comparison.to_string())
         }
     }
+}
+
+fn compare_runs(first: &Path, second: &Path) -> Result<RunComparison, Failure> {
+    let open = |named| Readable::of(&remote::local_path(named, remote::Needed::Tables)?);
+    let first_readable = open(first)?;
+    let second_readable = open(second)?;
+    RunComparison::of(stored_run(first, &first_readable)?, stored_run(second, &second_readable)?)
+}
+
+fn stored_run<'a>(named: &'a Path, readable: &'a Readable) -> Result<StoredRun<'a>, Failure> {
+    let counts_so_far = readable.is_unfinished().then(|| readable.counts()).transpose()?;
+    Ok(StoredRun { named, path: &readable.path, counts_so_far })
 }

@@ -1,21 +1,15 @@
 //! `case2code view`: serves the pages with which a browser shows a dataset.
 
-use std::{
-    net::Ipv4Addr,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use clap::Args;
-use runtime::{error::Failure, print_note};
-use tokio::net::TcpListener;
+use runtime::error::Failure;
 use view::Viewer;
 
 use crate::{
-    command::{Context, download, print, run_blocking},
+    command::{Context, download, run_blocking},
     snapshot::Readable,
 };
-
-const DEFAULT_PORT: u16 = 8642;
 
 #[derive(Debug, Args)]
 pub(crate) struct ViewArgs {
@@ -33,32 +27,11 @@ pub(crate) struct ViewArgs {
 impl ViewArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         download([&mut self.dataset], remote::Needed::ToLookAt, context).await?;
-        let listener = listen(self.port).await?;
+        let listener = view::listen(self.port).await?;
 
         // The pages of an unfinished run are read from its snapshot, so that is kept for as long as they are served.
         let (viewer, _snapshot) = run_blocking(move || load(&self.dataset), &context.stop).await?;
-        let path = match &self.conditions[..] {
-            [] => "/".to_owned(),
-            [only] => viewer.path_for(only)?,
-            several => viewer.path_for(&format!("({})", several.join(") and (")))?,
-        };
-
-        print_note!("{}; press Ctrl-C to stop", viewer.describe());
-        print(&format!("http://{}{path}\n", listener.local_addr()?))?;
-        Ok(view::serve(viewer, listener, &context.stop).await?)
-    }
-}
-
-/// Listens on the port that the user has chosen. Without one, takes the default port, or else any free one.
-async fn listen(chosen_port: Option<u16>) -> Result<TcpListener, Failure> {
-    let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-    if let Some(port) = chosen_port {
-        return bind(port).await.map_err(|error| Failure::Unavailable(format!("--port {port}: {error}")));
-    }
-
-    match bind(DEFAULT_PORT).await {
-        Ok(listener) => Ok(listener),
-        Err(_) => Ok(bind(0).await?),
+        view::serve(viewer, &self.conditions, listener, &context.stop).await
     }
 }
 

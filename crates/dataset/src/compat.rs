@@ -5,9 +5,9 @@ pub(crate) mod upgrade;
 use std::path::Path;
 
 use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-use crate::output::columns::SAMPLES;
+use crate::output::columns::{Column, SAMPLES};
 
 /// Older releases did not record the origins of examples. Upgraded JSON Lines have this text in place of null, because
 /// the library `datasets` takes the types from the first shard file. It would refuse the origins of later files if the
@@ -55,4 +55,17 @@ pub(crate) fn ensure_rejected_samples_are_for_training(shard_file: &Path, folder
 pub(crate) fn counts_by_benchmark(run: &Identity) -> bool {
     let rules_version = run.settings().get(ITEM_RULES).and_then(Value::as_u64);
     rules_version.is_some_and(|version| version > 2)
+}
+
+/// Whether a row comes from a release that did not have this column yet. The column's default then says what that release
+/// did. The row is that old if it has no column that was added at the same time or later.
+pub(crate) fn predates_column(row: &Map<String, Value>, column: &Column) -> bool {
+    let is_as_new = |other: &Column| other.since >= column.since && row.contains_key(other.name);
+    column.since > 0 && !SAMPLES.iter().any(is_as_new)
+}
+
+/// Releases before 0.11.0 counted the functions that the writer had declined as reviewed and rejected. Returns whether
+/// such functions may be all the reviewed ones, so that they must not make the accepted ones look reviewed.
+pub(crate) fn has_only_declined_reviews(reviewed: u64, rejected: u64, accepted_unreviewed: u64) -> bool {
+    reviewed == rejected && accepted_unreviewed > 0
 }

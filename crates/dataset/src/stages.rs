@@ -1,6 +1,6 @@
 //! Keeps the complete records of a run in `OUT/stages/outcomes/`, so that samples can be made again without a model or a
-//! sandbox. There is one file of compressed JSON Lines for each shard, with a line for each function. Files of format
-//! version 9 or older also have the rejections of the collector.
+//! sandbox. There is one file of compressed JSON Lines for each shard, with a line for each function. Stored files may
+//! also hold rejections of the collector.
 
 use std::{
     fs::File,

@@ -9,8 +9,8 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::{
-    DEFAULT_TOLERANCE, format,
-    statistics::{Estimate, by_function, mean_difference, mean_of, p_value},
+    compat, format,
+    scores::statistics::{Estimate, by_function, mean_difference, mean_of, p_value},
     verdict_file::{self, REWARD, Verdicts},
 };
 
@@ -219,11 +219,12 @@ fn read(folder: &Path) -> Result<StoredEvaluation, Failure> {
         return Err(Failure::Usage(message));
     }
 
-    let summary = format::read(folder, "summary.json")?.unwrap_or_default();
+    let mut summary = format::read(folder, "summary.json")?.unwrap_or_default();
+    compat::upgrade_summary(&mut summary);
     let answers = verdict_file::read(folder, &summary["settings"]["model"])?;
     // Only the summary of a test set has an `identity`.
     let conditions = match summary["identity"].as_object() {
-        Some(identity) => conditions_of_test_set(identity.clone(), &summary, folder)?,
+        Some(identity) => conditions_of_test_set(identity.clone(), folder)?,
         None if answers.is_empty() => {
             return Err(Failure::Usage(format!(
                 "{}: no model was scored here, but only the baselines",
@@ -238,18 +239,12 @@ fn read(folder: &Path) -> Result<StoredEvaluation, Failure> {
     Ok(StoredEvaluation { name, conditions, answers })
 }
 
-fn conditions_of_test_set(
-    identity: Map<String, Value>,
-    summary: &Value,
-    folder: &Path,
-) -> Result<Map<String, Value>, Failure> {
+fn conditions_of_test_set(identity: Map<String, Value>, folder: &Path) -> Result<Map<String, Value>, Failure> {
     let mut conditions = identity;
     conditions.remove("completions");
-    // The identity of format 2 lacks the number of items.
-    conditions.insert("items".into(), summary["items"].clone());
 
     if let Some(Value::Object(mut sampling)) = format::read_generation(folder)? {
-        sampling.retain(|name, _| !["model", "format", "asking"].contains(&name.as_str()));
+        sampling.retain(|name, _| !["model", "format"].contains(&name.as_str()));
         conditions.extend(sampling);
     }
     Ok(conditions)
@@ -259,7 +254,5 @@ fn conditions_of_scorecard(summary: &Value) -> Map<String, Value> {
     let mut conditions = summary["settings"].as_object().cloned().unwrap_or_default();
     conditions.remove("model");
     conditions.remove("completions");
-    // Version 0.5.0 did not store the tolerance, and always used the default.
-    conditions.entry("float_tolerance").or_insert(DEFAULT_TOLERANCE.into());
     conditions
 }

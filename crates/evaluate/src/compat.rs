@@ -3,11 +3,15 @@
 //! Formats 1 and 2 have no field `format`, so they are recognised by their other fields. Journals are never rewritten.
 //! After an upgrade they hold lines of several formats.
 
+use llm::store::AnswerStore;
+use reward::DEFAULT_TOLERANCE;
 use runtime::error::Failure;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
     completion::Completion,
+    outcome::Outcome,
     prompt::QuestionTemplate,
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
@@ -15,7 +19,9 @@ use crate::{
 /// Converts the settings with which a model was asked. Format 2 has the sampling settings under `asking`. It lacks the
 /// hash of the template, but knows only built-in templates.
 pub(crate) fn upgrade_generation(saved: &mut Value) -> Result<(), Failure> {
-    let Some(Value::Object(asking)) = saved.get("asking").cloned() else { return Ok(()) };
+    let Some(Value::Object(asking)) = saved.as_object_mut().and_then(|fields| fields.shift_remove("asking")) else {
+        return Ok(());
+    };
     for (key, value) in asking {
         saved[key] = value;
     }
@@ -25,17 +31,59 @@ pub(crate) fn upgrade_generation(saved: &mut Value) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Returns the number of items if scoring began in format 1, and otherwise 0. The model was then asked about all these
-/// items, but that format does not record the requests that got no answer.
-pub(crate) fn items_asked_in_format_1(identity: &Value) -> usize {
-    if identity.get("format").is_some() {
-        return 0;
+/// Adds what an older `summary.json` lacks. The identity of format 2 has no number of items. Release 0.5.0 did not store
+/// the tolerance among the settings, and always used the default.
+pub(crate) fn upgrade_summary(summary: &mut Value) {
+    if summary["identity"].is_object() {
+        summary["identity"]["items"] = summary["items"].clone();
+    } else if let Some(Value::Object(settings)) = summary.get_mut("settings") {
+        settings.entry("float_tolerance").or_insert(DEFAULT_TOLERANCE.into());
     }
-    identity["items"].as_u64().unwrap_or(0) as usize
+}
+
+/// Returns the outcome in a row of `verdicts.jsonl`. The rows of release 0.6.0 have none, so their verdict decides.
+pub(crate) fn outcome_in(row: &Value, verdict: &Verdict) -> Outcome {
+    Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| verdict.outcome())
+}
+
+/// If scoring began in format 1, the model was asked about all items of that `identity`. But the format does not record
+/// the requests that got no answer. This records them, so that they are not sent again. `keys` has `per_item` keys for
+/// each item.
+pub(crate) fn record_unanswered(
+    identity: &Value,
+    keys: impl Iterator<Item = String>,
+    per_item: u32,
+    store: &AnswerStore,
+) -> Result<(), Failure> {
+    if identity.get("format").is_some() {
+        return Ok(());
+    }
+
+    let items = identity["items"].as_u64().unwrap_or(0) as usize;
+    for key in keys.take(items.saturating_mul(per_item as usize)) {
+        if store.get(&key)?.is_none() {
+            store.put(&key, None)?;
+        }
+    }
+    Ok(())
+}
+
+/// Format 1 hashed the answers in another way. If the `saved` identity has that old hash of these `completions`, it gets
+/// the hash of the `current` identity, so that the answers count as unchanged.
+pub(crate) fn upgrade_identity(
+    mut saved: Value,
+    current: &Value,
+    completions: &[Completion],
+    file_hash: Option<&str>,
+) -> Value {
+    if saved["completions"] == completions_hash_in_format_1(completions, file_hash) {
+        saved["completions"] = current["completions"].clone();
+    }
+    saved
 }
 
 /// Returns the hash by which format 1 names a set of answers. For `--completions`, that is the hash of the file.
-pub(crate) fn completions_hash_in_format_1(completions: &[Completion], file_hash: Option<&str>) -> String {
+fn completions_hash_in_format_1(completions: &[Completion], file_hash: Option<&str>) -> String {
     if let Some(file_hash) = file_hash {
         return file_hash.to_owned();
     }

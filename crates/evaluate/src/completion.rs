@@ -3,19 +3,14 @@
 use std::{collections::HashMap, path::Path};
 
 use llm::Answer;
-use python::literals::strings::quote;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use super::{
-    answer_file::{AnswerTableReader, TRUNCATED_MARK, one_answer},
+    answer_file::{AnswerTableReader, TRUNCATED_MARK},
     item::{self, Item},
     outcome::Outcome,
 };
-
-/// Largest answer that is scored by value. A longer one is wrong.
-pub(super) const MAX_ANSWER_BYTES: usize = 1 << 20;
 
 /// One answer of a model to one item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,11 +31,6 @@ impl Completion {
         let completions = text + if answer.is_cut_off { TRUNCATED_MARK } else { "" };
         Self { gen_answer_id: id.to_owned(), completions, outcome: answer.is_unfinished().then_some(Outcome::CutOff) }
     }
-}
-
-/// For `deserialize_with`: reads an answer of any form.
-pub(super) fn deserialize_answer<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    one_answer(&Value::deserialize(from)?).map_err(serde::de::Error::custom)
 }
 
 /// Reads the answers to `items` in the order of the file. Also returns the hash of the file.
@@ -87,21 +77,6 @@ pub fn extract_program(answer: &str) -> String {
         (None, None) => return python_strip(&answer).to_owned(),
     };
     python_strip(block.split_once("```").map_or(block, |(block, _)| block)).to_owned()
-}
-
-/// Prepends `given`, which is the code that the prompt provides, to a program. The program may define the same names
-/// again.
-pub(super) fn with_given(given: &str, program: &str) -> String {
-    if given.is_empty() {
-        program.to_owned()
-    } else if program.contains("__future__") {
-        // An import from `__future__` must be the first statement of the code that is compiled. So the program cannot
-        // simply follow `given`, and `exec` compiles it on its own.
-        format!("{given}\nexec({})\n", quote(program))
-    } else {
-        // Without `pass`, an indented program would continue the last definition.
-        format!("{given}\npass\n{program}")
-    }
 }
 
 /// Does what Python's `str.strip()` does. Unlike Rust's `trim`, it also removes the four ASCII separators.

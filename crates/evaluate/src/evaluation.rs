@@ -6,6 +6,7 @@ use std::{
 };
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use reward::runner::ProgramRunner;
 use runtime::{
     error::Failure,
     output_folder::OutputFolder,
@@ -21,12 +22,11 @@ use super::{
     format, html_report,
     item::Item,
     outcome::Outcome,
-    runner::ProgramRunner,
-    score::Scoring,
-    scoreboard::{Scoreboard, ScoredTask},
+    results,
+    scores::{Scoreboard, ScoredTask, pass_at_k::Scoring},
     summary::Summary,
     verdict::{JudgedItem, Verdict, judge},
-    verdict_file::{self, VerdictRow, outcome_of},
+    verdict_file::{self, VerdictRow},
 };
 
 /// The name of a test set's split in a summary.
@@ -96,8 +96,9 @@ impl Evaluation {
         self.warn_of_missing_answers(&answers);
 
         let identity = self.identity(runner)?;
-        let before =
-            format::read_identity(folder.path(), &identity, &self.completions, self.completions_file_hash.as_deref())?;
+        let before = format::read_identity(folder.path())?.map(|saved| {
+            compat::upgrade_identity(saved, &identity, &self.completions, self.completions_file_hash.as_deref())
+        });
         let (mut journal, stored) = Journal::open_records::<JudgedItem>(&folder.state_file("items.jsonl"))?;
         // The settings may change until an item is judged. Only from then on must they equal the saved ones.
         let binding_identity = if stored.is_empty() { None } else { before };
@@ -113,7 +114,9 @@ impl Evaluation {
         let result = self.write_verdicts(&judged, &answers, folder)?.totals(self.old_answers);
         let sandbox = runner.environment().sandbox.clone();
         let summary = Summary::new(&judged, self.model.clone(), result, identity, sandbox, unknown, &self.scoring);
-        self.write_reports(&summary, &judged, folder)?;
+
+        let page = html_report::render(&self.title, &summary, &self.items, &self.completions, &judged)?;
+        results::save(folder, &summary, &page)?;
         Ok(summary)
     }
 
@@ -214,7 +217,7 @@ impl Evaluation {
 
     /// Returns the outcome of the answer at a position among the completions.
     fn outcome(&self, item: &JudgedItem, verdict: &Verdict, position: usize) -> Outcome {
-        let by_tests = outcome_of(verdict);
+        let by_tests = verdict.outcome();
         if item.is_void || by_tests == Outcome::NotScoreable {
             return Outcome::NotScoreable;
         }
@@ -222,15 +225,6 @@ impl Evaluation {
         // An answer that is null or unfinished already has an outcome, which takes precedence over the result of the
         // tests.
         self.completions.get(position).and_then(|completion| completion.outcome).unwrap_or(by_tests)
-    }
-
-    fn write_reports(&self, summary: &Summary, judged: &[&JudgedItem], folder: &OutputFolder) -> Result<(), Failure> {
-        let json = serde_json::to_string_pretty(summary).map_err(anyhow::Error::from)? + "\n";
-        folder.write("summary.json", &json)?;
-
-        let page = html_report::render(&self.title, summary, &self.items, &self.completions, judged)?;
-        folder.write("report.html", &page)?;
-        Ok(())
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use runtime::{error::Failure, output_folder::is_deleted, saved_state};
 use serde_json::{Map, Value, json};
 
-use super::{compat, completion::Completion};
+use super::compat;
 
 /// The format that this program writes.
 pub const FORMAT: u64 = 3;
@@ -81,22 +81,7 @@ pub(super) fn read_generation(out: &Path) -> Result<Option<Value>, Failure> {
     Ok(Some(saved))
 }
 
-/// Returns the number of items about which an evaluation in format 1 has asked the model, or 0 if there is none.
-pub(super) fn items_asked_in_format_1(out: &Path) -> Result<usize, Failure> {
-    Ok(read(out, IDENTITY_FILE)?.as_ref().map_or(0, compat::items_asked_in_format_1))
-}
-
-/// Reads [`IDENTITY_FILE`]. Format 1 hashed the answers in another way. If the saved hash is that old hash of these
-/// `completions`, it is replaced by the one in `now`, the current identity, so that the answers count as unchanged.
-pub(super) fn read_identity(
-    out: &Path,
-    now: &Value,
-    completions: &[Completion],
-    file_hash: Option<&str>,
-) -> Result<Option<Value>, Failure> {
-    let Some(mut saved) = read(out, IDENTITY_FILE)? else { return Ok(None) };
-    if saved["completions"] == compat::completions_hash_in_format_1(completions, file_hash) {
-        saved["completions"] = now["completions"].clone();
-    }
-    Ok(Some(saved))
+/// Reads [`IDENTITY_FILE`] as it is stored.
+pub(super) fn read_identity(out: &Path) -> Result<Option<Value>, Failure> {
+    read(out, IDENTITY_FILE)
 }

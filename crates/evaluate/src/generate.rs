@@ -12,6 +12,7 @@ use runtime::{
 };
 
 use super::{
+    compat,
     completion::Completion,
     format,
     item::Item,
@@ -40,13 +41,8 @@ pub async fn generate(
     format::begin_generation(out, &identity)?;
 
     let store = AnswerStore::open(&out.join(".state/completions.jsonl"))?;
-    // Version 1 of the folder's format did not record the requests that got no answer. They are recorded now, so that
-    // they are not sent again.
-    let asked_before = format::items_asked_in_format_1(out)?.saturating_mul(n as usize);
-    for (_, key) in attempts(items, n).take(asked_before) {
-        if store.get(&key)?.is_none() {
-            store.put(&key, None)?;
-        }
+    if let Some(saved) = format::read_identity(out)? {
+        compat::record_unanswered(&saved, attempts(items, n).map(|(_, key)| key), n, &store)?;
     }
 
     let refused = ask_all(items, n, model, &store, stop).await?;

@@ -4,10 +4,12 @@
 use std::{collections::HashSet, path::Path};
 
 use dataset::input::Dataset;
+use records::Function;
+use reward::{null_as_default, program::with_given};
 use runtime::error::Failure;
 use serde::{Deserialize, Deserializer};
 
-use super::table::{self, RowKind, null_as_default};
+use super::table::{self, RowKind};
 
 const ITEMS: RowKind = RowKind {
     flag: "--data",
@@ -65,6 +67,12 @@ pub struct ExpectedOutput {
 }
 
 impl Item {
+    /// The item's function as `program` defines it, after the code that the prompt gives.
+    pub(crate) fn function(&self, program: &str) -> Function {
+        let code = with_given(&self.given, program);
+        Function { id: self.id.clone(), name: self.func_name.clone(), code, ..Function::default() }
+    }
+
     /// The expected output of each example, as the published script prints it.
     pub fn expected_lines(&self) -> impl ExactSizeIterator<Item = &str> {
         self.example_outputs.iter().map(ExpectedOutput::line)

@@ -4,14 +4,9 @@ use dataset::output::answers::AnswerQuality;
 use futures_util::future::try_join_all;
 use llm::Answer;
 use records::{Comparison, Difference, Example, Sample, Unknown};
+use reward::{Reward, Task, comparison::Referee, oracle::fresh_calls};
 use runtime::error::Failure;
 use tokio::sync::OnceCell;
-
-use crate::{
-    comparison::Referee,
-    oracle::fresh_calls,
-    reward::{Reward, Task},
-};
 
 /// A finding keeps at most this many of the fresh calls on which an answer differs.
 const MAX_DIFFERENCES: usize = 16;

@@ -13,13 +13,11 @@ use assemble::{
 };
 use dataset::{input::Dataset, output::episodes::episode_row};
 use records::Sample;
+use reward::oracle::may_have_fresh_calls;
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
-use crate::{
-    episode::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, Row},
-    oracle::may_have_fresh_calls,
-};
+use crate::episode::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, Row};
 
 const TOOLS: &str = include_str!("../../../prompts/episode-tools.json");
 
@@ -50,7 +48,7 @@ pub struct EpisodeSettings {
 
 /// Counts the episodes that were written, and the samples that were left out for each reason.
 #[derive(Debug, Default)]
-pub struct EpisodeCounts {
+pub(crate) struct EpisodeCounts {
     /// The rows that were written.
     pub rows: usize,
     /// Those among them whose names could not be masked.
@@ -63,7 +61,7 @@ pub struct EpisodeCounts {
 ///
 /// # Errors
 /// The dataset cannot be read, or `out` cannot be written.
-pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result<EpisodeCounts, Failure> {
+pub(crate) fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result<EpisodeCounts, Failure> {
     let dataset = Dataset::open_finished(&settings.from)?;
     let has_training_split = dataset.files.iter().any(|file| !file.is_for_validation);
     let mut counts = EpisodeCounts::default();

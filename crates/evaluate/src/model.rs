@@ -1,16 +1,16 @@
 //! Sends questions to a model. Here, a question is a task of a test set, a sample of a dataset, or a turn of an
 //! episode.
 
-use std::cell::Cell;
+use std::{cell::Cell, path::Path};
 
 use llm::{
     Answer, Metrics, Request,
-    budget::Budget,
+    budget::{Budget, Usage},
     settings::LlmSettings,
     store::{self, AnswerStore},
 };
 use records::Sample;
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure, shutdown::unless_stopped, telemetry::register};
 use serde_json::{Value, json};
 
 use crate::{
@@ -33,26 +33,62 @@ pub struct Model {
     wants_thoughts: Cell<bool>,
 }
 
-impl Model {
-    /// Connects to the servers.
-    pub async fn connect(
-        settings: &LlmSettings,
-        template: QuestionTemplate,
-        seed: u64,
-        metrics: &Metrics,
-        budget: Budget,
-    ) -> Result<Self, Failure> {
-        let model = store::ModelDescription::connect(settings, metrics, budget, seed).await?;
-        let identity = json!({ "model": model.name(), "seed": seed, "prompt_blake3": template.hash });
-        Ok(Self {
-            model,
-            template,
-            identity: settings.with_sampling(identity),
-            max_in_flight: settings.max_in_flight(),
-            wants_thoughts: Cell::new(false),
-        })
+/// The flags that say which model is asked, and how.
+#[derive(Clone, Copy)]
+pub struct ModelSettings<'a> {
+    /// The servers, the sampling and the limits.
+    pub llm: &'a LlmSettings,
+    /// The name of the template of the questions.
+    pub prompt: &'a str,
+    /// A folder with the user's own templates.
+    pub prompts_dir: Option<&'a Path>,
+    /// The seeds of all requests are derived from this one.
+    pub seed: u64,
+}
+
+impl<'a> ModelSettings<'a> {
+    /// Settings with which prompts are sent as they are.
+    pub fn plain(llm: &'a LlmSettings, seed: u64) -> Self {
+        Self { llm, prompt: "plain", prompts_dir: None, seed }
     }
 
+    /// Whether the user has named a server.
+    pub fn has_server(self) -> bool {
+        !self.llm.servers.llm_url.is_empty()
+    }
+
+    /// Loads the template of the questions.
+    pub fn template(self) -> Result<QuestionTemplate, Failure> {
+        QuestionTemplate::load(self.prompt, self.prompts_dir)
+    }
+
+    /// Connects to the servers, with a budget of which nothing is used yet.
+    pub(crate) async fn connect(self, context: &Context) -> Result<Model, Failure> {
+        self.connect_with(self.llm.budget(Usage::default())?, context).await
+    }
+
+    /// Connects to the servers. The model's usage counts against `budget`.
+    pub async fn connect_with(self, budget: Budget, context: &Context) -> Result<Model, Failure> {
+        let Self { llm, seed, .. } = self;
+        let template = self.template()?;
+        if !self.has_server() {
+            let message =
+                "there are no answers to score: give --completions FILE, or the server of a model with --llm-url URL";
+            return Err(Failure::Usage(message.into()));
+        }
+
+        let metrics = Metrics::unregistered()?;
+        register(&context.telemetry.registry, metrics.collectors())?;
+        let model =
+            unless_stopped(&context.stop, store::ModelDescription::connect(llm, &metrics, budget, seed)).await?;
+
+        let identity =
+            llm.with_sampling(json!({ "model": model.name(), "seed": seed, "prompt_blake3": template.hash }));
+        Ok(Model { model, template, identity, max_in_flight: llm.max_in_flight(), wants_thoughts: Cell::new(false) })
+    }
+}
+
+impl Model {
     /// Returns the first message that the model gets about a sample.
     pub fn question(&self, sample: &Sample) -> Result<String, Failure> {
         self.template.render(&sample.prompt, &sample.function_name)

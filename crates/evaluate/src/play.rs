@@ -5,12 +5,12 @@ use std::sync::Arc;
 use dataset::output::episodes::episode_row;
 use llm::{Answer, Request, store::AnswerStore};
 use records::Sample;
+use reward::comparison::Referee;
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
 use crate::{
     attempt::{Attempt, Ending, Judged},
-    comparison::Referee,
     episode::{Episode, Row},
     judge::Finding,
     make_episodes::chat_tools,

@@ -7,14 +7,17 @@ use std::collections::BTreeMap;
 use assemble::published;
 use python::{equality::is_library_value, literals::Value};
 use records::{CallStyle, ExampleCall, Limit, Outcome, RepeatedRun};
+use reward::{
+    expected::{Expected, has_own_classes},
+    program::MIN_ANSWER_TIME_MS,
+    runner::{NotRun, ProgramRunner},
+};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    expected::{Expected, has_own_classes},
     item::{ExpectedOutput, Item},
     published::EXCEPTION_MARK,
-    runner::{NotRun, ProgramRunner},
 };
 
 /// Names that the published script assigns itself. It cannot call a function with such a name.
@@ -22,8 +25,6 @@ const SCRIPT_NAMES: [&str; 8] = ["r", "ex", "e", "examples", "sys", "copy", "jso
 
 /// An answer may take this many times the CPU time of the reference solution.
 const ANSWER_TIME_FACTOR: u64 = 20;
-/// An answer may always take this much CPU time for each call.
-pub(super) const MIN_ANSWER_TIME_MS: u64 = 1000;
 
 /// Why an input is excluded from scoring. If several reasons apply, the first one counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -76,7 +77,7 @@ impl ReferenceOutcomes {
     pub async fn compute(item: &Item, runner: &ProgramRunner, tolerance: f64) -> Result<Self, Failure> {
         let call_style =
             if SCRIPT_NAMES.contains(&item.func_name.as_str()) { CallStyle::Apart } else { CallStyle::Published };
-        let run = runner.run_twice(item, call_style).await?;
+        let run = runner.run_twice(item.function(&item.code), &item.example_str, call_style).await?;
         let is_void = run == Err(NotRun::SandboxFailed);
 
         Ok(match run.unwrap_or_else(|why| RepeatedRun::Failed(why.to_string())) {

@@ -12,8 +12,10 @@ use super::{
     format::FORMAT,
     published::RawVerdict,
     reference::{ExcludedInputs, Exclusion},
-    score::{Score, Scoring, pass_at_k},
-    scoreboard::Totals,
+    scores::{
+        Totals, count_each, list_counts,
+        pass_at_k::{Score, Scoring, pass_at_k},
+    },
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
 
@@ -166,15 +168,6 @@ impl InputCounts {
     }
 }
 
-/// Counts how often each value occurs. The values in `always_listed` appear even if their count is 0.
-fn count_each<T: Copy + Ord>(always_listed: &[T], values: impl Iterator<Item = T>) -> BTreeMap<T, usize> {
-    let mut counts: BTreeMap<T, usize> = always_listed.iter().map(|value| (*value, 0)).collect();
-    for value in values {
-        *counts.entry(value).or_default() += 1;
-    }
-    counts
-}
-
 /// Renders the summary as a few short tables.
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -209,7 +202,5 @@ impl fmt::Display for Summary {
 
 /// Lists counts by their names in `summary.json`.
 fn counts(counts: &BTreeMap<impl Serialize, usize>) -> String {
-    let by_name = json!(counts);
-    let entries = by_name.as_object().into_iter().flatten().map(|(name, count)| format!("{count} {name}"));
-    entries.collect::<Vec<_>>().join(", ")
+    list_counts(json!(counts).as_object().into_iter().flatten())
 }

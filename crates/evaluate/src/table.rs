@@ -117,10 +117,3 @@ fn hashed(path: &Path) -> io::Result<(File, String)> {
     file.rewind()?;
     Ok((file, hash))
 }
-
-/// For `deserialize_with`: reads `null` like a missing field.
-pub fn null_as_default<'de, D: serde::Deserializer<'de>, T: Default + serde::Deserialize<'de>>(
-    from: D,
-) -> Result<T, D::Error> {
-    <Option<T> as serde::Deserialize>::deserialize(from).map(Option::unwrap_or_default)
-}

@@ -10,17 +10,17 @@ use python::{
 };
 use records::{CallStyle, Calls, Outcome, RaisedError, SingleRun};
 use replies::Program;
+use reward::{expected::without_module, program::MAX_ANSWER_BYTES, runner::ProgramRunner};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
 use super::{
     answer_file::TRUNCATED_MARK,
-    completion::{MAX_ANSWER_BYTES, extract_program},
-    expected::without_module,
+    completion::extract_program,
     item::Item,
+    outcome::Outcome as AttemptOutcome,
     published::{self, EXCEPTION_MARK, RawVerdict},
     reference::{ExcludedInputs, Input, ReferenceOutcomes},
-    runner::ProgramRunner,
 };
 
 /// An error message of at least this length may not be recorded exactly, so only the class of the error is compared.
@@ -83,6 +83,15 @@ pub struct Verdict {
 }
 
 impl Verdict {
+    /// How the answer counts, as far as this verdict tells.
+    pub(crate) fn outcome(&self) -> AttemptOutcome {
+        match self.clean.is_correct() {
+            None => AttemptOutcome::NotScoreable,
+            Some(_) if self.raw == RawVerdict::Missing => AttemptOutcome::Unanswered,
+            Some(passes) => AttemptOutcome::of(self.raw == RawVerdict::Truncated, passes),
+        }
+    }
+
     /// Returns a placeholder for an answer to an item that the model has not seen.
     pub(crate) fn unasked(id: &str, index: usize) -> Self {
         Self {
@@ -223,14 +232,14 @@ impl ItemJudge<'_> {
 
     async fn run_raw(&self, programs: &AnswerPrograms) -> Result<SingleRun, Failure> {
         let calls = self.calls(CallStyle::Published);
-        self.runner.run_once(self.item, &programs.raw, calls, self.reference.cpu_limit_ms).await
+        self.runner.run_once(self.item.function(&programs.raw), calls, self.reference.cpu_limit_ms).await
     }
 
     /// Runs the clean program on the examples with these `indices`, or on all for `None`.
     async fn run_clean(&self, programs: &AnswerPrograms, indices: Option<Vec<usize>>) -> Result<SingleRun, Failure> {
         let source = programs.clean.as_ref().map_or("", |clean| &clean.source);
         let calls = Calls { indices, is_scored: true, ..self.calls(self.reference.call_style) };
-        self.runner.run_once(self.item, source, calls, self.reference.cpu_limit_ms).await
+        self.runner.run_once(self.item.function(source), calls, self.reference.cpu_limit_ms).await
     }
 
     /// If the process ended during the call with an excluded input, runs the remaining scoreable inputs in a new

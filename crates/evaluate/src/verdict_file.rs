@@ -6,7 +6,7 @@ use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{json_lines, outcome::Outcome, published::RawVerdict, summary::VERDICT_KINDS, verdict::Verdict};
+use crate::{compat, json_lines, outcome::Outcome, summary::VERDICT_KINDS, verdict::Verdict};
 
 pub(crate) const FILE: &str = "verdicts.jsonl";
 /// The kind of verdict that all tasks have.
@@ -29,15 +29,6 @@ pub struct VerdictRow<'a, T> {
 impl<'a, T> VerdictRow<'a, T> {
     pub(crate) fn new(id: &'a str, outcome: Outcome, details: T) -> Self {
         Self { id, reward: outcome.is_right().map(f64::from), outcome, details }
-    }
-}
-
-/// How an answer to a test set counts, as far as its verdict tells.
-pub(crate) fn outcome_of(verdict: &Verdict) -> Outcome {
-    match verdict.clean.is_correct() {
-        None => Outcome::NotScoreable,
-        Some(_) if verdict.raw == RawVerdict::Missing => Outcome::Unanswered,
-        Some(passes) => Outcome::of(verdict.raw == RawVerdict::Truncated, passes),
     }
 }
 
@@ -68,8 +59,8 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
             all.insert((verdict.gen_answer_id, verdict.index), kinds);
         } else if row["player"] == *model {
             let id = row["id"].as_str().ok_or_else(|| invalid(&"a row has no `id`"))?;
-            // Rows that version 0.5.0 wrote have no index. The rows of a task are always in the order of their indices,
-            // so the index is the number of the task's rows that were read before.
+            // The rows of a task are in the order of their indices, so the index is the number of the task's rows that
+            // were read before.
             let index = all.range((id.to_owned(), 0)..=(id.to_owned(), usize::MAX)).count();
             all.insert((id.to_owned(), index), vec![(REWARD, row["reward"].as_f64().map(|reward| reward == 1.0))]);
         }
@@ -79,8 +70,7 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
 
 /// Returns all kinds of verdicts in a row about an item of a test set. `verdict` was read from the same row.
 fn verdicts_on_test_item(row: &Value, verdict: &Verdict) -> Verdicts {
-    // Rows that version 0.6.0 wrote have no outcome, so it is derived from the verdict.
-    let outcome = Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| outcome_of(verdict));
+    let outcome = compat::outcome_in(row, verdict);
     // If the item has scoreable inputs, only a failure of the sandboxes makes an answer not scoreable.
     let is_void = outcome == Outcome::NotScoreable && verdict.clean.is_correct().is_some();
     let is_known = !matches!(outcome, Outcome::Refused | Outcome::Unanswered) && !is_void;

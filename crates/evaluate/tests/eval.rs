@@ -11,9 +11,9 @@ use evaluate::{
     completion::{Completion, read_completions},
     evaluation::Evaluation,
     item::{Item, read_items},
-    runner::ProgramRunner,
     summary::Summary,
 };
+use reward::runner::ProgramRunner;
 use runtime::{
     output_folder::{Command, OutputFolder},
     shutdown::CancellationToken,

@@ -2,7 +2,7 @@
 
 #![allow(clippy::expect_used, clippy::print_stdout, missing_docs, reason = "a test panics, and reports its figures")]
 
-use evaluate::statistics::{Estimate, by_function, mean_difference, mean_of, p_value};
+use evaluate::scores::statistics::{Estimate, by_function, mean_difference, mean_of, p_value};
 use runtime::random::Random;
 
 /// Scores with this sum.

@@ -1,7 +1,5 @@
 //! The requests with which `eval`, `solve` and `serve` let a worker run a program, and the worker's answers.
 
-mod wire;
-
 use std::{collections::BTreeMap, ops::Range};
 
 use serde::{Deserialize, Serialize};
@@ -11,7 +9,6 @@ use crate::{Draws, ExecutedFunction, Function, Outcome, SandboxInfo};
 /// Asks a worker to run a program for an evaluation: a model's answer, or the code of the test item itself. The
 /// expected outputs are not sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(from = "wire::WireRequest", into = "wire::WireRequest")]
 pub struct EvaluationRequest {
     /// The program. Its id is that of the test item. Only [`Work::Measure`] needs its context.
     pub function: Function,
@@ -23,7 +20,8 @@ pub struct EvaluationRequest {
 
 /// What an evaluation does with a program. Each field `examples` holds Python code that builds a list named `examples`,
 /// with the arguments of the calls.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the variants explain their fields")]
 pub enum Work {
     /// Calls the function in a single process.
@@ -44,7 +42,7 @@ pub enum Work {
 }
 
 /// The calls of [`Work::Once`].
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Calls {
     /// Python code that builds the list `examples`.
     pub examples: String,
@@ -64,7 +62,6 @@ pub struct Calls {
 
 /// The files and the memory of a script.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct ScriptOptions {
     /// Files to create before the script starts: their content in Base64, by path.
     pub files: BTreeMap<String, String>,
@@ -123,11 +120,9 @@ pub struct ScriptRun {
     pub return_code: Option<i32>,
     /// Wall-clock time in milliseconds.
     pub wall_ms: u64,
-    /// The fetched files in Base64, by path. Null from older workers, which ignore [`ScriptOptions`].
-    #[serde(default)]
-    pub files: Option<BTreeMap<String, String>>,
+    /// The fetched files in Base64, by path.
+    pub files: BTreeMap<String, String>,
     /// What the sandbox could not do for the script.
-    #[serde(default)]
     pub message: String,
 }
 

@@ -1,4 +1,4 @@
-//! Recognises the selections that older releases have written.
+//! Recognises the selections and runs that older releases have written.
 
 use runtime::manifest::Identity;
 
@@ -8,4 +8,9 @@ use crate::sources;
 /// of [`sources`], and had no `--sample`.
 pub(crate) fn predates_sources(saved: &Identity) -> bool {
     !saved.settings().contains_key(sources::KEY)
+}
+
+/// Whether a run checks for benchmarks and counts what it rejects. Runs do so since release 0.8.0, which wrote format 9.
+pub(crate) fn checks_for_benchmarks(run: &Identity) -> bool {
+    run.first_format >= 9
 }

@@ -7,6 +7,7 @@
 //! 3. `selector` applies the limits that depend on earlier samples, such as that on `repositories`, and then the `draw`.
 //!    `output` writes the samples, and the answers that belong to them.
 //! 4. [`pages`] writes the report and the dataset card from the [`SelectionCounts`] and the [`sources`].
+//!    `summary` prints the counts.
 
 mod compat;
 mod copies;
@@ -22,6 +23,7 @@ mod screens;
 mod selector;
 mod settings;
 pub mod sources;
+mod summary;
 mod twins;
 
 use std::path::Path;
@@ -37,11 +39,11 @@ pub use settings::SelectSettings;
 
 use crate::{draw::Draw, pass_rates::PassRates, screens::Screens, selector::Selector};
 
-/// Writes the samples of `inputs` that meet the settings to `out`. Returns `None` if that is done already.
+/// Writes the samples of `inputs` that meet the settings to `out`, unless that is done already, and prints a summary.
 ///
 /// # Errors
 /// A condition is not valid, or `out` holds something else.
-pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Result<Option<SelectionCounts>, Failure> {
+pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Result<(), Failure> {
     let layout = settings.layout(inputs)?;
     let identity = settings.identity(inputs, layout)?;
     let screens = Screens::new(inputs, settings, layout)?;
@@ -65,7 +67,7 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
             out.display()
         )));
     }
-    let Some(folder) = folder.resume(&identity)? else { return Ok(None) };
+    let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
     folder.begin(&identity)?;
 
     let pass = |draw: Draw| {
@@ -83,5 +85,6 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
 
     let run = Manifest::new(identity, counts);
     folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, inputs, &credits, layout, out)?)?;
-    Ok(Some(run.counts))
+    summary::print(&run.counts, inputs, settings, out);
+    Ok(())
 }

@@ -14,7 +14,7 @@ use dataset::output::{
 use runtime::{manifest::Manifest, output_folder::read_manifest};
 use serde_json::json;
 
-use crate::SelectionCounts;
+use crate::{SelectionCounts, compat};
 
 /// Returns the dataset card.
 ///
@@ -69,8 +69,8 @@ fn benchmark_rows(run: &Manifest<SelectionCounts>, inputs: &[Dataset]) -> String
         |flag: &str| run.counts.removed.iter().filter(|step| step.condition == flag).map(|step| step.rows).sum();
     let mut rows = benchmarks::rows(&run.identity, "all inputs", |name| removed_by(&format!("--decontaminate {name}")));
 
-    // Only runs since release 0.8.0, which wrote format 9, check for benchmarks and count what they reject.
-    let has_counts = |input: &&Dataset| !input.identity.is_selection() && input.identity.first_format >= 9;
+    let has_counts =
+        |input: &&Dataset| !input.identity.is_selection() && compat::checks_for_benchmarks(&input.identity);
     for input in inputs.iter().filter(has_counts) {
         let Ok(input_run) = read_manifest::<RunCounts>(&input.path) else { continue };
         let source = format!("`{}`", input.path.file_name().unwrap_or_default().display());

@@ -69,8 +69,8 @@ impl SelectSettings {
         self.exclude.iter().map(|path| self.snapshots.get(path).unwrap_or(path).clone()).collect()
     }
 
-    /// Returns the format and the columns of the output. The output has all current columns, even if an older release
-    /// wrote an input.
+    /// Returns the format and the columns of the output. The output has all current columns, even if an input lacks
+    /// some.
     pub(crate) fn layout(&self, inputs: &[Dataset]) -> Result<Layout, Failure> {
         let has_columns = self.format != Format::Reference;
         if self.chat == Some(true) && !has_columns {

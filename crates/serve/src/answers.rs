@@ -7,8 +7,8 @@ use axum::{
     http::StatusCode,
     response::Response,
 };
-use evaluate::reward::{CheckedTask, Reward, Task, is_about_import};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use reward::{CheckedTask, Reward, Task, is_about_import};
 use serde_json::Value;
 
 use crate::{

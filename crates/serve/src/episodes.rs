@@ -11,6 +11,11 @@ use axum::{
     http::{HeaderMap, StatusCode, Uri},
     response::Response,
 };
+use evaluate::{
+    answer_file::one_answer,
+    episode::{self, Episode},
+};
+use reward::{Reward, comparison::Referee};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tokio::sync::SemaphorePermit;
@@ -20,12 +25,6 @@ use super::{
     messages::{with_metadata, with_reward, without_reward},
     respond,
     sessions::{MAX_AGE, Owner, SessionId},
-};
-use evaluate::{
-    answer_file::one_answer,
-    comparison::Referee,
-    episode::{self, Episode},
-    reward::Reward,
 };
 
 const NO_SUCH_EPISODE: &str = "no such episode";

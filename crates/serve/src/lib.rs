@@ -3,13 +3,14 @@
 //! The only state in memory is the episodes of clients that use cookies. Requests wait for their turn. A client must
 //! retry only if the server is full (see `--queue`), and no answer ever gets the reward 0 because of that.
 //!
-//! This file has the routes, and the steps that all requests share. The handlers are in `answers`, `episodes`,
-//! `scripts`, `slime` and `tasks`.
+//! [`command`] starts the server. This file has the routes, and the steps that all requests share. The handlers are in
+//! `answers`, `episodes`, `scripts`, `slime` and `tasks`.
 //!
 //! A *turn* is a permit to do sandbox work, such as scoring an answer. It limits how much work begins at once.
 
 mod answers;
 mod body;
+pub mod command;
 mod episodes;
 mod log;
 mod messages;
@@ -44,9 +45,15 @@ use tokio::{
     time::timeout,
 };
 
-use self::{body::UnparsedLists, log::AnsweredEpisodes, refusal::Refusal, rows::RowCache, sessions::Sessions};
-pub use self::{log::EpisodeLog, metrics::ServeMetrics};
-use evaluate::runner::ProgramRunner;
+pub use self::metrics::ServeMetrics;
+use self::{
+    body::UnparsedLists,
+    log::{AnsweredEpisodes, EpisodeLog},
+    refusal::Refusal,
+    rows::RowCache,
+    sessions::Sessions,
+};
+use reward::runner::ProgramRunner;
 use variants::{Lab, catalog::Catalog, curriculum::Tasks};
 
 /// Largest body of a request.
@@ -63,7 +70,7 @@ const MAX_TURN: Duration = Duration::from_secs(1);
 const MAX_ANSWER_TIME: Duration = Duration::from_secs(10 * 60);
 
 /// What the server needs to work.
-pub struct Server {
+struct Server {
     runner: ProgramRunner,
     float_tolerance: f64,
     /// The hash of the password that clients must send, if there is one.
@@ -102,7 +109,7 @@ impl From<Value> for Reply {
 
 impl Server {
     /// `queue` is the number of requests that may be in the server at once. Floats may differ by `float_tolerance`.
-    pub fn new(
+    fn new(
         runner: ProgramRunner,
         queue: usize,
         token: Option<&str>,
@@ -132,7 +139,7 @@ impl Server {
     }
 
     /// Answers requests until `stop` is cancelled. Then it finishes those that it has begun.
-    pub async fn run(self, listener: TcpListener, stop: CancellationToken) -> std::io::Result<()> {
+    async fn run(self, listener: TcpListener, stop: CancellationToken) -> std::io::Result<()> {
         let server = Arc::new(self);
         if let Some(tasks) = &server.tasks {
             // Reading the status sets the metrics of the levels.

@@ -11,12 +11,13 @@ use std::{
     time::Duration,
 };
 
+use evaluate::episode::Episode;
 use parking_lot::Mutex;
+use reward::Reward;
 use runtime::{error::Failure, log_throttle::LogThrottle};
 use serde_json::json;
 
 use super::ServeMetrics;
-use evaluate::{episode::Episode, reward::Reward};
 
 const SUMMARY_INTERVAL: Duration = Duration::from_secs(60);
 /// Of a longer answer, only this many bytes at the end are logged.
@@ -39,20 +40,15 @@ struct RecentKeys {
 }
 
 impl AnsweredEpisodes {
-    /// Remembers that the episode has got this answer. Returns whether that is new, which it always is for an episode
-    /// without an id.
+    /// Remembers that the episode has got this answer. Returns whether that is new.
     pub fn remember(&self, episode: &Episode, answer: &str) -> bool {
         let key = key_of(episode, answer);
         let mut latest = self.latest.lock();
         let RecentKeys { keys, order } = &mut *latest;
 
-        // The id 0 means "no id". Such episodes cannot be distinguished, so their answers always count as new.
-        let has_id = episode.state.id != 0;
-        if has_id {
-            let is_new = keys.insert(key);
-            if !is_new {
-                return false;
-            }
+        let is_new = keys.insert(key);
+        if !is_new {
+            return false;
         }
 
         order.push_back(key);
@@ -113,7 +109,7 @@ impl EpisodeLog {
         let Episode { row, state } = episode;
         let line = json!({
             "id": row.id,
-            "episode": (state.id != 0).then(|| format!("{:016x}", key_of(episode, answer))),
+            "episode": format!("{:016x}", key_of(episode, answer)),
             "level": row.level,
             "reward": reward.reward,
             "failure": reward.failure,

@@ -1,13 +1,21 @@
 //! The bodies of requests and responses.
 
+use evaluate::answer_file::one_answer;
+use reward::{Reward, Task};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
-
-use evaluate::reward::{Reward, Task};
 
 /// Reads a part of a message. The error names the field that is wrong.
 pub(super) fn read<T: DeserializeOwned>(value: Value) -> Result<T, String> {
     serde_path_to_error::deserialize(value).map_err(|error| error.to_string())
+}
+
+/// Reads an answer with its tests. Its `completion` may be a text, or a list of messages or parts.
+fn read_task(mut row: Value) -> Result<Task, String> {
+    if let Some(completion) = row.get_mut("completion") {
+        *completion = one_answer(completion).map_err(|problem| format!("completion: {problem}"))?.into();
+    }
+    read(row)
 }
 
 /// Moves the columns that NeMo Gym keeps in `verifier_metadata` into the row itself.
@@ -52,7 +60,7 @@ impl Answers {
             Value::Array(answers) => {
                 let numbered = answers.into_iter().enumerate();
                 let tasks = numbered
-                    .map(|(index, answer)| read::<Task>(answer).map_err(|error| format!("answer {index}: {error}")));
+                    .map(|(index, answer)| read_task(answer).map_err(|error| format!("answer {index}: {error}")));
                 tasks.collect::<Result<_, _>>().map(Self::Many)
             }
             Value::Object(row) if row.contains_key("response") => {
@@ -62,9 +70,9 @@ impl Answers {
                 let mut fields = with_metadata(row.clone());
                 fields.remove("response");
                 fields.insert("completion".into(), row["response"]["output"].clone());
-                Ok(Self::NemoGym(read(Value::Object(fields))?, row))
+                Ok(Self::NemoGym(read_task(Value::Object(fields))?, row))
             }
-            other => read(other).map(Self::One),
+            other => read_task(other).map(Self::One),
         }
     }
 

@@ -6,15 +6,13 @@ use std::{
     sync::Arc,
 };
 
+use evaluate::episode::{COLUMNS, Row};
 use parking_lot::Mutex;
+use reward::comparison::Referee;
 use serde_json::{Map, Value};
 use tokio::sync::OnceCell;
 
 use super::Refusal;
-use evaluate::{
-    comparison::Referee,
-    episode::{COLUMNS, Row},
-};
 
 /// Largest size of all rows. The size of a row is that of its JSON text plus `FRESH_CALLS_BYTES`.
 const MAX_BYTES: usize = 128 << 20;

@@ -15,12 +15,12 @@ use axum::{
     response::Response,
 };
 use records::{ScriptOptions, ScriptRun};
+use reward::{null_as_default, runner::NotRun};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{Refusal, Server, sessions::SessionId};
-use evaluate::{runner::NotRun, table::null_as_default};
 
 /// A script gets a response within twice its time limit plus this time. verl waits only one second longer than that,
 /// and then gives the reward 0.
@@ -125,7 +125,7 @@ pub(super) fn script_response(run: ScriptRun) -> Value {
             "stderr": run.stderr,
         },
         "executor_pod_name": null,
-        "files": run.files.unwrap_or_default(),
+        "files": run.files,
     })
 }
 
@@ -151,10 +151,6 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
             // is to blame, and is reported as failed.
             Err(why @ NotRun::SandboxFailed) => {
                 Ok(script_response(ScriptRun { stderr: why.to_string(), return_code: Some(1), ..ScriptRun::default() }))
-            }
-            // Only an older worker, which ignores both fields of the request, returns no `files` at all.
-            Ok(ScriptRun { files: None, .. }) if !request.files.is_empty() || !request.fetch_files.is_empty() => {
-                Err(Refusal::invalid("a worker is too old for `files` and `fetch_files`; upgrade the workers"))
             }
             Ok(run) => Ok(script_response(run)),
             Err(why) => Err(Refusal::invalid(why.to_string())),

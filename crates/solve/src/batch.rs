@@ -2,8 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use evaluate::{answer_index::custom_id, model::attempt_key, prompt::QuestionTemplate};
-use llm::{Request, batch::write_request_files, request_seed, settings::LlmSettings};
+use evaluate::{
+    answer_index::custom_id,
+    model::{ModelSettings, attempt_key},
+};
+use llm::{Request, batch::write_request_files, request_seed};
 use records::Sample;
 use runtime::error::Failure;
 
@@ -13,13 +16,9 @@ use crate::input::InputShard;
 ///
 /// # Errors
 /// A setting is wrong, or a file cannot be read or written.
-pub fn write(
-    path: &Path,
-    shards: &[InputShard],
-    attempts: u32,
-    (settings, template): (&LlmSettings, &QuestionTemplate),
-    seed: u64,
-) -> Result<String, Failure> {
+pub fn write(path: &Path, shards: &[InputShard], attempts: u32, asked: ModelSettings) -> Result<String, Failure> {
+    let ModelSettings { llm: settings, seed, .. } = asked;
+    let template = asked.template()?;
     let model = settings.model.as_deref().ok_or_else(|| Failure::Usage("--requests needs --model NAME".into()))?;
 
     let requests_about = |sample: Result<Sample, Failure>| -> Result<Vec<_>, Failure> {

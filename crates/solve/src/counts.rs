@@ -3,7 +3,10 @@
 use std::{collections::BTreeMap, fmt};
 
 use dataset::output::answers::AnswerQuality;
-use evaluate::{judge::Finding, scoreboard::Totals};
+use evaluate::{
+    judge::Finding,
+    scores::{Totals, add_counts, list_counts},
+};
 use llm::Answer;
 use records::Sample;
 use serde::{Deserialize, Serialize};
@@ -61,7 +64,7 @@ pub struct SolveCounts {
     pub episodes: BTreeMap<String, u64>,
     /// For each task, the number of samples in each of the [`BINS`].
     pub pass_rates: BTreeMap<String, [u64; BINS.len()]>,
-    /// The scores of the first round. Missing if an older version of this program solved part of the input.
+    /// The scores of the first round. Missing if some shards were stored without a scoreboard.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<Totals>,
 }
@@ -87,9 +90,7 @@ impl SolveCounts {
         self.dpo_rows += other.dpo_rows;
         self.transcripts += other.transcripts;
 
-        for (ending, count) in &other.episodes {
-            *self.episodes.entry(ending.clone()).or_default() += count;
-        }
+        add_counts(&mut self.episodes, &other.episodes);
         for (task, bins) in &other.pass_rates {
             let totals = self.pass_rates.entry(task.clone()).or_default();
             for (total, count) in totals.iter_mut().zip(bins) {
@@ -196,13 +197,8 @@ impl fmt::Display for SolveCounts {
         }
 
         if !self.episodes.is_empty() {
-            let endings = Vec::from_iter(self.episodes.iter().map(|(ending, count)| format!("{count} {ending}")));
-            return write!(
-                f,
-                "episodes by how they ended: {}\ntranscripts for SFT: {}",
-                endings.join(", "),
-                self.transcripts
-            );
+            writeln!(f, "episodes by how they ended: {}", list_counts(&self.episodes))?;
+            return write!(f, "transcripts for SFT: {}", self.transcripts);
         }
         write!(f, "rows for SFT: {sft_rows}; pairs for DPO: {dpo_rows}")
     }

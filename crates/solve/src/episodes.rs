@@ -2,14 +2,13 @@
 
 use dataset::output::answers::{ScoredAnswer, Transcript};
 use evaluate::{
-    DEFAULT_TOLERANCE,
     attempt::{Ending, Judged, outcome_of},
-    comparison::Referee,
     play::Game,
 };
 use llm::store::AnswerStore;
 use records::{Difficulty, Sample};
 use replies::compiles_as_written;
+use reward::{DEFAULT_TOLERANCE, comparison::Referee};
 use runtime::error::Failure;
 
 use crate::solver::{Solved, Solver};

@@ -9,7 +9,7 @@ use dataset::{
 };
 use evaluate::{
     outcome::Outcome,
-    scoreboard::{Scoreboard, ScoredTask},
+    scores::{Scoreboard, ScoredTask},
     source::AnswerSource,
 };
 use futures_util::{StreamExt as _, stream};
@@ -112,7 +112,7 @@ impl Output<'_> {
         }
 
         let totals = written.scoreboard.totals(old_answers + solver.source.old_answers());
-        // The shards that an older version has finished have no scoreboard, so the totals may be incomplete.
+        // The totals are incomplete if a shard was stored without a scoreboard.
         let is_complete = totals.tasks == written.counts.items;
         written.counts.result = is_complete.then_some(totals);
         failure.map_or(Ok(written.counts), Err)
@@ -134,7 +134,7 @@ impl Output<'_> {
             self.folder.ensure_has_shard(shard.file.number, counts.samples, 0)?;
             self.folder.ensure_has_shard(shard.position, 0, counts.rejected)?;
             written.counts.add(&counts);
-            written.scoreboard.add(scoreboard);
+            written.scoreboard.add(&scoreboard);
         }
         Ok(written)
     }
@@ -172,7 +172,7 @@ impl Output<'_> {
         };
         written.journal.append_record(&finished)?;
         written.counts.add(&finished.counts);
-        written.scoreboard.add(finished.scoreboard);
+        written.scoreboard.add(&finished.scoreboard);
 
         failpoint::pass("solve.part_done");
         fs::remove_file(self.answer_store_path(shard))?;

@@ -7,7 +7,7 @@ use dataset::output::{
     answers::{Demonstration, Preference, ScoredAnswer, Transcript},
     rows::Row,
 };
-use evaluate::scoreboard::Scoreboard;
+use evaluate::scores::Scoreboard;
 use records::{Rejection, Sample};
 use serde::{Deserialize, Serialize};
 
@@ -18,8 +18,7 @@ use crate::{counts::SolveCounts, input::InputShard, solver::Solved};
 pub struct FinishedShard {
     #[serde(flatten)]
     pub counts: SolveCounts,
-    /// Empty in lines of version 0.6.0 and earlier.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::compat::read_scoreboard")]
     pub scoreboard: Scoreboard,
 }
 

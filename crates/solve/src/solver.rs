@@ -6,20 +6,21 @@
 use assemble::{Assembler, with_counterexample};
 use dataset::output::answers::{AnswerQuality, Demonstration, Message, Preference, ScoredAnswer, Transcript};
 use evaluate::{
-    DEFAULT_TOLERANCE,
     attempt::{Judged, outcome_of},
-    comparison::Referee,
     judge::{Finding, Judge},
-    oracle::{code_of, function_of},
     outcome::Outcome,
-    reward::Task,
-    runner::ProgramRunner,
     source::AnswerSource,
 };
 use futures_util::future::join_all;
 use llm::{Answer, store::AnswerStore};
 use records::{Difficulty, Sample};
 use replies::compiles_as_written;
+use reward::{
+    DEFAULT_TOLERANCE, Task,
+    comparison::Referee,
+    oracle::{code_of, function_of},
+    runner::ProgramRunner,
+};
 use runtime::error::Failure;
 
 use crate::{

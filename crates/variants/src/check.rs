@@ -5,11 +5,11 @@
 
 use std::{collections::BTreeSet, fmt, ops::Range};
 
-use evaluate::runner::NotRun;
 use inputs::wide;
 use python::{dict_of, examples_code, keyword_arguments, marshalled_examples};
 use records::{Call, Draws, variants::Setting};
 use replies::functions_in;
+use reward::runner::NotRun;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

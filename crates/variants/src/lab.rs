@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use evaluate::runner::ProgramRunner;
 use python::{dict_of, examples_code, literals::strings::quote, marshalled_examples};
 use records::Call;
+use reward::runner::ProgramRunner;
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};

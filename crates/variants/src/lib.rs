@@ -9,7 +9,8 @@
 //! - `survey` records which settings have the same result on each of some calls. That is done once for each function.
 //! - `plan` uses the survey to choose the examples and the tests of a variant.
 //! - `make` writes and runs the code of a variant, and [`samples`] words its prompt in some [`form`].
-//! - [`output`] writes a range of the sequence to a folder, with the [`pages`] about it.
+//! - [`output`] writes a range of the sequence to a folder, with the [`pages`] about it. The [`command`] `vary`
+//!   takes all these steps.
 //! - A server gives tasks by their indices from a [`catalog`], or by the rewards from a [`curriculum`].
 //! - [`review`] has the steps in which a model writes a function with switches.
 //!
@@ -20,9 +21,9 @@
 //! cleaning. With `--variants`, a collected function is still one item of the run, and its one outcome holds all its
 //! variants.
 
-pub mod baselines;
 pub mod catalog;
 mod check;
+pub mod command;
 pub mod curriculum;
 pub mod form;
 mod lab;

@@ -75,9 +75,9 @@ mod tests {
     use std::{collections::HashSet, fs, path::Path, sync::Arc};
 
     use clap::{Args, FromArgMatches};
-    use evaluate::runner::ProgramRunner;
     use futures_util::{StreamExt, TryStreamExt, stream};
     use inputs::wide;
+    use reward::runner::ProgramRunner;
     use sandbox::{ExecSettings, Executor};
 
     use super::*;

@@ -10,5 +10,5 @@ mod server;
 mod store;
 mod viewer;
 
-pub use server::serve;
+pub use server::{listen, serve};
 pub use viewer::Viewer;

@@ -1,6 +1,6 @@
 //! Answers a browser.
 
-use std::sync::Arc;
+use std::{net::Ipv4Addr, sync::Arc};
 
 use axum::{
     Router,
@@ -9,7 +9,7 @@ use axum::{
     response::{Html, IntoResponse, Redirect, Response},
     routing::get,
 };
-use runtime::{error::Failure, shutdown::CancellationToken};
+use runtime::{command::print, error::Failure, print_note, shutdown::CancellationToken};
 use tokio::net::TcpListener;
 
 use crate::{
@@ -20,13 +20,42 @@ use crate::{
 /// The pages have no scripts and load nothing, whatever a corpus contains.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'";
 
-/// Answers requests until `stop` is cancelled.
+const DEFAULT_PORT: u16 = 8642;
+
+/// Listens on the port that the user has chosen. Without one, takes the default port, or else any free one.
+pub async fn listen(chosen_port: Option<u16>) -> Result<TcpListener, Failure> {
+    let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+    if let Some(port) = chosen_port {
+        return bind(port).await.map_err(|error| Failure::Unavailable(format!("--port {port}: {error}")));
+    }
+
+    match bind(DEFAULT_PORT).await {
+        Ok(listener) => Ok(listener),
+        Err(_) => Ok(bind(0).await?),
+    }
+}
+
+/// Prints the URL of the samples that meet all `conditions`, and answers requests until `stop` is cancelled.
 ///
 /// # Errors
-/// The listener fails.
-pub async fn serve(viewer: Viewer, listener: TcpListener, stop: &CancellationToken) -> std::io::Result<()> {
+/// A condition is not valid, or the listener fails.
+pub async fn serve(
+    viewer: Viewer,
+    conditions: &[String],
+    listener: TcpListener,
+    stop: &CancellationToken,
+) -> Result<(), Failure> {
+    let path = match conditions {
+        [] => "/".to_owned(),
+        [only] => viewer.path_for(only)?,
+        several => viewer.path_for(&format!("({})", several.join(") and (")))?,
+    };
+
+    print_note!("{}; press Ctrl-C to stop", viewer.describe());
+    print(&format!("http://{}{path}\n", listener.local_addr()?))?;
+
     let app = Router::new().fallback(get(answer)).with_state(Arc::new(viewer));
-    stop.run_until_cancelled(axum::serve(listener, app).into_future()).await.unwrap_or(Ok(()))
+    Ok(stop.run_until_cancelled(axum::serve(listener, app).into_future()).await.unwrap_or(Ok(()))?)
 }
 
 async fn answer(State(viewer): State<Arc<Viewer>>, request: Request) -> Response {
@@ -79,7 +108,7 @@ impl Viewer {
     ///
     /// # Errors
     /// The condition is not valid.
-    pub fn path_for(&self, condition: &str) -> Result<String, Failure> {
+    fn path_for(&self, condition: &str) -> Result<String, Failure> {
         let (name, store) = &self.tables[0];
         let invalid = |problem| Failure::Usage(format!("--where '{condition}': {problem}"));
         dataset::input::Condition::new(condition, &store.columns()).map_err(invalid)?;

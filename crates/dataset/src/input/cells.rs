@@ -142,7 +142,7 @@ fn first_message_content(messages: &Value) -> Option<&Value> {
 /// Returns the columns that a user has removed or emptied, and whose default values could be mistaken for real values.
 fn missing_columns(fields: &Columns) -> Vec<&'static str> {
     let is_missing = |column: &Column| {
-        has_misleading_default(column) && !fields.contains_key(column.name) && !is_older_than(column, fields)
+        has_misleading_default(column) && !fields.contains_key(column.name) && !compat::predates_column(fields, column)
     };
     SAMPLE_COLUMNS.iter().filter(|column| is_missing(column)).map(|column| column.name).collect()
 }
@@ -154,13 +154,6 @@ fn has_misleading_default(column: &Column) -> bool {
         ColumnType::Count | ColumnType::Share | ColumnType::Flag | ColumnType::Examples => column.name != "attempts",
         _ => ["code", "function_name"].contains(&column.name),
     }
-}
-
-/// Whether a row comes from a release that did not have this column yet. The column's default then says what that release
-/// did. The row is that old if it has no column that was added at the same time or later.
-fn is_older_than(column: &Column, fields: &Columns) -> bool {
-    let is_as_new = |other: &Column| other.since >= column.since && fields.contains_key(other.name);
-    column.since > 0 && !SAMPLE_COLUMNS.iter().any(is_as_new)
 }
 
 /// Fills in or removes empty cells, so that the row can be deserialised as a sample.

@@ -124,8 +124,8 @@ pub struct StepCounts {
     pub reasons: BTreeMap<Reason, u64>,
 }
 
-/// The field `counts.by_step` of `run.json`. It covers the functions that the collector has kept. Releases before 0.10.0
-/// did not record it, so a run that one of them has started may have more functions than this.
+/// The field `counts.by_step` of `run.json`. It covers the functions that the collector has kept. A run may have more
+/// functions than this, if some of its shards were stored without it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Funnel(BTreeMap<FunnelStep, StepCounts>);
 

@@ -14,7 +14,7 @@
 //! - [`pages`]: what all HTML pages share
 //! - [`report`]: the page `report.html`. The report and the card read the [`table_files`]
 //! - [`review_counts`]: counts what the reviews of a run have done
-//! - [`episodes`] and [`trainers`]: samples in the forms that programs for reinforcement learning read
+//! - [`episodes`]: samples in the form that programs for reinforcement learning read
 
 pub mod answers;
 pub(crate) mod atomic_file;
@@ -36,7 +36,6 @@ pub mod review_counts;
 pub mod rows;
 pub mod shard_file;
 pub mod table_files;
-pub mod trainers;
 mod variety;
 pub mod warnings;
 

@@ -6,6 +6,7 @@ use records::{ExecutedFunction, Mark, review::Attempt};
 use serde::{Deserialize, Serialize};
 
 use super::funnel::ModelObjection;
+use crate::compat;
 
 /// What the reviews of some functions have done.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,7 +16,7 @@ pub struct ReviewCounts {
     pub reviewed: u64,
     /// Functions in which the reviewer has found a fault.
     pub rejected: u64,
-    /// Functions that the writer has declined. Releases before 0.11.0 counted them as reviewed and rejected.
+    /// Functions that the writer has declined.
     pub declined: u64,
     /// Functions that became samples without a review.
     pub accepted_unreviewed: u64,
@@ -50,9 +51,7 @@ pub struct ReviewCounts {
 impl ReviewCounts {
     /// Whether no sample was reviewed.
     pub fn is_none(&self) -> bool {
-        // In the counts of older releases, declined functions must not make the accepted ones look reviewed.
-        let were_only_rejected_ones_reviewed = self.reviewed == self.rejected && self.accepted_unreviewed > 0;
-        self.reviewed == 0 || were_only_rejected_ones_reviewed
+        self.reviewed == 0 || compat::has_only_declined_reviews(self.reviewed, self.rejected, self.accepted_unreviewed)
     }
 }
 

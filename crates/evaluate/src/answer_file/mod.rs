@@ -4,6 +4,7 @@
 //! the correct answer that is stored with a sample.
 
 mod cell;
+mod compat;
 
 use std::{collections::BTreeSet, path::Path};
 
@@ -14,9 +15,6 @@ use serde_json::{Map, Value};
 pub use self::cell::{TRUNCATED_MARK, one_answer};
 use self::cell::{listed, non_null};
 use crate::table::{self, RowKind};
-
-/// In the `custom_id` of a batch of version 0.3.0, this mark and the number of the attempt follow the sample's id.
-const ATTEMPT_MARK: &str = "#attempt-";
 
 /// The provider's error message is cut after this many characters.
 const MAX_FAILURE_CHARS: usize = 500;
@@ -209,7 +207,7 @@ impl AnswerTableReader<'_> {
         };
 
         if get("custom_id").is_some()
-            && let Some((sample_id, attempt)) = split_custom_id(&id)
+            && let Some((sample_id, attempt)) = compat::split_custom_id(&id)
         {
             return Ok((sample_id, Some(attempt)));
         }
@@ -344,12 +342,6 @@ impl ReadingNotes {
             tracing::warn!("--completions: answers in further turns are no attempts, so {revisions} are left out");
         }
     }
-}
-
-/// Splits a `custom_id` of version 0.3.0 into the id of the sample and the number of the attempt.
-fn split_custom_id(custom_id: &str) -> Option<(String, u32)> {
-    let (id, attempt) = custom_id.rsplit_once(ATTEMPT_MARK)?;
-    Some((id.to_owned(), attempt.parse().ok()?))
 }
 
 /// Returns the names of the columns of a row that may hold answers.

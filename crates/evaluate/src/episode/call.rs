@@ -3,9 +3,8 @@
 use python::{dict_of, examples_code, literals::Literal};
 use records::{Call, Outcome, RaisedError, SingleRun};
 use replies::Arguments;
+use reward::expected::WRONG_SIGNATURE;
 use serde_json::Value;
-
-use crate::expected::WRONG_SIGNATURE;
 
 const MAX_INPUT_BYTES: usize = 16 << 10;
 /// A longer result is cut, because it would fill the model's context.

@@ -11,17 +11,14 @@ use std::sync::Arc;
 
 use python::keyword_arguments;
 use records::{Call, Comparison, Difference, Example, Unknown};
+use reward::{Judgement, Reward, Task, comparison::Referee, runner::NotRun};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use self::call::{MAX_OUTPUT_CHARS, inputs_of, shortened, visible_result};
+
 pub use self::row::{COLUMNS, Row};
-use crate::{
-    comparison::Referee,
-    reward::{Judgement, Reward, Task},
-    runner::NotRun,
-};
 
 /// The number of calls that are allowed in an episode whose row has no `max_calls`.
 pub const DEFAULT_CALLS: u32 = 20;
@@ -41,8 +38,7 @@ const MAX_TURN_CHARS: usize = 8_000;
 /// What has happened in an episode. The model must not see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct EpisodeState {
-    /// Distinguishes the episode from all others. It is 0 if an older server has begun the episode.
-    #[serde(default)]
+    /// Distinguishes the episode from all others.
     pub id: u64,
     /// Chooses the fresh calls on which drafts and the answer are compared with the function.
     seed: u32,

@@ -18,18 +18,18 @@ use python::{
     with_module,
 };
 use records::{Call, Example, MIN_COMPARED, Origin, Sample, SingleRun};
+use reward::{
+    Task,
+    comparison::Referee,
+    oracle::{FreshCalls, code_of, fresh_calls, function_of},
+    runner::NotRun,
+};
 use runtime::{error::Failure, random::Random};
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
 use super::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, call::Signature};
-use crate::{
-    comparison::Referee,
-    oracle::{FreshCalls, code_of, fresh_calls, function_of},
-    reward::Task,
-    runner::NotRun,
-};
 
 /// The columns that say what the episodes of a row are like.
 pub const COLUMNS: [&str; 12] = [
@@ -97,8 +97,8 @@ impl Row {
     /// # Errors
     /// The message says why the row is unsuitable.
     pub fn read(mut row: Value) -> Result<Self, String> {
-        // A task needs a `completion`, and null stands for an empty one.
-        row.as_object_mut().ok_or("the row must be an object")?.insert("completion".into(), Value::Null);
+        // A task needs a `completion`, but a row has no answer yet.
+        row.as_object_mut().ok_or("the row must be an object")?.insert("completion".into(), "".into());
         let extras: EpisodeColumns = serde_path_to_error::deserialize(&row).map_err(|error| error.to_string())?;
         let task: Task = serde_path_to_error::deserialize(row).map_err(|error| error.to_string())?;
 

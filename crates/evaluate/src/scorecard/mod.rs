@@ -2,24 +2,27 @@
 //!
 //! A *player* is the model or a baseline, which gives a fixed answer to compare the model with.
 
+mod baselines;
 mod summary;
 
 use futures_util::{StreamExt, stream};
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
-use runtime::{error::Failure, output_folder::OutputFolder, progress::ProgressDisplay};
+use reward::{Task, comparison::Referee};
+use runtime::{command::print, error::Failure, output_folder::OutputFolder, print_note, progress::ProgressDisplay};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-pub use self::summary::Summary;
+use self::summary::Summary;
 use crate::{
     attempt::{Attempt, outcome_of},
-    comparison::Referee,
     format,
     judge::Judge,
+    model::Model,
     outcome::Outcome,
     play::Game,
-    reward::Task,
+    results,
+    scores::{Scoreboard, ScoredTask},
     source::{AnswerSource, judged},
     verdict_file::{self, VerdictRow},
 };
@@ -33,6 +36,20 @@ pub fn version_of(tasks: &[Sample]) -> String {
     blake3::hash(tasks.iter().map(content).collect::<Value>().to_string().as_bytes()).to_hex()[..8].to_owned()
 }
 
+/// The model that is scored.
+pub struct ScoredModel {
+    /// The name that the report shows.
+    pub name: String,
+    /// Where its answers come from.
+    pub source: AnswerSource,
+}
+
+impl From<Model> for ScoredModel {
+    fn from(asked: Model) -> Self {
+        Self { name: asked.model.name().to_owned(), source: AnswerSource::Model(Box::new(asked)) }
+    }
+}
+
 /// Tasks, and who answers them.
 pub struct Scorecard<'a> {
     /// Names the tasks in the report.
@@ -43,12 +60,10 @@ pub struct Scorecard<'a> {
     pub splits: Vec<&'static str>,
     /// Runs the answers.
     pub referee: Referee<'a>,
-    /// The name of the model, and the source of its answers. If this is `None`, only the baselines answer.
-    pub model: Option<(&'a str, &'a AnswerSource)>,
+    /// If this is `None`, only the baselines answer.
+    pub model: Option<&'a ScoredModel>,
     /// The number of the model's answers to each task.
     pub attempts: u32,
-    /// Gives the name of each baseline that suits a task, and its answer.
-    pub baselines: fn(&Sample) -> Vec<(&'static str, String)>,
 }
 
 /// A row of `verdicts.jsonl`.
@@ -61,9 +76,6 @@ struct AttemptDetails<'a> {
     split: &'static str,
     /// The column `task`.
     task: &'a str,
-    /// Whether a lazy answer wins the task. Only the model's first row has this.
-    #[serde(skip)]
-    lazy_wins: Option<bool>,
     /// The name of the model or of a baseline.
     player: &'a str,
     /// The number of rules that are switched on, if the task is a variant.
@@ -97,12 +109,12 @@ fn row<'a>(task: &'a Sample, split: &'static str, player: &'a str, index: usize,
 }
 
 impl<'a> Scorecard<'a> {
-    /// Writes `verdicts.jsonl`, `summary.json` and `report.html`. The model's answers stay in the folder, so the same command
-    /// asks only for missing ones.
+    /// Writes `verdicts.jsonl`, `summary.json` and `report.html`, and prints the scores. The model's answers stay in the
+    /// folder, so the same command asks only for missing ones.
     ///
     /// # Errors
     /// The folder has another evaluation, no server or sandbox works, or a limit on the cost is reached.
-    pub async fn write(&self, folder: &OutputFolder) -> Result<Summary, Failure> {
+    pub async fn write(&self, folder: &OutputFolder) -> Result<(), Failure> {
         let mut identity = self.identity();
         format::begin_generation(folder.path(), &identity)?;
         // The tolerance is added only after the folder's identity was checked, so that stored answers may be scored
@@ -110,21 +122,26 @@ impl<'a> Scorecard<'a> {
         identity["float_tolerance"] = self.referee.float_tolerance.into();
 
         let store = AnswerStore::open(&folder.state_file("answers.jsonl"))?;
-        let scored = self.score_all(&store).await?;
+        let (rows, board) = self.score_all(&store).await?;
 
-        let old_answers = self.model.map(|(_, source)| source.old_answers());
-        let summary = Summary::of(&self.title, identity, &scored, old_answers);
-        verdict_file::write(folder.path(), &scored)?;
-        folder.write("summary.json", &format!("{:#}\n", json!(summary)))?;
-        folder.write("report.html", &summary.page()?)?;
-        Ok(summary)
+        let old_answers = self.model.map(|model| model.source.old_answers());
+        let summary = Summary::of(&self.title, identity, &rows, old_answers.map(|count| board.totals(count)));
+        verdict_file::write(folder.path(), &rows)?;
+        results::save(folder, &summary, &summary.page()?)?;
+
+        print(&summary.to_string())?;
+        results::note_old_answers(old_answers.unwrap_or(0), folder);
+        print_note!("report: {}", folder.path().join("report.html").display());
+        Ok(())
     }
 
     /// Returns everything that the model's answers depend on.
     fn identity(&self) -> Value {
         let mut identity = match self.model {
-            Some((_, AnswerSource::Model(model))) => model.identity.clone(),
-            Some((name, AnswerSource::File(file))) => json!({ "model": name, "completions": file.hash }),
+            Some(ScoredModel { source: AnswerSource::Model(model), .. }) => model.identity.clone(),
+            Some(ScoredModel { name, source: AnswerSource::File(file) }) => {
+                json!({ "model": name, "completions": file.hash })
+            }
             None => json!({}),
         };
         identity["data"] = version_of(self.tasks).into();
@@ -132,9 +149,9 @@ impl<'a> Scorecard<'a> {
         identity
     }
 
-    /// Returns the rows of all tasks, in their order.
-    async fn score_all(&self, store: &AnswerStore) -> Result<Vec<ScorecardRow<'a>>, Failure> {
-        let asked = self.model.and_then(|(_, source)| source.model());
+    /// Returns the rows of all tasks in their order, and the model's scoreboard.
+    async fn score_all(&self, store: &AnswerStore) -> Result<(Vec<ScorecardRow<'a>>, Scoreboard), Failure> {
+        let asked = self.model.and_then(|model| model.source.model());
         // Each task makes `attempts` requests. The number of concurrent tasks is chosen so that together they make
         // twice as many requests as may be in flight.
         let concurrency = 2 * asked.map_or(0, |model| model.max_in_flight) / self.attempts as usize;
@@ -151,24 +168,29 @@ impl<'a> Scorecard<'a> {
         }
 
         let mut scored = Vec::new();
-        for rows in finished {
-            scored.extend(rows?);
+        let mut board = Scoreboard::default();
+        for result in finished {
+            let (rows, board_of_task) = result?;
+            scored.extend(rows);
+            board.add(&board_of_task);
         }
-        Ok(scored)
+        Ok((scored, board))
     }
 
-    /// Returns the rows of one task: first the model's attempts, and then one row for each baseline.
+    /// Returns the rows of one task: first the model's attempts, and then one row for each baseline. The scoreboard has
+    /// only the model's attempts.
     async fn score(
         &self,
         task: &'a Sample,
         split: &'static str,
         store: &AnswerStore,
-    ) -> Result<Vec<ScorecardRow<'a>>, Failure> {
+    ) -> Result<(Vec<ScorecardRow<'a>>, Scoreboard), Failure> {
         let prepared = self.prepare(task).await?;
         let judge = Judge { referee: self.referee, original: None, fresh: Default::default() };
         let mut scored = Vec::new();
+        let mut board = Scoreboard::default();
 
-        if let Some((name, source)) = self.model {
+        if let Some(ScoredModel { name, source }) = self.model {
             let mut attempts = match &prepared {
                 PreparedTask::Episode(game) => source.play(game, self.attempts, store).await?,
                 PreparedTask::Prompt => source.attempt(&judge, task, self.attempts, None, store).await?,
@@ -179,17 +201,19 @@ impl<'a> Scorecard<'a> {
             };
             // A file may have fewer answers than there are attempts.
             attempts.resize_with(self.attempts as usize, || Err(Outcome::Unanswered));
+
+            let lazy_wins = match prepared {
+                PreparedTask::Prompt => self.referee.lazy_answer_wins(task).await?,
+                _ => None,
+            };
+            let scored_task = ScoredTask { id: &task.id, task: &task.task, split, lazy_wins };
+            board.add_task(scored_task, attempts.iter().map(outcome_of));
             scored.extend(
                 attempts.into_iter().enumerate().map(|(index, attempt)| row(task, split, name, index, attempt)),
             );
-            if let PreparedTask::Prompt = prepared
-                && let Some(first) = scored.first_mut()
-            {
-                first.details.lazy_wins = self.referee.lazy_answer_wins(task).await?;
-            }
         }
 
-        for (name, text) in (self.baselines)(task) {
+        for (name, text) in baselines::answers(task) {
             let answer = Answer { text, ..Answer::default() };
             let attempt = match &prepared {
                 PreparedTask::Episode(game) => Ok(game.score(answer).await?),
@@ -198,7 +222,7 @@ impl<'a> Scorecard<'a> {
             };
             scored.push(row(task, split, name, 0, attempt));
         }
-        Ok(scored)
+        Ok((scored, board))
     }
 
     async fn prepare(&self, task: &'a Sample) -> Result<PreparedTask<'a>, Failure> {

@@ -1,7 +1,7 @@
 //! Runs the jobs of the machine.
 
-use evaluate::{DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls, reward::Task, runner::NotRun};
 use records::{Comparison, Sample, variants::Variant};
+use reward::{DEFAULT_TOLERANCE, Task, comparison::Referee, oracle::fresh_calls, runner::NotRun};
 use runtime::{error::Failure, random::Random};
 
 use super::{
