@@ -1,19 +1,10 @@
 //! What the commands have in common: their context, some flags, and helpers for printing and for blocking work.
 
-use std::{
-    io::Write,
-    path::{Path, PathBuf},
-};
+use std::path::PathBuf;
 
 use clap::Args;
-use runtime::{error::Failure, shutdown::CancellationToken, telemetry::Telemetry};
-
-/// What a command gets besides its own flags.
-pub struct Context {
-    pub telemetry: Telemetry,
-    /// Cancelled when the process gets a signal to stop.
-    pub stop: CancellationToken,
-}
+pub use runtime::command::{Context, print, shell_word};
+use runtime::{error::Failure, shutdown::CancellationToken};
 
 /// The raw code that a command reads.
 #[derive(Debug, Args)]
@@ -53,18 +44,6 @@ impl StayArgs {
             context.stop.run_until_cancelled(last_scrape).await;
         }
     }
-}
-
-/// Prints text to stdout.
-pub fn print(text: &str) -> Result<(), Failure> {
-    Ok(std::io::stdout().write_all(text.as_bytes()).map_err(anyhow::Error::from)?)
-}
-
-/// A path as a user would type it in a shell.
-pub fn shell_word(path: &Path) -> String {
-    let text = path.display().to_string();
-    let is_plain = text.chars().all(|character| character.is_alphanumeric() || "-_./@:+=,".contains(character));
-    if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 /// Runs blocking work on its own thread. A signal ends the command at once, without waiting for the work.

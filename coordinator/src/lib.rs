@@ -9,12 +9,11 @@
 //!   4. `sink` saves the outcomes of the items, and writes the samples.
 //!   5. `destination` moves the written files to object storage, where the parts of a run meet.
 //! - `progress` knows how far a run is, and what it has cost.
-//! - `status` and `show` are commands that look at a run. `snapshot` lets commands read an unfinished run.
+//! - `status` is the command that looks at a run. `snapshot` lets commands read an unfinished run.
 //! - `compat` reads what older releases have stored.
 
 pub mod cli;
 mod command;
-mod compare;
 mod compat;
 mod destination;
 mod identity;
@@ -24,7 +23,6 @@ mod progress;
 mod restart;
 mod run;
 mod sharding;
-mod show;
 mod sink;
 mod snapshot;
 mod status;

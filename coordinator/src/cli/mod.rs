@@ -6,7 +6,7 @@
 //! - `ignored`, `prompt_files` and `wording_file` warn of settings that have no effect
 //! - `removed` names the replacement of a removed command
 //! - `saved_settings` takes settings from the run that a command continues
-//! - `scoring` is what the commands that score answers have in common
+//! - `scoring` has the flags that `eval` and `solve` have in common
 
 mod benchmark;
 mod compare;
@@ -30,6 +30,7 @@ mod saved_settings;
 mod scoring;
 mod select;
 mod serve;
+mod show;
 mod solve;
 mod vary;
 mod view;
@@ -40,7 +41,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, run, show, status};
+use crate::{command::Context, run, status};
 
 /// Turns raw Python code into samples that show what a function returns, and ask for the function.
 #[derive(Debug, Parser)]

@@ -10,4 +10,5 @@ pub mod metrics;
 pub mod review_test;
 pub mod run_metrics;
 pub mod run_status;
-pub mod usage;
+
+pub use llm::usage;

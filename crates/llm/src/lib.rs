@@ -8,7 +8,8 @@
 //!    there are. `rate_limiter` keeps the limits that the user has set.
 //! 3. `dialect` adapts the request to that server, with the help of `schema` and `breakpoints`.
 //! 4. `http` sends it, and `protocol` reads the reply, with the help of `content_filter`.
-//! 5. `meter` adds the tokens to the [`budget`], which stops the work at a limit. [`price`] says what they cost.
+//! 5. `meter` adds the tokens to the [`budget`], which stops the work at a limit. [`price`] says what they cost,
+//!    and [`usage`] saves the total.
 //!
 //! If the request fails, `error` describes the failure. The client then decides whether the request or the server is at
 //! fault, and retries. For that, `traffic` follows what a server refuses, and `health` tests servers that fail, hang or
@@ -56,6 +57,7 @@ mod servers;
 pub mod settings;
 pub mod store;
 mod traffic;
+pub mod usage;
 
 pub use answer::Answer;
 pub use client::{Check, Client, OTHER_MODEL, other_model};

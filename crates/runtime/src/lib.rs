@@ -1,6 +1,7 @@
 //! What all programs of the project need to run as a process.
 //!
 //! - [`settings`]: flags, environment variables and settings file
+//! - [`command`]: the context of a command, and its output for the user
 //! - [`error`]: failures that end a process, and their exit codes
 //! - [`attempt`]: failures that concern one record
 //! - [`timers`]: the timeouts and intervals of the fleet
@@ -23,6 +24,7 @@
 //! - [`failpoint`]: lets tests abort a process
 
 pub mod attempt;
+pub mod command;
 mod compat;
 pub mod descriptors;
 pub mod error;

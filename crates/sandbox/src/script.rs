@@ -147,7 +147,7 @@ fn script_run(report: ProcessReport, script: ScriptJob) -> ScriptRun {
         stderr,
         return_code,
         wall_ms: report.exit.wall_time.as_millis() as u64,
-        files: Some(files),
+        files,
         message: notes.join("; ").chars().take(MAX_MESSAGE_CHARS).collect(),
     }
 }

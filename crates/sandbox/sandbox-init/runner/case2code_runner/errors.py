@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from typing import NoReturn
 
 MAX_TEXT = 4096  # longest class name or message of an exception, in characters
-WRONG_SIGNATURE = "wrong signature: "  # `crates/evaluate/src/expected.rs` looks for it
+WRONG_SIGNATURE = "wrong signature: "  # `crates/reward/src/expected.rs` looks for it
 RAISE_OPCODE = opcode.opmap["RAISE_VARARGS"]
 # An exception can define an attribute with this name.
 get_traceback: Callable[[BaseException], TracebackType | None] = vars(BaseException)["__traceback__"].__get__

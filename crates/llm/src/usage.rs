@@ -2,12 +2,13 @@
 
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
-use llm::{
-    budget::{Budget, StepUsage, Usage},
-    settings::LlmSettings,
-};
 use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
+
+use crate::{
+    budget::{Budget, Usage},
+    settings::LlmSettings,
+};
 
 /// The state file with the tokens that the run has used.
 pub const FILE: &str = "usage.json";
@@ -85,6 +86,7 @@ pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Saves this usage in the output folder `out`.
 pub fn save_total(out: &Path, total: &Usage) -> anyhow::Result<()> {
     saved_state::replace(&state_file(out, FILE), &serde_json::to_vec(total)?)
 }
@@ -107,11 +109,14 @@ pub async fn keep_saving(out: &Path, budget: &Budget) -> ! {
 /// The field `usage` in the `run.json` of a run. It includes what was spent on rejected functions and on retries.
 #[derive(Serialize, Deserialize)]
 pub struct RunUsage {
+    /// The calls and tokens.
     #[serde(flatten)]
     pub total: Usage,
+    /// The name of the writer.
     pub model: String,
     #[serde(skip_deserializing)]
     seconds_waiting: f64,
+    /// What was paid. `None` without a price.
     pub cost: Option<f64>,
     #[serde(skip_deserializing)]
     tokens_per_accepted: Option<u64>,
@@ -143,43 +148,4 @@ impl RunUsage {
         let tokens_per_accepted = total.tokens().checked_div(accepted);
         Self { total, model, seconds_waiting, cost, tokens_per_accepted, adaptations }
     }
-}
-
-/// The field `usage` in the `run.json` of `solve`.
-#[derive(Serialize)]
-pub struct SolveUsage {
-    #[serde(flatten)]
-    pub total: Usage,
-    pub cost: Option<f64>,
-}
-
-/// Describes the usage for the summary of `solve`: a line with the total, and one for each step.
-pub fn describe(total: &Usage, cost: Option<f64>) -> String {
-    let Usage { calls, cache_hits, prompt_tokens, cached_tokens, completion_tokens, .. } = *total;
-    let mut text = format!(
-        "{calls} calls, {cache_hits} answers from the cache, {prompt_tokens} prompt and {completion_tokens} completion \
-         tokens"
-    );
-
-    if let Some(cost) = cost {
-        text += &format!(", cost {cost:.4}");
-    }
-    if cached_tokens > 0 {
-        // The `max` keeps the divisor above 0, and the result at 100 or below.
-        let percent = 100 * cached_tokens / cached_tokens.max(prompt_tokens);
-        text += &format!("; {percent}% of the prompt tokens were cached");
-    }
-
-    for (name, step) in &total.steps {
-        text += &describe_step(name, step);
-    }
-    text
-}
-
-fn describe_step(name: &str, step: &StepUsage) -> String {
-    let StepUsage { answers, prompt_tokens, cached_tokens, completion_tokens } = step;
-    format!(
-        "\n  {name:<10}{answers} answers, {prompt_tokens} prompt ({cached_tokens} cached) and {completion_tokens} \
-         completion tokens"
-    )
 }

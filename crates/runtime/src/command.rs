@@ -1,0 +1,25 @@
+//! What the commands of all crates share: their context, and their output for the user.
+
+use std::{io::Write, path::Path};
+
+use crate::{error::Failure, shutdown::CancellationToken, telemetry::Telemetry};
+
+/// What a command gets besides its own flags.
+pub struct Context {
+    /// The metrics and the health endpoints.
+    pub telemetry: Telemetry,
+    /// Cancelled when the process gets a signal to stop.
+    pub stop: CancellationToken,
+}
+
+/// Prints text to stdout.
+pub fn print(text: &str) -> Result<(), Failure> {
+    Ok(std::io::stdout().write_all(text.as_bytes()).map_err(anyhow::Error::from)?)
+}
+
+/// A path as a user would type it in a shell.
+pub fn shell_word(path: &Path) -> String {
+    let text = path.display().to_string();
+    let is_plain = text.chars().all(|character| character.is_alphanumeric() || "-_./@:+=,".contains(character));
+    if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
