@@ -7,7 +7,7 @@ use super::{
     fleet::{Fleet, FleetPlan, WORKERS},
     oracle::expected_output,
     proxy::Proxy,
-    test_broker::{BrokerVersion, TestBroker},
+    test_broker::TestBroker,
     work::Work,
 };
 use crate::process::{command, wait_until};
@@ -41,7 +41,6 @@ pub enum BrokerNeeds {
 pub struct CaseContext<'a> {
     pub name: &'static str,
     pub broker: &'a mut TestBroker,
-    pub version: BrokerVersion,
     pub proxy: Proxy,
     pub folder: &'a Path,
     pub seed: u64,

@@ -32,6 +32,8 @@ pub struct FleetPlan {
     folder: PathBuf,
     /// The factor by which the timers of all processes are sped up. 1 is real time.
     timer_speed: u32,
+    /// The Docker engine of all processes, if it is not that of the machine.
+    docker_host: Option<String>,
 }
 
 impl FleetPlan {
@@ -47,7 +49,7 @@ impl FleetPlan {
         commands.extend(["llm-0", "llm-1"].map(|role| (role, ("worker-llm", work.llm.flags()))));
         commands.extend(["exec-0", "exec-1"].map(|role| (role, ("worker-exec", work.sandbox_flags()))));
         commands.values_mut().for_each(|(_, arguments)| *arguments += &common);
-        Self { commands, folder: folder.to_owned(), timer_speed: 1 }
+        Self { commands, folder: folder.to_owned(), timer_speed: 1, docker_host: None }
     }
 
     /// Standing workers without a run. Each worker-llm has a server of its own.
@@ -65,7 +67,7 @@ impl FleetPlan {
     pub fn of_roles(roles: Vec<(&'static str, &'static str, String)>, amqp_url: &str, folder: &Path) -> Self {
         let common = format!("--amqp-url {amqp_url} --startup-wait 600");
         let commands = roles.into_iter().map(|(role, program, flags)| (role, (program, format!("{flags} {common}"))));
-        Self { commands: commands.collect(), folder: folder.to_owned(), timer_speed: 1 }
+        Self { commands: commands.collect(), folder: folder.to_owned(), timer_speed: 1, docker_host: None }
     }
 
     pub fn with_fast_timers(self) -> Self {
@@ -74,6 +76,10 @@ impl FleetPlan {
 
     pub fn with_timer_speed(self, timer_speed: u32) -> Self {
         Self { timer_speed, ..self }
+    }
+
+    pub fn with_docker_host(self, host: String) -> Self {
+        Self { docker_host: Some(host), ..self }
     }
 }
 
@@ -317,5 +323,6 @@ fn spawn(plan: &FleetPlan, role: &str, failpoint: &str) -> Child {
     let mut command = program(name);
     command.args(arguments.split_whitespace()).current_dir(&plan.folder).env("CASE2CODE_FAILPOINT", failpoint);
     command.env(runtime::timers::SPEED_VARIABLE, plan.timer_speed.to_string());
+    command.envs(plan.docker_host.iter().map(|host| ("DOCKER_HOST", host)));
     command.stdout(Stdio::from(log)).stderr(Stdio::from(stderr)).spawn().expect("it starts")
 }

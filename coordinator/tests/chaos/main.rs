@@ -12,6 +12,7 @@ mod amqp_frames;
 mod cases;
 mod containers;
 mod context;
+mod engine;
 mod fleet;
 mod half_working;
 mod held_messages;
@@ -160,7 +161,7 @@ fn run_case(cli: &Cli, case: &Case, broker: &mut TestBroker) -> Result<CaseRepor
     let folder = tempfile::tempdir().expect("a folder");
     let proxy = Proxy::start(broker.addresses(), broker.virtual_host());
     let (name, seed) = (case.name, cli.seed);
-    let mut context = CaseContext { name, broker, version: cli.broker, proxy, folder: folder.path(), seed };
+    let mut context = CaseContext { name, broker, proxy, folder: folder.path(), seed };
     let result = catch_unwind(AssertUnwindSafe(|| (case.run)(&mut context)));
     if !matches!(result, Ok(Ok(_))) {
         // The diagnostics need a working connection to the broker.
