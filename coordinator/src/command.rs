@@ -1,10 +1,9 @@
-//! What the commands have in common: their context, some flags, and helpers for printing and for blocking work.
+//! What the commands have in common: some flags, and helpers for blocking work.
 
 use std::path::PathBuf;
 
 use clap::Args;
-pub use runtime::command::{Context, print, shell_word};
-use runtime::{error::Failure, shutdown::CancellationToken};
+use runtime::{command::Context, error::Failure, shutdown::CancellationToken};
 
 /// The raw code that a command reads.
 #[derive(Debug, Args)]

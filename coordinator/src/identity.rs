@@ -1,13 +1,8 @@
 //! Puts the identity of a run together from the settings of its stages.
-//!
-//! The identity of a run describes the input, and has all settings that change the output. A run is saved with its
-//! identity, and only a command with the same identity may continue it.
 
 use std::{num::NonZeroU64, path::PathBuf};
 
-use assemble::AssembleSettings;
 use collect::{CollectSettings, InputIdentity, Listing, compat::ContinuedInput};
-use records::message::RunId;
 use runtime::{
     error::Failure,
     format::{MAX_SHARD_SIZE, VERSION},
@@ -16,8 +11,7 @@ use runtime::{
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-
-use crate::sharding;
+use store::{identity::input_of, sharding};
 
 /// The Hugging Face Hub asks for fewer files than this in one folder.
 const MAX_FILES_IN_FOLDER: u64 = 10_000;
@@ -174,12 +168,6 @@ fn identify_files(
     }
 }
 
-/// Returns what an identity says about the input files. Returns `None` for a run of format 1, and for the output of a
-/// command other than a run.
-pub fn input_of(identity: &Identity) -> Option<InputIdentity> {
-    InputIdentity::deserialize(identity.settings().get("inputs")?).ok()
-}
-
 /// Prints a note if shards of this size may give a folder too many files for the Hub.
 fn warn_of_many_shards(listing: &Listing, settings: &CollectSettings, shard_size: u64) {
     // The number of items is a rough estimate. So the note comes at half of `MAX_FILES_IN_FOLDER` already, and the
@@ -194,15 +182,4 @@ fn warn_of_many_shards(listing: &Listing, settings: &CollectSettings, shard_size
         "the input has roughly {items} items, so a folder of the output may get {MAX_FILES_IN_FOLDER} files or more, which is too \
          many for the Hub; --shard-size {advice} keeps it below that"
     );
-}
-
-/// Returns those settings of the identity that control how samples are assembled.
-pub fn of_samples(settings: &AssembleSettings) -> anyhow::Result<Identity> {
-    Identity::new(json!({ "wording_file": settings.wording }))?.with(settings.identity())
-}
-
-/// Derives the id of a run from a hash of `source`.
-pub fn derive_run_id(source: impl Serialize) -> RunId {
-    let hash = blake3::hash(json!(source).to_string().as_bytes());
-    RunId(hash.to_hex()[..16].to_owned())
 }

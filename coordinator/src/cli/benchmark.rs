@@ -5,12 +5,11 @@ use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 use clap::Args;
 use evaluate::benchmark::BenchmarkCommand;
 use llm::settings::LlmSettings;
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure};
 use sandbox::ExecSettings;
 use variants::form::Size;
 
 use super::vary::rule_range;
-use crate::command::Context;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Without --llm-url, only the baselines are scored.")]

@@ -8,10 +8,9 @@ use std::{
 use clap::Args;
 use evaluate::compare::compare;
 use inspect::compare::{RunComparison, StoredRun};
-use runtime::{error::Failure, output_folder::is_evaluation};
+use runtime::{command::print, error::Failure, output_folder::is_evaluation};
 use serde::Serialize;
-
-use crate::{command::print, snapshot::Readable};
+use store::snapshot::Readable;
 
 #[derive(Debug, Args)]
 pub(crate) struct CompareArgs {

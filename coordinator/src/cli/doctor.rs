@@ -3,14 +3,12 @@
 
 use clap::Args;
 use queue::rabbitmq::BrokerAddress;
-use runtime::error::Failure;
+use runtime::{command::print, error::Failure};
 use sandbox::{
     settings::{ExecSettings, SandboxChoice},
     survey::{self, FindingSeverity},
 };
 use worker_llm::{roles::RoleArgs, settings::WriterSettings, trial::try_server};
-
-use crate::command::print;
 
 const FOR_THE_ADMINISTRATOR: &str = "see above for what is missing. Without Docker and root, you need Python 3.9 or later. \
     Then ask the administrator for user namespaces (sysctl user.max_user_namespaces=15000), or for \

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use evaluate::{episode_file, make_episodes::EpisodeSettings};
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure};
 
-use crate::command::{Context, download, run_blocking};
+use crate::command::{download, run_blocking};
 
 #[derive(Debug, Args)]
 pub(crate) struct MakeEpisodesArgs {

@@ -9,12 +9,12 @@ use clap::Args;
 use evaluate::eval::EvalCommand;
 use queue::rabbitmq::BrokerSettings;
 use reward::runner::RunnerSettings;
-use runtime::{error::Failure, settings::finite};
+use runtime::{command::Context, error::Failure, settings::finite};
 use sandbox::ExecSettings;
 use serde::{Deserialize, Serialize};
 
 use super::{filters::SeedArg, scoring::ModelArgs};
-use crate::command::{Context, download};
+use crate::command::download;
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {

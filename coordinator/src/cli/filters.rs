@@ -19,7 +19,9 @@ use queue::{
     stage::Stage,
 };
 use records::{FilterCounts, Record, Rejection};
-use runtime::{error::Failure, profile::ProfileArg, shutdown::CancellationToken, telemetry::register};
+use runtime::{
+    command::Context, error::Failure, profile::ProfileArg, shutdown::CancellationToken, telemetry::register,
+};
 use sandbox::{
     Executor,
     settings::{CheckArgs, ExecSettings, ImportsArg},
@@ -28,7 +30,7 @@ use worker_exec::execute_filter::ExecuteFilter;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
 
 use super::reassemble;
-use crate::command::{Context, InputArgs, download, run_blocking};
+use crate::command::{InputArgs, download, run_blocking};
 
 /// The seed, for commands that need no other shared setting.
 #[derive(Debug, Args, serde::Serialize, serde::Deserialize)]
@@ -84,7 +86,7 @@ impl CollectArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let seed = self.seed.seed.unwrap_or(0);
         let mut settings = CollectSettings { seed, ..self.collect };
-        let _snapshots = crate::snapshot::of_excluded(&mut settings)?;
+        let _snapshots = store::snapshot::of_excluded(&mut settings)?;
 
         let work = move || {
             let inputs = &self.inputs.paths;

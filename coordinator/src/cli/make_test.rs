@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 use evaluate::make_test::MakeTestCommand;
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure};
 use sandbox::settings::{ExecSettings, ImportsArg};
 
 use super::filters::SeedArg;
-use crate::command::{Context, download};
+use crate::command::download;
 
 #[derive(Debug, Args)]
 #[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]

@@ -39,9 +39,9 @@ mod wording_file;
 use std::{io::ErrorKind, path::PathBuf};
 
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use runtime::{error::Failure, settings, telemetry::Telemetry};
+use runtime::{command::Context, error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, run, status};
+use crate::{run, status};
 
 /// Turns raw Python code into samples that show what a function returns, and ask for the function.
 #[derive(Debug, Parser)]

@@ -29,10 +29,8 @@ use runtime::{
 };
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
-
-use crate::{
-    compat, identity,
-    progress::run_status::{RunStatus, unix_time},
+use store::{
+    run_status::{RunStatus, unix_time},
     sink::{
         assembly::{self, Assembly, ItemEntry},
         finish::{self, FinishedRun},
@@ -40,6 +38,8 @@ use crate::{
     },
     snapshot::Readable,
 };
+
+use crate::compat;
 
 /// The hashes of the ids of functions.
 type FunctionIds = HashSet<blake3::Hash>;
@@ -67,7 +67,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     }
     let remaining = remaining_ids(from, run.counts.samples)?;
 
-    let mut identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
+    let mut identity = run.identity.with(store::identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
     if identity.max_samples.is_some() {
         // Other settings give another number of samples.
         identity = identity.with(json!({ "max_samples": null }))?;

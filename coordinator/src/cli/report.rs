@@ -8,15 +8,12 @@ use dataset::{
     output::{counts::RunManifest, report, table_files::TableFiles},
 };
 use runtime::{
+    command::print,
     error::Failure,
     output_folder::{SampleFiles, is_written_by_us, read_manifest, state_file},
     print_note, saved_state,
 };
-
-use crate::{
-    command::print,
-    snapshot::{INPUT_ITEMS_FILE, Readable},
-};
+use store::snapshot::{INPUT_ITEMS_FILE, Readable};
 
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {

@@ -9,11 +9,10 @@ use clap::{ArgMatches, FromArgMatches};
 use dataset::output::counts::has_task;
 use runtime::{error::Failure, format::MAX_SHARD_SIZE, manifest::Identity, output_folder::saved_identity};
 use serde_json::{Map, Value};
+use store::{destination::folder_of_run, restart};
 
 use crate::{
     compat,
-    destination::folder_of_run,
-    restart,
     run::{part_job::PartArgs, retry_args::folder_of_retry},
 };
 

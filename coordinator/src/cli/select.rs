@@ -4,13 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 use dataset::input::Dataset;
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure};
 use select::SelectSettings;
+use store::snapshot::Readable;
 
-use crate::{
-    command::{Context, download, run_blocking},
-    snapshot::Readable,
-};
+use crate::command::{download, run_blocking};
 
 #[derive(Debug, Args)]
 pub(crate) struct SelectArgs {

@@ -5,11 +5,9 @@ use std::{net::SocketAddr, path::PathBuf};
 use clap::Args;
 use queue::rabbitmq::BrokerSettings;
 use reward::runner::RunnerSettings;
-use runtime::{error::Failure, settings::finite};
+use runtime::{command::Context, error::Failure, settings::finite};
 use sandbox::settings::{ExecSettings, ImportsArg};
 use serve::command::ServeCommand;
-
-use crate::command::Context;
 
 #[derive(Debug, Args)]
 pub(crate) struct ServeArgs {

@@ -6,17 +6,13 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use dataset::input::Dataset;
 use runtime::{
+    command::{Context, print},
     error::Failure,
     output_folder::{UNFINISHED, is_unfinished, shard_manifest},
 };
+use store::{destination::names::shard_of, items::item_keys, sink::manifest::Manifest, snapshot::Readable};
 
-use crate::{
-    command::{Context, download, print},
-    destination::names::shard_of,
-    items::item_keys,
-    sink::manifest::Manifest,
-    snapshot::Readable,
-};
+use crate::command::download;
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {

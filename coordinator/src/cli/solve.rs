@@ -6,12 +6,12 @@ use clap::{Args, value_parser};
 use dataset::output::Format;
 use queue::rabbitmq::BrokerSettings;
 use reward::runner::RunnerSettings;
-use runtime::{error::Failure, usage::share};
+use runtime::{command::Context, error::Failure, usage::share};
 use sandbox::settings::{CheckArgs, ExecSettings, ImportsArg};
 use solve::SolveCommand;
 
 use super::{filters::SeedArg, scoring::ModelArgs};
-use crate::command::{Context, download};
+use crate::command::download;
 
 #[derive(Debug, Args)]
 pub(crate) struct SolveArgs {

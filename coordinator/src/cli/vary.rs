@@ -4,7 +4,7 @@ use std::{ops::RangeInclusive, path::PathBuf};
 
 use assemble::AssembleSettings;
 use clap::Args;
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure};
 use sandbox::ExecSettings;
 use variants::{
     command::VaryCommand,
@@ -12,10 +12,7 @@ use variants::{
     starter::Split,
 };
 
-use crate::{
-    command::{Context, download},
-    identity,
-};
+use crate::command::download;
 
 #[derive(Debug, Args)]
 pub(crate) struct VaryArgs {
@@ -84,7 +81,7 @@ impl VaryArgs {
             rules: self.rules,
             seed: self.seed,
             assemble: &self.assemble,
-            assemble_identity: identity::of_samples(&self.assemble)?,
+            assemble_identity: store::identity::of_samples(&self.assemble)?,
             exec: &self.exec,
         };
         command.run(context).await

@@ -3,13 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use runtime::error::Failure;
+use runtime::{command::Context, error::Failure};
+use store::snapshot::Readable;
 use view::Viewer;
 
-use crate::{
-    command::{Context, download, run_blocking},
-    snapshot::Readable,
-};
+use crate::command::{download, run_blocking};
 
 #[derive(Debug, Args)]
 pub(crate) struct ViewArgs {

@@ -3,8 +3,7 @@
 use records::message::RunId;
 use runtime::error::Failure;
 use serde::de::IgnoredAny;
-
-use crate::{
+use store::{
     destination::{Destination, names::PLAN_NOTE},
     identity::derive_run_id,
 };

@@ -5,6 +5,3 @@ pub mod first_format;
 pub mod fleet_name;
 pub mod older_parts;
 pub mod run_settings;
-pub mod shard_files;
-pub mod sink_folder;
-pub mod uploaded_shards;

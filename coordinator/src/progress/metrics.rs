@@ -7,12 +7,12 @@ use dataset::output::counts::{RunCounts, RunManifest};
 use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, Opts};
 use records::reason::Reason;
 use runtime::telemetry::Collectors;
-
-use super::{
-    run_metrics::RunMetrics,
+use store::{
     run_status::{RunStatus, UsageStatus, unix_time},
+    sharding::Sharding,
 };
-use crate::sharding::Sharding;
+
+use super::run_metrics::RunMetrics;
 
 /// The metrics of one process. All clones share their values.
 #[derive(Clone, Debug)]

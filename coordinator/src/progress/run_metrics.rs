@@ -2,8 +2,7 @@
 
 use prometheus::{CounterVec, Gauge, GaugeVec, IntGaugeVec, Opts};
 use runtime::{error::Failure, telemetry::Collectors};
-
-use super::run_status::{FunctionProgress, UsageStatus};
+use store::run_status::{FunctionProgress, UsageStatus};
 
 /// What a coordinator does, or why it has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

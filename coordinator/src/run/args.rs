@@ -19,7 +19,6 @@ use crate::{
     command::{InputArgs, StayArgs},
     compat,
     identity::SharedSettings,
-    sink::shards::StageSettings,
 };
 
 #[derive(Debug, Args)]
@@ -58,8 +57,9 @@ pub(crate) struct RunArgs {
     pub(super) checks: CheckArgs,
     #[command(flatten)]
     pub assemble: AssembleSettings,
-    #[command(flatten)]
-    pub(super) stages: StageSettings,
+    /// Do not keep the complete records in stages/. `assemble DIR` needs them, and `show` says less without them
+    #[arg(long, help_heading = "Samples")]
+    pub(super) no_stages: bool,
     #[command(flatten)]
     pub(super) parts: PartArgs,
     #[command(flatten)]

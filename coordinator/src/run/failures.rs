@@ -18,10 +18,11 @@ use queue::{BoxFuture, Consumer, Delivery, QueueError, Receipt};
 use records::{RecordType, message::Message, reason::Reason};
 use runtime::{error::Failure, saved_state};
 use serde::Deserialize;
+use store::sink::shards::Shards;
 use tokio::sync::SetOnce;
 
 use super::admission::Admission;
-use crate::sink::{monitor::RunMonitor, shards::Shards};
+use crate::progress::monitor::RunMonitor;
 
 /// The state file that stores how many failures were held when the guard last stopped the run.
 const HELD_COUNT_FILE: &str = "failures.json";

@@ -6,9 +6,8 @@ use dataset::output::{
     shard_file::{self, ROW_GROUP_ROWS},
 };
 use records::{RawRejection, Rejection, json_size};
+use store::sharding::Sharding;
 use worker_llm::estimate::WantedSamples;
-
-use crate::sharding::Sharding;
 
 // The CPU seconds needed for one function, variant or item. docs/performance.md has the measurements.
 const COLLECTED_FUNCTION_S: f64 = 0.075;

@@ -6,15 +6,17 @@
 //! 2. `part_run` leads through all further steps. [`part_job`] keeps the other parts informed.
 //! 3. `setup` has the input files and the settings that the run must keep.
 //! 4. `models` and `pipeline` start the stages in this process, or [`fleet`] finds workers for them.
-//! 5. `flow` publishes the functions to the stages, and passes their outcomes to the sink. Meanwhile, `admission` decides
-//!    when a function may begin, `failures` stops a run in which most functions fail, and `rounds` sends batches.
+//! 5. `flow` lets `feed` publish the functions to the stages, and `draining` pass their outcomes to the sink. Meanwhile, `admission`
+//!    decides when a function may begin, `failures` stops a run in which most functions fail, and `rounds` sends batches.
 //!
 //! `retry` makes such a run of the failed functions of another one.
 
 mod admission;
 mod args;
+mod draining;
 mod dry_run;
 mod failures;
+mod feed;
 pub mod fleet;
 mod flow;
 mod forecast;
@@ -29,21 +31,22 @@ mod setup;
 
 use assemble::AssembleSettings;
 use dataset::output::Layout;
-use runtime::error::Failure;
-use worker_llm::estimate::WantedSamples;
-
-pub(crate) use self::args::RunArgs;
-use self::{forecast::Forecast, part_job::PartJob, part_run::PartRun};
-use crate::{
-    command::{Context, print, run_blocking},
-    compat,
+use runtime::{
+    command::{Context, print},
+    error::Failure,
+};
+use store::{
     destination::folder_of_run,
     part::Part,
     restart::{self, Places},
     sharding::Sharding,
-    sink::monitor::RunMonitor,
     snapshot,
 };
+use worker_llm::estimate::WantedSamples;
+
+pub(crate) use self::args::RunArgs;
+use self::{forecast::Forecast, part_job::PartJob, part_run::PartRun};
+use crate::{command::run_blocking, compat, progress::monitor::RunMonitor};
 
 impl RunArgs {
     /// Carries out the command.
@@ -80,7 +83,7 @@ impl RunArgs {
 
     async fn print_estimate(self, context: &Context) -> Result<(), Failure> {
         let sharding = Sharding::of(&self.shared.identity(None)?);
-        let keeps_stages = !self.stages.no_stages;
+        let keeps_stages = !self.no_stages;
         let forecast =
             Forecast::new(sharding, Layout::of(&self.assemble), keeps_stages, self.exec.output.checks.mutants > 0);
         let AssembleSettings { task, renderings, .. } = self.assemble.clone();

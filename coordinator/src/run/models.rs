@@ -7,12 +7,16 @@ use std::{
     sync::Arc,
 };
 
-use llm::budget::Budget;
+use llm::{
+    budget::Budget,
+    usage::{self, RunUsage},
+};
 use runtime::{
     error::Failure,
     saved_state,
     shutdown::{CancellationToken, unless_stopped},
 };
+use store::{destination::Destination, identity::derive_run_id, sink::shards::Shards};
 use worker_llm::{
     Grade, Writer,
     settings::WriterSettings,
@@ -20,15 +24,7 @@ use worker_llm::{
 };
 
 use super::rounds::BatchRounds;
-use crate::{
-    destination::Destination,
-    identity::derive_run_id,
-    progress::{
-        review_test,
-        usage::{self, RunUsage},
-    },
-    sink::shards::Shards,
-};
+use crate::progress::review_test;
 
 /// The connections of a run to its models.
 pub struct RunModels {

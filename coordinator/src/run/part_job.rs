@@ -17,21 +17,21 @@ use runtime::{
     shutdown::CancellationToken,
 };
 use serde_json::json;
-use tokio::sync::watch;
-
-use super::setup::RunSetup;
-use crate::{
+use store::{
     destination::{
         Destination,
         board::{self, PartBoard, PartState},
     },
-    identity,
+    identity::derive_run_id,
     items::{division, resume::Corpus},
     part::Part,
-    progress::run_status::RunStatus,
     restart::{Places, job_folder},
+    run_status::RunStatus,
     sink::{finish, shards::Shards},
 };
+use tokio::sync::watch;
+
+use super::setup::RunSetup;
 
 // `status` has flags with the same names. These have other ids, so that a settings file or an environment that is meant
 // for `status` divides no run.
@@ -183,7 +183,7 @@ impl PartJob {
 
         let run_id = match shards.run() {
             Some(begun_run) => begun_run.run_id.clone(),
-            None => identity::derive_run_id(&identity),
+            None => derive_run_id(&identity),
         };
         let run = RunOpen { run_id, seed: identity.seed, shard_size: identity.shard_size, identity: json!(identity) };
         shards.take_over(Some(&identity))?;

@@ -7,13 +7,24 @@ use std::{collections::BTreeMap, sync::atomic::Ordering};
 use assemble::{AssembleSettings, Assembler};
 use collect::Listing;
 use dataset::output::warnings;
+use llm::usage;
 use runtime::{
+    command::Context,
     error::Failure,
     manifest::Identity,
     output_folder::{read_manifest, state_file},
     print_note, saved_state,
 };
 use serde_json::json;
+use store::{
+    items::resume::Corpus,
+    restart::{Places, advice, changed_input},
+    sink::{
+        finish::{self, FinishedRun},
+        shards::Shards,
+    },
+    snapshot::{self, INPUT_ITEMS_FILE},
+};
 use worker_exec::plan::ExecutionPlan;
 
 use super::{
@@ -26,19 +37,7 @@ use super::{
     retry_args::advice_for_failed,
     setup::{CompletedWork, RetryInput, RunSetup},
 };
-use crate::{
-    command::Context,
-    compat, identity,
-    items::resume::Corpus,
-    progress::usage,
-    restart::{Places, advice, changed_input},
-    sink::{
-        finish::{self, FinishedRun},
-        monitor::RunMonitor,
-        shards::Shards,
-    },
-    snapshot::{self, INPUT_ITEMS_FILE},
-};
+use crate::{compat, identity, progress::monitor::RunMonitor};
 
 /// The work of this process on its part of a run.
 pub struct PartRun<'a> {
@@ -84,7 +83,7 @@ impl PartRun<'_> {
         let Some(corpus) = job.collect(&setup, places, &context.stop).await? else {
             return Ok(()); // `--collect-only` ends here.
         };
-        let shards = Shards::open(folder, args.assemble.clone(), args.stages)?;
+        let shards = Shards::open(folder, args.assemble.clone(), !args.no_stages)?;
         changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &args.writer.llm)?;
 
@@ -175,7 +174,7 @@ impl PartRun<'_> {
             .with(writer.identity())?
             .with(&exec.output)?
             .with(json!({ "prompts_dir": writer.output.prompts_dir }))?
-            .with(identity::of_samples(assemble)?)?)
+            .with(store::identity::of_samples(assemble)?)?)
     }
 
     /// Extends `refusal`, the error for a command whose input or settings differ from the saved run. That error advises

@@ -5,32 +5,33 @@
 use std::{path::Path, sync::Arc, time::Duration};
 
 use assemble::AssembleSettings;
-use llm::budget::Budget;
+use llm::{budget::Budget, usage};
 use queue::{
     QueueName,
     consume::{Ending, Route, Shares, StageMetrics, consume, consume_share},
     memory::MemoryQueue,
 };
 use records::message::RunOpen;
-use runtime::{error::Failure, manifest::Identity, permit::Grant, shutdown::CancellationToken};
+use runtime::{command::Context, error::Failure, manifest::Identity, permit::Grant, shutdown::CancellationToken};
 use sandbox::{Executor, settings::ExecSettings};
 use serde_json::json;
+use store::{
+    destination::Destination,
+    items::resume::Corpus,
+    run_status::RunStatus,
+    sink::{BATCH_SIZE, shards::Shards},
+};
 use tokio::sync::watch;
 use worker_exec::{fleet_stage::ExecWorker, metrics::CheckMetrics};
 
 use super::{
     admission::Admission,
     failures::FailurePolicy,
+    feed,
     flow::{self, ItemFlow},
     models::RunModels,
 };
-use crate::{
-    command::Context,
-    destination::Destination,
-    items::{feed, resume::Corpus},
-    progress::{run_status::RunStatus, usage},
-    sink::{BATCH_SIZE, monitor::RunMonitor, shards::Shards},
-};
+use crate::progress::monitor::RunMonitor;
 
 /// How often the permit to send requests is renewed.
 const PERMIT_INTERVAL: Duration = Duration::from_millis(50);
@@ -119,7 +120,7 @@ impl<'a> LocalPipeline<'a> {
             failure = destination.keep_uploading() => Err(failure),
             never = usage::keep_saving(work_folder, budget) => match never {},
             never = monitor.watch(work_folder, budget, || models.waits_for()) => match never {},
-            never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
+            never = corpus.keep_estimating(|items| monitor.metrics.expected_items.set(items as f64)) => match never {},
         };
 
         self.executor.shutdown().await;

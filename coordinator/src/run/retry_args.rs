@@ -6,10 +6,10 @@ use clap::{Args, Command};
 use llm::batch_mode::BatchArgs;
 use runtime::{output_folder::state_file, settings::typed_arguments};
 use sandbox::settings::{CheckArgs, ExecSettings};
+use store::{destination::local_folder, identity::derive_run_id, part::Part, restart::advice};
 use worker_llm::{roles::RoleArgs, settings::WriterSettings};
 
 use super::fleet::args::FleetArgs;
-use crate::{destination::local_folder, identity::derive_run_id, part::Part, restart::advice};
 
 #[derive(Debug, Args)]
 pub(crate) struct RetryArgs {

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use collect::{CollectSettings, Listing};
+use llm::usage::RunUsage;
 use runtime::manifest::Identity;
-
-use crate::{progress::usage::RunUsage, sink::shards::Shards};
+use store::sink::shards::Shards;
 
 /// The input files and the settings of a run.
 pub struct RunSetup {

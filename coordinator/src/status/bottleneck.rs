@@ -7,13 +7,12 @@
 use queue::rabbitmq::processes::ProcessStatus;
 use records::fleet::ServerLoad;
 use serde::Serialize;
-
-use crate::progress::run_status::AdmissionState;
+use store::run_status::AdmissionState;
 
 /// A rate limit holds the run back if the servers refuse at least 1 in `REFUSAL_RATIO` requests.
 const REFUSAL_RATIO: u64 = 20;
 /// The sink, which writes the outcomes to disk, always holds a few batches of them. That is no backlog yet.
-const MAX_SINK_BACKLOG: u64 = 2 * crate::sink::BATCH_SIZE as u64;
+const MAX_SINK_BACKLOG: u64 = 2 * store::sink::BATCH_SIZE as u64;
 
 /// What limits a run. Scripts read these names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -24,16 +24,17 @@ use std::{
 use clap::Args;
 use futures_util::future::try_join_all;
 use queue::rabbitmq::{BrokerSettings, RabbitQueue, alarm::AlarmWatch};
-use runtime::{error::Failure, settings::retry_while_unavailable};
+use runtime::{
+    command::{Context, print},
+    error::Failure,
+    settings::retry_while_unavailable,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
+use store::run_status::{RunStatus, UsageStatus};
 
 use self::{fleet::FleetStatus, list::FoundRun, parts::PartsStatus, whole_run::WholeRunStatus};
-use crate::{
-    command::{Context, print},
-    progress::run_status::{RunStatus, UsageStatus},
-    run::fleet::command_line::broker_hint,
-};
+use crate::run::fleet::command_line::broker_hint;
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 

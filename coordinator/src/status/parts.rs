@@ -5,10 +5,9 @@ use std::{fmt, path::Path};
 
 use runtime::error::Failure;
 use serde::Serialize;
-
-use crate::{
+use store::{
     destination::board::{self, PartState, PartStatus},
-    progress::run_status::UsageStatus,
+    run_status::UsageStatus,
 };
 
 /// What `status --json` prints for such a run.

@@ -9,11 +9,10 @@ use queue::{
     QueueError, QueueName,
     rabbitmq::{self, BrokerSettings, RabbitQueue},
 };
-use runtime::error::Failure;
+use runtime::{command::print, error::Failure};
 use serde_json::json;
 
 use super::connect;
-use crate::command::print;
 
 #[derive(Debug, Args)]
 pub(crate) struct DeadArgs {

@@ -2,23 +2,24 @@
 
 use std::{fmt, path::Path};
 
+use llm::usage;
 use runtime::{
     error::Failure,
     output_folder::{is_deleted, is_unfinished, saved_identity},
 };
 use serde::Serialize;
-
-use crate::{
+use store::{
     destination::{
         Destination, board,
         claim::{Claim, start_of},
         remote::{Remote, unavailable},
     },
     part::Part,
-    progress::{run_status::UsageStatus, usage},
-    run::fleet::ledger::Ledger,
+    run_status::UsageStatus,
     snapshot::progress::SavedProgress,
 };
+
+use crate::run::fleet::ledger::Ledger;
 
 /// What `status --json` prints for such a run.
 #[derive(Serialize)]

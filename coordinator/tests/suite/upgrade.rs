@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::{
-    process::{counts, crash, expect_exit, parts, repository},
+    process::{command, counts, crash, expect_exit, parts, repository},
     standing::Fleet,
 };
 

@@ -13,10 +13,10 @@ use collect::Item;
 use llm::budget::{Budget, Usage};
 use parking_lot::Mutex;
 use runtime::error::Failure;
+use store::run_status::AdmissionState;
 use tokio::{sync::Notify, time::timeout};
 
 use self::begun::{BegunFunctions, max_backlog};
-use crate::progress::run_status::AdmissionState;
 
 // Until functions have finished, a function is assumed to use these tokens. They are set high: a real function needs
 // about half as many, even with its review.

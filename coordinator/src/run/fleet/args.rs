@@ -3,8 +3,7 @@
 use clap::Args;
 use queue::rabbitmq::BrokerSettings;
 use runtime::error::Failure;
-
-use crate::part::Part;
+use store::part::Part;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "On a fleet")]

@@ -59,7 +59,7 @@ fn without_login_and_query(url: &str) -> Option<String> {
 }
 
 fn quoted(word: &str) -> String {
-    crate::command::shell_word(word.as_ref())
+    runtime::command::shell_word(word.as_ref())
 }
 
 #[cfg(test)]

@@ -14,8 +14,7 @@ use queue::unique_id;
 use records::message::ItemKey;
 use runtime::{error::Failure, failpoint, output_folder::state_file, print_note, saved_state};
 use serde::{Deserialize, Serialize};
-
-use crate::{
+use store::{
     destination::backup::CURSOR_FILE,
     items::{item_keys, resume::Remaining},
     part::Part,

@@ -2,17 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use llm::budget::Usage;
+use llm::{budget::Usage, usage};
 use queue::unique_id;
 use records::fleet::Report;
 use runtime::{error::Failure, failpoint};
 use serde::{Deserialize, Serialize};
+use store::destination::{Destination, names::ledger_note};
 use worker_llm::plan::WorkerUsage;
-
-use crate::{
-    destination::{Destination, names::ledger_note},
-    progress::usage,
-};
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Ledger {

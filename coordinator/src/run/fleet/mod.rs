@@ -31,9 +31,11 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
+use llm::usage::{self, RunUsage};
 use queue::rabbitmq::{BrokerSettings, processes::host};
 use records::message::RunOpen;
 use runtime::{
+    command::Context,
     error::Failure,
     failpoint,
     format::VERSION,
@@ -42,6 +44,12 @@ use runtime::{
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde_json::json;
+use store::{
+    items::resume::{Corpus, Remaining},
+    restart::Places,
+    run_status::{FleetRun, RunPhase},
+    sink::shards::Shards,
+};
 use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, settings::WriterSettings};
 
@@ -62,16 +70,7 @@ use super::{
     part_job::PartJob,
     setup::{CompletedWork, RunSetup},
 };
-use crate::{
-    command::Context,
-    items::resume::{Corpus, Remaining},
-    progress::{
-        run_status::{FleetRun, RunPhase},
-        usage::{self, RunUsage},
-    },
-    restart::Places,
-    sink::{monitor::RunMonitor, shards::Shards},
-};
+use crate::progress::monitor::RunMonitor;
 
 /// Returns a draft of the plan, with only those values that the flags determine.
 pub fn draft(writer: &WriterSettings, execution: ExecutionPlan) -> Result<RunPlan, Failure> {
@@ -250,7 +249,7 @@ impl FleetCoordinator<'_> {
             never = queue.keep_replacing_lost(link) => match never {},
             never = window::keep_sizing(link, admission, queue, monitor) => match never {},
             never = monitor.watch(&link.destination.folder, link.budget, || None) => match never {},
-            never = self.corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
+            never = self.corpus.keep_estimating(|items| monitor.metrics.expected_items.set(items as f64)) => match never {},
         };
 
         let is_idle_at_limit = matches!(result, Err(Failure::Limit(_))) && admission.is_idle();

@@ -12,14 +12,14 @@ use queue::{
 use records::message::RunId;
 use runtime::{error::Failure, print_note};
 use serde::{Deserialize, Serialize};
-
-use super::cursor::Cursor;
-use crate::{
-    compat,
+use store::{
     destination::{Destination, remote::Remote},
     identity::derive_run_id,
-    progress::run_status::{RunPhase, RunStatus},
+    run_status::{RunPhase, RunStatus},
 };
+
+use super::cursor::Cursor;
+use crate::compat;
 
 /// The name of the small file in the output that stores the run's id and its default name.
 const ID_NOTE: &str = "fleet.json";

@@ -8,10 +8,11 @@ use std::{
 
 use queue::rabbitmq::{BrokerSettings, RabbitQueue, ownership::Ownership};
 use runtime::{error::Failure, log_throttle::LogThrottle, timers};
+use store::run_status::RunStatus;
 use tokio::time::{sleep, timeout};
 
 use super::name::{RunName, last_status};
-use crate::{progress::run_status::RunStatus, sink::monitor::RunMonitor};
+use crate::progress::monitor::RunMonitor;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 

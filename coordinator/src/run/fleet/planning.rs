@@ -13,6 +13,7 @@ use std::{
 use records::fleet::{Plan, WorkerState};
 use runtime::{error::Failure, failpoint, manifest::Identity, output_folder::state_file, saved_state, timers};
 use serde_json::json;
+use store::destination::names::PLAN_NOTE;
 use tokio::time::sleep;
 use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
@@ -21,7 +22,7 @@ use super::{
     link::{FleetLink, PlanStage},
     roster::Roster,
 };
-use crate::{destination::names::PLAN_NOTE, progress::review_test, run::admission::headroom};
+use crate::{progress::review_test, run::admission::headroom};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// How long to wait for the offers of slower workers after the first offers have arrived.

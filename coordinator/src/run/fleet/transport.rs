@@ -18,9 +18,10 @@ use queue::{
 };
 use records::message::{Message, RunId};
 use runtime::{shutdown::CancellationToken, timers};
+use store::{run_status::OldestFunction, sink::BATCH_SIZE};
 
 use super::{cursor::Cursor, link::FleetLink};
-use crate::{progress::run_status::OldestFunction, run::admission::Admission, sink::BATCH_SIZE};
+use crate::run::admission::Admission;
 
 /// How many later functions must have overtaken a straggler, as a multiple of the most functions that may be under way
 /// at once. See [`Admission::overtaken_by`].

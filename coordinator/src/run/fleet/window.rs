@@ -6,7 +6,7 @@
 use std::{collections::VecDeque, time::Duration};
 
 use super::{link::FleetLink, transport::FleetTransport};
-use crate::{run::admission::Admission, sink::monitor::RunMonitor};
+use crate::{progress::monitor::RunMonitor, run::admission::Admission};
 
 const INTERVAL: Duration = Duration::from_millis(100);
 /// Functions spend about this long on their way through the broker and to the disk, where they keep no worker busy.

@@ -14,20 +14,23 @@ use runtime::{
     error::Failure,
     shutdown::{CancellationToken, unless_stopped},
 };
+use store::{
+    items::{
+        item_keys,
+        resume::{Corpus, Remaining},
+        spooling::{self, Chunk},
+    },
+    sink::{BATCH_SIZE, shards::Shards},
+};
 use tokio::sync::{SetOnce, mpsc::Receiver};
 
 use super::{
     admission::Admission,
+    draining::drain,
     failures::{self, FailureGuard, FailurePolicy},
+    feed,
 };
-use crate::{
-    items::{
-        feed, item_keys,
-        resume::{Corpus, Remaining},
-        spooling::{self, Chunk},
-    },
-    sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
-};
+use crate::progress::monitor::RunMonitor;
 
 /// Finds the items that have no outcome yet. The search runs on another thread, so this function takes ownership of
 /// `shards` and returns it with the result.

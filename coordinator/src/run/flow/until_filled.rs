@@ -6,17 +6,17 @@ use std::{cell::Cell, time::Duration};
 use collect::Item;
 use queue::Queue;
 use runtime::error::Failure;
-use tokio::time::sleep;
-
-use super::ItemFlow;
-use crate::{
+use store::{
     items::{
-        feed,
         resume::Remaining,
         spooling::{self, Chunk},
     },
     sink::quota::{Quota, QuotaProgress},
 };
+use tokio::time::sleep;
+
+use super::ItemFlow;
+use crate::run::feed;
 
 const COUNT_INTERVAL: Duration = Duration::from_millis(20);
 

@@ -16,8 +16,7 @@ use records::{
     reason::{Reason, StageName},
 };
 use runtime::output_folder::{PART_FOLDERS, numbered_files, shard_manifest};
-
-use crate::sink::manifest::Manifest;
+use store::sink::manifest::Manifest;
 
 /// The failed functions of a run.
 pub struct FailedFunctions {

@@ -15,13 +15,13 @@ use dataset::{
 };
 use records::{RawRejection, message::ItemKey};
 use runtime::{manifest::Identity, output_folder::shard_manifest, parallel, print_note};
-
-use super::failed::{FailedFunctions, function_to_retry, shard_files};
-use crate::{
+use store::{
     destination::merge,
     items::item_keys,
     sink::manifest::{self, Manifest},
 };
+
+use super::failed::{FailedFunctions, function_to_retry, shard_files};
 
 /// A run and its retry.
 pub struct Joining {

@@ -16,6 +16,7 @@ use assemble::AssembleSettings;
 use collect::CollectSettings;
 use dataset::output::counts::{RunCounts, RunManifest, is_snapshot};
 use runtime::{
+    command::Context,
     error::Failure,
     manifest::Identity,
     output_folder::{Command, OutputFolder, read_manifest, state_file},
@@ -23,6 +24,7 @@ use runtime::{
     settings::defaults,
 };
 use serde_json::{Map, Value, json};
+use store::{identity::derive_run_id, part::Part, restart::Places, sink::finish};
 use worker_llm::{
     roles::RoleArgs,
     settings::{ReviewMode, WriterSettings},
@@ -35,11 +37,8 @@ use super::{
     setup::RetryInput,
 };
 use crate::{
-    command::{Context, InputArgs, download, run_blocking},
-    identity::{self, SharedSettings},
-    part::Part,
-    restart::Places,
-    sink::{finish, shards::StageSettings},
+    command::{InputArgs, download, run_blocking},
+    identity::SharedSettings,
 };
 
 /// The key of an identity that names the retried run, by a hash of its `run.json`.
@@ -53,7 +52,7 @@ impl RetryArgs {
         let mut from = self.from.clone();
         download([&mut from], remote::Needed::All, context).await?;
         let run = read_finished_run(&from, &self.from)?;
-        let retry_of = identity::derive_run_id(&run).0;
+        let retry_of = derive_run_id(&run).0;
 
         let out = self.out.clone();
         let inner_folder = folder_of_retry(&out, self.work_dir.as_deref());
@@ -160,7 +159,7 @@ impl RetryArgs {
             exec: self.exec,
             checks: self.checks,
             assemble,
-            stages: StageSettings { no_stages: !has_stages },
+            no_stages: !has_stages,
             parts: defaults(),
             fleet: self.fleet,
             stay: defaults(),

@@ -15,9 +15,9 @@ use queue::{
 };
 use records::message::RunId;
 use serde::Serialize;
+use store::run_status::{RunPhase, RunStatus};
 
 use super::bottleneck::{self, Backlogs, Bottleneck};
-use crate::progress::run_status::{RunPhase, RunStatus};
 
 /// `status` reads at most this many dead letters. These are messages that no process could use.
 const MAX_DEAD_LETTERS: usize = 1000;

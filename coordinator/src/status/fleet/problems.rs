@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use queue::{QueueName, rabbitmq::processes::ProcessStatus};
+use store::run_status::RunStatus;
 
 use super::FleetStatus;
-use crate::progress::run_status::RunStatus;
 
 impl FleetStatus {
     pub(super) fn find_problems(&self) -> Vec<String> {

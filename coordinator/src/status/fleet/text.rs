@@ -3,12 +3,10 @@
 use std::fmt::{self, Display, Formatter};
 
 use queue::rabbitmq::Depth;
+use store::run_status::{OldestFunction, RunPhase, RunStatus};
 
 use super::{FleetStatus, QueueStatus};
-use crate::{
-    progress::run_status::{OldestFunction, RunPhase, RunStatus},
-    status::workers,
-};
+use crate::status::workers;
 
 impl Display for FleetStatus {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {

@@ -28,12 +28,12 @@ use queue::{
 };
 use records::fleet::Announcement;
 use runtime::error::Failure;
+use store::destination::Destination;
 use tokio::sync::watch;
 use worker_llm::roles::Role;
 
 pub use self::announcing::PlanStage;
 use super::{ledger::Ledger, owner::RunOwner, roster::Roster};
-use crate::destination::Destination;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// The longest wait for the broker. A process that is told to stop must end soon, even if the broker is down.
