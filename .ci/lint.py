@@ -16,7 +16,7 @@ SANDBOX_INIT = Path("crates/sandbox/sandbox-init")
 # These programs are input for the product. Many are wrong on purpose.
 TEST_INPUT = re.compile(
     r"^examples/|^starter/(small/)?(train|validation|held-out)/"
-    r"|/tests/(cases|attacks|leaks|builtin|completions|answers|review)/|^crates/testing/src/script/"
+    r"|(^|/)tests/(cases|attacks|leaks|builtin|completions|answers|review)/|^crates/testing/src/script/"
 )
 
 

@@ -50,7 +50,8 @@ pub fn of_rejection(rejection: &Rejection) -> ItemKey {
     key(id, code, was_accepted_by_collector)
 }
 
-pub(crate) fn key(id: &str, code: &str, is_function: bool) -> ItemKey {
+/// Returns the key of the item with this id and source.
+pub fn key(id: &str, code: &str, is_function: bool) -> ItemKey {
     ItemKey { id: hash(id.as_bytes()), code: hash(code.as_bytes()), is_function }
 }
 

@@ -14,7 +14,7 @@ use crate::{
 };
 
 fn fixtures() -> PathBuf {
-    repository().join("coordinator/tests/interface/evaluations")
+    repository().join("tests/interface/evaluations")
 }
 
 fn copy(fixture: &str, to: &Path) {

@@ -20,7 +20,7 @@ const RUN: &str = "run corpus --writer builtin --shard-size 4";
 
 fn unpack(release: &str) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
-    let archive = repository().join(format!("coordinator/tests/releases/{release}.tar.gz"));
+    let archive = repository().join(format!("tests/releases/{release}.tar.gz"));
     assert!(Command::new("tar").arg("-xf").arg(archive).current_dir(&folder).status().expect("tar").success());
     for out in ["stopped", "stopped-without-stages", "mended-once", "mended-twice"] {
         let state = folder.path().join(out).join(".state/run.jsonl");

@@ -15,7 +15,7 @@ const RUN: &str = "run corpus --fleet --writer builtin --shard-size 3";
 fn unpacked() -> Fleet {
     let fleet = Fleet::with_functions(0);
     let _ = fs::remove_dir_all(fleet.scene.path().join("corpus"));
-    let archive = repository().join("coordinator/tests/releases/c9f0b18-sink.tar.gz");
+    let archive = repository().join("tests/releases/c9f0b18-sink.tar.gz");
     assert!(
         Command::new("tar").arg("-xf").arg(archive).current_dir(fleet.scene.path()).status().expect("tar").success()
     );

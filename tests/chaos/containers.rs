@@ -8,8 +8,8 @@ use std::{
 
 use crate::{broker::free_port, process::wait_until};
 
-const COMPOSE_FILE: &str = include_str!("../../../deploy/compose.yaml");
-const SHIPPED_SETTINGS: &str = include_str!("../../../deploy/rabbitmq/rabbitmq.conf");
+const COMPOSE_FILE: &str = include_str!("../../deploy/compose.yaml");
+const SHIPPED_SETTINGS: &str = include_str!("../../deploy/rabbitmq/rabbitmq.conf");
 /// All nodes share a cookie. Idle threads of Erlang would otherwise spin, and take the cores from the tests.
 const ERLANG_FLAGS: &str = "-setcookie CASE2CODE +S 2:2 +sbwt none +sbwtdcpu none +sbwtdio none";
 

@@ -14,7 +14,7 @@ use worker_llm::metrics::Metrics;
 
 const HEAD: &str = "# Metrics
 
-Written by `coordinator/tests/suite/metrics_doc.rs` from the code; do not edit.
+Written by `tests/suite/metrics_doc.rs` from the code; do not edit.
 
 With `--metrics-addr` (or `CASE2CODE_METRICS_ADDR`), workers, `run`, `write-inputs`, `eval` and `serve` answer
 `/metrics`, `/livez` and `/readyz`. Fleet processes put the label `run` on every series. Histograms have `_bucket`, `_sum` and `_count`.

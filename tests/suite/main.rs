@@ -1,9 +1,9 @@
-//! All tests of this crate except `chaos`. As one program they are linked only once, and tests that wait do not hold up
+//! All tests of the whole product except `chaos`. As one program they are linked only once, and tests that wait do not hold up
 //! others.
 
 #![allow(clippy::expect_used, missing_docs, reason = "a test fails by panicking")]
 
-#[path = "../../../worker-llm/tests/chat/mod.rs"]
+#[path = "../../worker-llm/tests/chat/mod.rs"]
 mod chat;
 #[path = "../process/mod.rs"]
 mod process;

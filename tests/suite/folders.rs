@@ -41,7 +41,7 @@ fn the_folder_of_a_killed_command_is_refused_by_all_others() {
     let answer = |sample: records::Sample| format!("{}\n", json!({ "id": sample.id, "completion": sample.completion }));
     let answers: String = read_samples(&folder.join("out")).expect("samples").into_iter().map(answer).collect();
     fs::write(folder.join("answers.jsonl"), answers).expect("a file");
-    let evaluations = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/interface/evaluations");
+    let evaluations = crate::process::repository().join("tests/interface/evaluations");
     for file in ["test.jsonl", "completions.jsonl"] {
         fs::copy(evaluations.join(file), folder.join(file)).expect("a file");
     }

@@ -41,7 +41,7 @@ fn current_interface(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 fn nothing_that_was_released_is_removed() {
-    let folder = repository().join("coordinator/tests/interface");
+    let folder = repository().join("tests/interface");
     let (current, snapshot) = (current_interface(&folder), folder.join("current.txt"));
     if std::env::var_os("ACCEPT").is_some() {
         fs::write(&snapshot, current.iter().map(|line| format!("{line}\n")).collect::<String>()).expect("a file");

@@ -18,7 +18,7 @@ fn generated_modules_are_copied_only_if_python_agrees() {
     let count = std::env::var("PROPTEST_CASES").unwrap_or_else(|_| "400".into());
 
     let mut python = Command::new(testing::python());
-    python.arg(repository().join("coordinator/tests/suite/changing_modules.py"));
+    python.arg(repository().join("tests/suite/changing_modules.py"));
     let output = python.arg(program("case2code").get_program()).arg(folder.path()).args([&count, "1"]).output();
     let output = output.expect("Python starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

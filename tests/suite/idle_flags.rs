@@ -148,7 +148,7 @@ fn each_probed_flag_changes_the_output() {
     write("wording.toml", &wording.replace(" the ", " that "));
     let function = |name: &str| json!({ "id": name, "name": name, "parameters": ["x"], "code": format!("def {name}(x):\n    return x + 1\n") });
     write("functions.jsonl", &format!("{}\n{}\n", function("even"), function("odd")));
-    let test_set = fs::read_to_string(repository().join("coordinator/tests/interface/evaluations/test.jsonl"));
+    let test_set = fs::read_to_string(repository().join("tests/interface/evaluations/test.jsonl"));
     write("test.jsonl", test_set.expect("a file").lines().next().expect("an item"));
     expect_exit(0, folder, "vary --size small --n 1 --out samples");
 
