@@ -8,7 +8,6 @@ use records::{Function, review::Listing};
 use runtime::error::Failure;
 
 use crate::{
-    compat::releases,
     derive, known_calls,
     model::Prompts,
     prompt::{PromptTemplate, PromptVariables},
@@ -234,7 +233,7 @@ impl Estimate {
             return Ok(None);
         };
         let mut function = function.clone();
-        known_calls::prepare(&mut function, self.settings.output.ignores_calls);
+        known_calls::prepare(&mut function, self.settings.output.is_for_reference);
 
         let is_seed = function.lineage.is_some();
         if !is_seed && self.settings.heuristics().spare_model(&function, self.settings.output.asks_questions) {
@@ -272,7 +271,9 @@ impl Estimate {
 
     fn experience_with(&self, function: &Function) -> Experience {
         match function.lineage {
-            None if self.settings.output.ignores_calls => Experience { accepted: ACCEPTED_BY_REFERENCE, ..COLLECTED },
+            None if self.settings.output.is_for_reference => {
+                Experience { accepted: ACCEPTED_BY_REFERENCE, ..COLLECTED }
+            }
             None if self.settings.output.review == ReviewMode::Off => {
                 Experience { accepted: ACCEPTED_WITHOUT_REVIEW, ..COLLECTED }
             }
@@ -301,10 +302,9 @@ impl Estimate {
 
         let structured = output.structured == Structured::Json && InputsSchema::of_function(function).is_some();
         let template = if structured { &prompts.json } else { &prompts.python };
-        let is_reference_profile = output.ignores_calls;
         let variables = PromptVariables {
             structured,
-            release: is_reference_profile.then_some(releases::V0_2),
+            is_for_reference: output.is_for_reference,
             may_decline: output.review != ReviewMode::Off,
             may_mend: true,
             packages: &output.packages,
@@ -354,7 +354,7 @@ impl Estimate {
 
         // Only a request for inputs has several answers. All other requests have a higher token limit.
         let asks_for_inputs = step.role == Role::Writer && !is_seed;
-        let answers = if asks_for_inputs { u64::from(llm.n.0) } else { 1 };
+        let answers = if asks_for_inputs { u64::from(llm.n) } else { 1 };
         let token_limit = if asks_for_inputs { max_tokens } else { questions::LIMIT_FACTOR * max_tokens };
 
         let likely = &mut self.likely[step.role as usize];

@@ -23,7 +23,6 @@
 //!
 //! Beside the way of a function:
 //!
-//! - `compat`: words questions as older releases did, so that their cached answers are found
 //! - `easy_task`: the question that tests a server
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
 //! - `fitness`: stops a run whose model gives no usable inputs at all
@@ -37,10 +36,8 @@
 //! - To *decline* a function is to answer that it is of no use, in place of giving inputs.
 //! - A *repair* asks the model again after its answer or its inputs failed.
 //! - To *derive* is to let the model write a new function from existing code.
-//! - A *wording* is one version of a prompt's text. Older releases had other wordings.
 //! - The *reference profile* reproduces how the published data was made.
 
-mod compat;
 mod derive;
 mod easy_task;
 pub mod estimate;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use llm::{
     budget::Usage,
     is_same_model,
-    settings::{AnswersPerRequest, LlmSettings, RoleOfModel, Sampling},
+    settings::{LlmSettings, RoleOfModel, Sampling},
 };
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
@@ -63,7 +63,7 @@ pub struct WorkerUsage {
 
 impl ModelPlan {
     fn of(settings: &LlmSettings) -> Self {
-        Self { name: settings.model.clone(), answers: settings.n.0, sampling: settings.sampling.clone() }
+        Self { name: settings.model.clone(), answers: settings.n, sampling: settings.sampling.clone() }
     }
 
     /// Returns the settings with which a worker asks its own servers for this model.
@@ -72,7 +72,7 @@ impl ModelPlan {
         // Records name their model, so the plan's spelling wins over the worker's.
         let is_workers_model = |planned: &String| worker.model.as_ref().is_none_or(|own| is_same_model(own, planned));
         let model = name.filter(is_workers_model).or_else(|| worker.model.clone());
-        LlmSettings { model, n: AnswersPerRequest(answers), sampling, ..worker.clone() }
+        LlmSettings { model, n: answers, sampling, ..worker.clone() }
     }
 }
 

@@ -2,13 +2,13 @@
 
 use std::{fmt::Display, path::Path};
 
-use minijinja::{AutoEscape, Environment, Template, UndefinedBehavior, context};
+use minijinja::{AutoEscape, Environment, UndefinedBehavior, context};
 use python::ALLOWED_MODULES;
 use records::Function;
 use runtime::error::Failure;
 use sha2::{Digest, Sha256};
 
-use crate::{compat::releases, known_calls};
+use crate::known_calls;
 
 /// Name and text of the built-in templates.
 const BUILTIN_TEMPLATES: [(&str, &str); 13] = [
@@ -26,6 +26,15 @@ const BUILTIN_TEMPLATES: [(&str, &str); 13] = [
     ("write-inputs-questions", include_str!("../../prompts/write-inputs-questions.jinja")),
     ("write-inputs-zero-shot", include_str!("../../prompts/write-inputs-zero-shot.jinja")),
 ];
+
+/// The texts that the reference profile sends in place of the built-in templates of these names.
+const REFERENCE_TEMPLATES: [(&str, &str); 2] = [
+    ("write-inputs", include_str!("../../prompts/reference/write-inputs.jinja")),
+    ("write-inputs-json", include_str!("../../prompts/reference/write-inputs-json.jinja")),
+];
+
+/// The name of a template's text for the reference profile. No file can have this name.
+const REFERENCE_TEXT: &str = "reference/";
 
 /// Number of inputs that a question asks for: the variable `count` of the templates.
 const INPUTS_PER_QUESTION: u32 = 10;
@@ -64,8 +73,8 @@ pub struct PromptVariables<'a> {
     /// Whether the model may say that the function is of no use. Only a model that reviews may do so. Such a model is
     /// strong, so its prompt has no worked examples.
     pub may_decline: bool,
-    /// An older release whose wording to use, so that its cached answer is found. `None` is the current wording.
-    pub release: Option<&'static str>,
+    /// Whether the question has the wording of the reference profile, which lists no allowed modules.
+    pub is_for_reference: bool,
     /// The version of Python, if it is known.
     pub python: Option<&'a str>,
     /// For a review: the calls with their results, one on each line.
@@ -93,7 +102,7 @@ pub struct PromptTemplate {
     pub sha256: String,
     /// The text of the user's file. `None` for a built-in template.
     pub(crate) own_text: Option<String>,
-    /// Holds the current text under the template's name, and each older text under the name of its release.
+    /// Holds the text under the template's name, and that of the reference profile under [`REFERENCE_TEXT`].
     environment: Environment<'static>,
 }
 
@@ -171,7 +180,11 @@ impl PromptTemplate {
         let program = if context.is_empty() { code.to_owned() } else { format!("{context}\n\n{code}") };
         let notes = function.extraction.as_ref().map_or("", |extraction| &extraction.notes);
 
-        self.template_of(variables.release)?.render(context! {
+        let template = match self.environment.get_template(REFERENCE_TEXT) {
+            Ok(of_reference) if variables.is_for_reference => of_reference,
+            _ => self.environment.get_template(&self.name)?,
+        };
+        template.render(context! {
             count => variables.input_count(),
             name => &function.name,
             parameters => &function.parameters,
@@ -200,18 +213,6 @@ impl PromptTemplate {
         })
     }
 
-    /// Returns the template as `release` had it. That is the current one if it has not changed since.
-    fn template_of(&self, release: Option<&str>) -> Result<Template<'_, '_>, minijinja::Error> {
-        if let Some(release) = release {
-            for same_or_later in releases::starting_with(release) {
-                if let Ok(template) = self.environment.get_template(same_or_later) {
-                    return Ok(template);
-                }
-            }
-        }
-        self.environment.get_template(&self.name)
-    }
-
     /// Returns the first lines of a `prompt` from this template, as far as they are the same for all functions.
     /// Providers can cache this start.
     pub fn fixed_start<'p>(&self, prompt: &'p str, variables: PromptVariables) -> &'p str {
@@ -230,15 +231,12 @@ impl PromptTemplate {
 impl PromptVariables<'_> {
     /// How many inputs the question asks for.
     fn input_count(&self) -> u32 {
-        // The wordings before release 0.8.0 always asked for the full number.
-        let has_recent_wording =
-            self.release.is_none_or(|release| [releases::V0_8, releases::V0_10].contains(&release));
-        if self.may_decline && has_recent_wording { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION }
+        if self.may_decline { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION }
     }
 
     /// The modules that the prompt lists as allowed.
     fn listed_modules(&self) -> Vec<&'static str> {
-        if self.release == Some(releases::V0_2) {
+        if self.is_for_reference {
             return Vec::new();
         }
         ALLOWED_MODULES.iter().copied().filter(|module| *module != "__future__").collect()
@@ -246,8 +244,19 @@ impl PromptVariables<'_> {
 
     /// Keeps only the variables that many functions have in common.
     fn without_texts_of_function(self) -> Self {
-        let Self { structured, has_crashed, may_decline, release, python, level, may_mend, packages, .. } = self;
-        Self { structured, has_crashed, may_decline, release, python, level, may_mend, packages, ..Self::default() }
+        let Self { structured, has_crashed, may_decline, is_for_reference, python, level, may_mend, packages, .. } =
+            self;
+        Self {
+            structured,
+            has_crashed,
+            may_decline,
+            is_for_reference,
+            python,
+            level,
+            may_mend,
+            packages,
+            ..Self::default()
+        }
     }
 }
 
@@ -260,7 +269,7 @@ fn builtin_text(name: &str) -> Result<&'static str, Failure> {
     Err(invalid_template(name, format!("choose one of {known}, or one in the folder of --prompts-dir")))
 }
 
-/// Compiles the `text` of a template. For a built-in template, it also compiles the texts of older releases.
+/// Compiles the `text` of a template. For a built-in template, it also compiles the text of the reference profile.
 fn compile(name: &str, text: String) -> Result<Environment<'static>, minijinja::Error> {
     // A user's unchanged copy of a built-in template counts as built in.
     let is_builtin = BUILTIN_TEMPLATES.contains(&(name, &text));
@@ -270,10 +279,9 @@ fn compile(name: &str, text: String) -> Result<Environment<'static>, minijinja::
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
     environment.add_template_owned(name.to_owned(), text)?;
 
-    if is_builtin {
-        for (release, older_text) in releases::texts_of(name) {
-            environment.add_template(release, older_text)?;
-        }
+    let of_reference = REFERENCE_TEMPLATES.iter().find(|(reference_name, _)| *reference_name == name);
+    if is_builtin && let Some((_, reference_text)) = of_reference {
+        environment.add_template(REFERENCE_TEXT, reference_text)?;
     }
     Ok(environment)
 }
@@ -315,18 +323,17 @@ mod tests {
         Ok(())
     }
 
-    /// Their caches hold answers to these texts.
     #[test]
-    fn the_questions_of_the_releases_can_still_be_worded() -> anyhow::Result<()> {
-        let variables = PromptVariables { release: Some("0.2.0"), ..PromptVariables::default() };
-        let render = |name| anyhow::Ok(PromptTemplate::load(name, None)?.render(&easy_function(), variables)?);
-        assert!(render("repair")?.starts_with("Inputs were to be written for the Python function `double`, and"));
-        assert!(render("write-inputs-json")?.starts_with("Write test inputs for the Python function `double` below."));
-        assert!(render("write-inputs")?.contains("]\n```\n\nNow the function to write inputs for."));
-        let variables = PromptVariables { release: Some("0.3.0"), ..variables };
-        assert!(
-            PromptTemplate::load("write-inputs", None)?.render(&easy_function(), variables)?.contains("on Python 3.9")
-        );
+    fn the_reference_profile_has_its_own_wording_unless_the_user_gives_one() -> anyhow::Result<()> {
+        let variables = PromptVariables { is_for_reference: true, ..PromptVariables::default() };
+        let render = |name, own_text: Option<&str>| {
+            let template = PromptTemplate::new(name, own_text.map(str::to_owned))?;
+            anyhow::Ok(template.render(&easy_function(), variables)?)
+        };
+
+        assert!(render("write-inputs-json", None)?.starts_with("Write test inputs for the Python function `double`"));
+        assert!(render("write-inputs", None)?.contains("]\n```\n\nNow the function to write inputs for."));
+        assert!(render("write-inputs", Some("Mine: {{ modules }} {{ program }}"))?.starts_with("Mine: [] def double"));
         Ok(())
     }
 }

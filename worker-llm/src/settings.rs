@@ -93,10 +93,11 @@ pub struct WriterOutput {
     /// works in `run` and in a fleet. It is `off` for the reference profile, and without the task `induction`
     #[arg(long, value_enum, default_value_t = ReviewMode::Auto)]
     pub review: ReviewMode,
-    /// Whether prompts are as bare as the paper's: without the calls that people wrote, and without the allowed
-    /// modules. Only the reference profile sets it.
+    /// Whether the run has the reference profile. Its prompts are as bare as the paper's: without the calls that people
+    /// wrote, and without the allowed modules.
     #[arg(skip)]
-    pub ignores_calls: bool,
+    #[serde(rename = "ignores_calls")]
+    pub is_for_reference: bool,
     /// The modules of `--imports`, which prompts offer for inputs.
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -213,13 +214,14 @@ impl WriterSettings {
         if profile == Profile::Strict {
             return self;
         }
-        let output = WriterOutput { repair: 0, inputs: 0, ignores_calls: true, review: ReviewMode::Off, ..self.output };
+        let output =
+            WriterOutput { repair: 0, inputs: 0, is_for_reference: true, review: ReviewMode::Off, ..self.output };
         Self { output, ..self }.without_auto()
     }
 
     /// Adapts the settings to the tasks of a run. Only an induction needs a review.
     pub fn fit_to_tasks(&mut self, tasks: &[Task]) {
-        self.output.asks_questions = tasks.iter().any(|task| task.is_question()) && !self.output.ignores_calls;
+        self.output.asks_questions = tasks.iter().any(|task| task.is_question()) && !self.output.is_for_reference;
         if !tasks.contains(&Task::Induction) {
             self.output.review = ReviewMode::Off;
             self.own_models.clear();

@@ -93,8 +93,8 @@ impl Writer {
             rejected_or_declined => return Ok(rejected_or_declined),
         };
 
-        // Only the reference profile sets `ignores_calls`, and that profile leaves the inputs as they were written.
-        if !self.settings.output.ignores_calls {
+        // The reference profile leaves the inputs as they were written.
+        if !self.settings.output.is_for_reference {
             fit_inputs_to_program(&mut written);
         }
         if written.generation.method.write != WriteMethod::Builtin {
@@ -113,7 +113,7 @@ impl Writer {
     /// Lets [`review::writing`] decide what the task needs. If the heuristics write the inputs, the step already has
     /// them.
     fn choose_step(&self, task: WriteTask, run_seed: u64) -> WriteStep {
-        let ignores_calls = self.settings.output.ignores_calls;
+        let ignores_calls = self.settings.output.is_for_reference;
         match task {
             WriteTask::Write(mut function) => {
                 known_calls::prepare(&mut function, ignores_calls);

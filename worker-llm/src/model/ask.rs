@@ -11,7 +11,6 @@ use super::{
     answer::{AnswerFormat, BLOCK_END, BLOCK_START, InputsAnswer, ReplyQuality, with_tokens_of},
 };
 use crate::{
-    compat,
     prompt::{PromptTemplate, PromptVariables},
     settings::ReviewMode,
     structured::InputsSchema,
@@ -103,7 +102,7 @@ impl ModelWriter {
             let missing = question.answer_count - answers.len();
             let seed = attempt_seed + SEEDS_PER_ANSWER * answers.len() as u64;
             let request_with = |variables| self.build_request(question.function, variables, format, seed, missing);
-            let request = self.choose_wording(question.variables, request_with).await?;
+            let request = self.choose_request(question.variables, request_with).await?;
 
             let reply = self.client.ask(&request, Some(&has_usable_answer), question.deadline).await?;
             answers.extend(reply.split().take(missing).map(|single| format.read(single)));
@@ -111,26 +110,22 @@ impl ModelWriter {
         Ok(answers)
     }
 
-    /// Builds the request for these variables. Prefers another wording of the same question if an answer to that
-    /// wording has already been paid for.
-    async fn choose_wording<'a>(
+    /// Builds the request for these variables, or the one for which a batch has paid already.
+    async fn choose_request<'a>(
         &self,
         variables: PromptVariables<'a>,
         request_with: impl Fn(PromptVariables<'a>) -> Result<Request, CallError>,
     ) -> Result<Request, CallError> {
-        let mut request = request_with(variables)?;
-
         // With batches, the first questions are sent together with the test of `--review auto`, and are worded as if
         // the model had passed that test of its reviewing skill. Their answers can be used even if the model failed.
         if self.settings.output.review == ReviewMode::Auto && !variables.may_decline {
             let asked_ahead = request_with(PromptVariables { may_decline: true, ..variables })?;
             if self.client.is_answered_in_batch(&asked_ahead).await {
-                request = asked_ahead;
+                return Ok(asked_ahead);
             }
         }
 
-        let is_reference_profile = self.settings.output.ignores_calls;
-        compat::wording::request_for_inputs(&self.client, request, variables, is_reference_profile, request_with).await
+        request_with(variables)
     }
 
     fn build_request(
@@ -142,7 +137,8 @@ impl ModelWriter {
         answer_count: usize,
     ) -> Result<Request, CallError> {
         let template = format.template;
-        let variables = PromptVariables { structured: format.schema.is_some(), ..variables };
+        let is_for_reference = self.settings.output.is_for_reference;
+        let variables = PromptVariables { structured: format.schema.is_some(), is_for_reference, ..variables };
         let mut prompt = template.render(function, variables).map_err(|error| {
             CallError::Service(StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
         })?;

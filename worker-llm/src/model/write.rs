@@ -130,7 +130,7 @@ impl ModelWriter {
             schema: rounds.schema.as_ref(),
             seed: rounds.seed + u64::from(round) * SEEDS_PER_ROUND,
             max_attempts: MAX_ATTEMPTS,
-            answer_count: self.settings.llm.n.0 as usize,
+            answer_count: self.settings.llm.n as usize,
             deadline: rounds.deadline,
         };
         self.ask(&question).await

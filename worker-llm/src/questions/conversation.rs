@@ -13,7 +13,6 @@ use replies::functions_in;
 use serde_json::{Map, Value, json};
 
 use crate::{
-    compat,
     model::{ModelWriter, SEED_MASK},
     opinion,
     prompt::{PromptTemplate, PromptVariables},
@@ -87,7 +86,7 @@ impl<'a> Conversation<'a> {
         listing: &Listing,
         variables: PromptVariables<'_>,
     ) -> Result<Option<Opinion>, StageError> {
-        let prompt = self.word_question(&self.model.prompts().review, name, listing, variables).await?;
+        let prompt = self.word_question(&self.model.prompts().review, name, listing, variables)?;
 
         let keys = ["verdict", "reason", "drop", "invalid"];
         let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
@@ -97,26 +96,17 @@ impl<'a> Conversation<'a> {
         Ok(Some(opinion::with_code(opinion, &answer, name)))
     }
 
-    /// Renders a question about a listing. If an answer has already been paid for under the wording of an older
-    /// release, but not under the current wording, the older wording is used.
-    pub async fn word_question(
+    /// Renders a question about a listing, and notes how much of it is the same for all functions.
+    pub fn word_question(
         &mut self,
         template: &PromptTemplate,
         name: &str,
         listing: &Listing,
         variables: PromptVariables<'_>,
     ) -> Result<String, StageError> {
-        let current = prompt(template, name, listing, variables)?;
-
-        let render = |listing: &Listing, variables| prompt(template, name, listing, variables);
-        for older in compat::wording::review_prompts(listing, variables, render)? {
-            if self.saves_a_request(&older, &current).await {
-                return Ok(older);
-            }
-        }
-
-        self.fixed_bytes = template.fixed_start(&current, variables).len();
-        Ok(current)
+        let question = prompt(template, name, listing, variables)?;
+        self.fixed_bytes = template.fixed_start(&question, variables).len();
+        Ok(question)
     }
 
     /// Sends `prompt`, and parses the answer with `read`. Returns the parsed value and the text of the first answer.
@@ -157,18 +147,6 @@ impl<'a> Conversation<'a> {
         self.is_cut_off |= reply.finish_reason == "length";
 
         Ok(reply.is_complete().then(|| without_reasoning(&reply.text)))
-    }
-
-    /// Whether the `older` wording of a question has its answer already, while the `current` wording has none.
-    pub async fn saves_a_request(&self, older: &str, current: &str) -> bool {
-        older != current && self.is_paid(older).await && !self.is_paid(current).await
-    }
-
-    /// Whether the request that [`Self::ask`] would send for this prompt has its answer already.
-    async fn is_paid(&self, prompt: &str) -> bool {
-        let mut request = self.request(prompt);
-        request.change_limit(|limit| limit.saturating_mul(LIMIT_FACTOR));
-        compat::wording::is_paid(self.model.client(), &request).await
     }
 
     fn request(&self, prompt: &str) -> Request {

@@ -88,20 +88,20 @@ async fn ask(
         Question::Review(listing) => ReviewAnswer::Review(conversation.ask_for_review(name, listing, variables).await?),
         Question::Generator { listing, source, problem } => {
             let variables = PromptVariables { answer: Some(source.trim_end()), problem: Some(problem), ..variables };
-            let prompt = conversation.word_question(&prompts.repair_generator, name, listing, variables).await?;
+            let prompt = conversation.word_question(&prompts.repair_generator, name, listing, variables)?;
             let text = conversation.ask(&prompt, None, &has_code).await?;
             ReviewAnswer::Generator(text.and_then(|text| generator_in(&text, name)))
         }
         Question::Attempt(sample_prompt) => {
-            let prompt = attempt_prompt(conversation, sample_prompt, name, inputs_sentence.as_deref()).await;
+            let prompt = attempt_prompt(sample_prompt, name, inputs_sentence.as_deref());
             ReviewAnswer::Attempt(conversation.ask(&prompt, None, &has_code).await?)
         }
         Question::Questions(listing) => {
-            let prompt = conversation.word_question(&prompts.review_questions, name, listing, variables).await?;
+            let prompt = conversation.word_question(&prompts.review_questions, name, listing, variables)?;
             ReviewAnswer::Questions(judge_calls_of_reader(conversation, &prompt, name, listing).await?)
         }
         Question::Calls(listing) => {
-            let prompt = conversation.word_question(&prompts.review_calls, name, listing, variables).await?;
+            let prompt = conversation.word_question(&prompts.review_calls, name, listing, variables)?;
             let decided = conversation.decide(&prompt, &["drop"], |text| opinion::kept_calls(text, listing)).await?;
             ReviewAnswer::Calls(decided.map(|(kept, _)| kept))
         }
@@ -124,12 +124,7 @@ fn variables_of<'a>(executed: &'a ExecutedFunction, inputs_sentence: Option<&'a 
 
 /// Returns the prompt for the blind reader. If possible, it tells the reader which inputs are valid, because the
 /// reviewer would drop calls with other inputs.
-async fn attempt_prompt(
-    conversation: &Conversation<'_>,
-    sample_prompt: &str,
-    name: &str,
-    inputs_sentence: Option<&str>,
-) -> String {
+fn attempt_prompt(sample_prompt: &str, name: &str, inputs_sentence: Option<&str>) -> String {
     let unrestricted = format!("{sample_prompt}\n{}", QUESTIONS.trim_end());
     let Some(sentence) = inputs_sentence else { return unrestricted };
 
@@ -138,8 +133,7 @@ async fn attempt_prompt(
         return unrestricted;
     }
 
-    let restricted = format!("{unrestricted}\n\nAsk only about these inputs: {sentence}");
-    if conversation.saves_a_request(&unrestricted, &restricted).await { unrestricted } else { restricted }
+    format!("{unrestricted}\n\nAsk only about these inputs: {sentence}")
 }
 
 /// Asks the reviewer which calls of the blind reader to keep, and whether they show a fault of the function.

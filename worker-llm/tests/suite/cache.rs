@@ -6,6 +6,7 @@ use clap::Parser;
 use llm::budget::Usage;
 use queue::stage::Stage;
 use records::{Function, GeneratedInputs};
+use runtime::profile::ProfileArg;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
 
 use crate::fake::{BLOCK, ONE_MODEL, Reply, Script, serve, serve_with_startup_status};
@@ -20,12 +21,15 @@ const SERVER_ERROR: &str = r#"{
 struct Cli {
     #[command(flatten)]
     writer: WriterSettings,
+    #[command(flatten)]
+    profile: ProfileArg,
 }
 
 async fn start_writer(url: &str, cache: &Path, flags: &[&str]) -> Arc<Writer> {
     let cache = cache.to_str().expect("UTF-8");
     let flags = [&["test", "--llm-url", url, "--cache", cache][..], flags].concat();
-    let settings = Cli::try_parse_from(flags).expect("the flags are valid").writer.without_auto();
+    let given = Cli::try_parse_from(flags).expect("the flags are valid");
+    let settings = given.writer.under(given.profile.profile).without_auto();
     let budget = settings.budget(Usage::default()).expect("there is no limit");
     Writer::start(&settings, budget).await.expect("the server runs")
 }
@@ -160,31 +164,47 @@ async fn several_writers_can_share_a_folder() {
     assert_eq!(request_count(&script), before);
 }
 
+/// Writes the inputs of a release's cases again, with a copy of its cache and with `further_flags`. Returns the number
+/// of requests that reach the server. Where there is none, the inputs must be those that the release wrote.
+///
 /// Each line of `releases/RELEASE/cases.jsonl` has flags, and what the release's `write-inputs --seed 7` wrote with them
 /// for a function of `examples/`. `cache/` is the cache that it left.
-#[tokio::test]
-async fn the_caches_of_the_releases_answer() {
+async fn requests_beside_cache_of(release: &str, further_flags: &[&str]) -> usize {
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(release);
+    let folder = tempfile::tempdir().expect("a folder");
+    for file in files(&stored) {
+        let copy = folder.path().join(file.strip_prefix(&stored).expect("it is in there"));
+        std::fs::create_dir_all(copy.parent().expect("a folder")).expect("writable");
+        std::fs::copy(file, copy).expect("writable");
+    }
+
     let (url, script) = serve(ONE_MODEL, &[]).await;
-    for release in ["a76d395", "8f9fe95"] {
-        let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(release);
-        let folder = tempfile::tempdir().expect("a folder");
-        for file in files(&stored) {
-            let copy = folder.path().join(file.strip_prefix(&stored).expect("it is in there"));
-            std::fs::create_dir_all(copy.parent().expect("a folder")).expect("writable");
-            std::fs::copy(file, copy).expect("writable");
-        }
-        for case in std::fs::read_to_string(stored.join("cases.jsonl")).expect("cases").lines() {
-            let (flags, old): (Vec<String>, GeneratedInputs) = serde_json::from_str(case).expect("a case");
-            let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
-            let writer = start_writer(&url, &folder.path().join("cache"), &flags).await;
-            let new = writer.process(WriteTask::Write(old.function), 7).await.expect("the server works");
+    for case in std::fs::read_to_string(stored.join("cases.jsonl")).expect("cases").lines() {
+        let (flags, old): (Vec<String>, GeneratedInputs) = serde_json::from_str(case).expect("a case");
+        let flags = Vec::from_iter(flags.iter().map(String::as_str).chain(further_flags.iter().copied()));
+        let writer = start_writer(&url, &folder.path().join("cache"), &flags).await;
+        let new = writer.process(WriteTask::Write(old.function), 7).await.expect("the server works");
+
+        if request_count(&script) == 0 {
             let mut new = new.into_result().expect("it has inputs");
             // A template may gain parts that these functions do not use.
             new.generation.prompt_sha256.clone_from(&old.generation.prompt_sha256);
-            assert_eq!(request_count(&script), 0, "{release} {flags:?}");
             assert_eq!((new.examples, new.generation), (old.examples, old.generation), "{release} {flags:?}");
         }
-        assert_eq!(std::fs::read(folder.path().join("cache/format.json")).expect("a file"), br#"{"format":3}"#);
+    }
+
+    assert_eq!(std::fs::read(folder.path().join("cache/format.json")).expect("a file"), br#"{"format":3}"#);
+    request_count(&script)
+}
+
+#[tokio::test]
+async fn the_caches_of_the_releases_answer_the_requests_that_are_still_the_same() {
+    assert_eq!(requests_beside_cache_of("c9f0b18", &[]).await, 0);
+
+    // The wording of these releases is that of the reference profile.
+    for release in ["a76d395", "8f9fe95"] {
+        assert_eq!(requests_beside_cache_of(release, &["--profile", "reference"]).await, 0, "{release}");
+        assert!(requests_beside_cache_of(release, &[]).await > 0, "{release}");
     }
 }
 

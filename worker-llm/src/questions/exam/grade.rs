@@ -21,7 +21,7 @@ pub struct Grade {
     pub has_passed: bool,
     /// What the model got right and wrong, as a part of a sentence.
     pub explanation: String,
-    /// The cause to mend first. Releases before 0.9.0 have not stored it.
+    /// The cause to mend first, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) cause: Option<MistakeCause>,
 }
