@@ -20,7 +20,6 @@
 //! - `attempt`: what the blind reader shows about the prompt, and which calls the prompt gains
 //! - `mend` and `fix_results`: whether the reviewer's fix of a bug is accepted
 //! - `proof`: which answers are scored on the examples of the finished samples
-//! - `compat`: how the messages of older releases are read
 //!
 //! A function with switches takes other steps, which are in the crate `variants`.
 //!
@@ -32,7 +31,6 @@ mod attempt;
 mod batch;
 pub mod builtin;
 mod calls;
-mod compat;
 mod derive;
 mod fix_results;
 mod generated_calls;

@@ -11,7 +11,7 @@ use records::{Call, ExecutedFunction, Function, GeneratedInputs, Origin, reason:
 
 use crate::{
     batch::{CallBatch, NewCall},
-    calls, compat,
+    calls,
     derive::Collect,
     rewrite,
 };
@@ -153,5 +153,5 @@ fn keeps_a_witness(mended: &ExecutedFunction) -> bool {
     let review_of_original = mended.original.as_ref().and_then(|original| original.review.as_ref());
     let witnesses = review_of_original.map(|review| review.witnesses.as_slice()).unwrap_or_default();
 
-    compat::is_fix_of_older_release(witnesses) || calls::in_use(mended).any(|call| witnesses.contains(&call.arguments))
+    calls::in_use(mended).any(|call| witnesses.contains(&call.arguments))
 }

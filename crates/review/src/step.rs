@@ -60,8 +60,8 @@ impl Record {
 /// The `strum` attributes give the names of the phases in the log.
 #[derive(Clone, Debug, AsRefStr, VariantNames)]
 pub enum Phase {
-    /// The model has been asked this. A message of 0.4.0 or older does not say what, and has `None`.
-    Asked(Option<Asked>),
+    /// The model has been asked this.
+    Asked(Asked),
     /// The mutants run on these calls. This happens if the review was unusable, or has found a fault in the function.
     #[strum(serialize = "Measuring")]
     RunningFinalMutants(CallBatch),
@@ -103,7 +103,7 @@ impl Phase {
     /// Returns the name of the phase in the log, such as `Drawing` or `Asked/Review`.
     pub fn name(&self) -> String {
         let detail = match self {
-            Self::Asked(Some(asked)) => asked.as_ref(),
+            Self::Asked(asked) => asked.as_ref(),
             Self::MakingFreshCalls(program) | Self::ComparingProgram(program) => program.as_ref(),
             _ => return self.as_ref().to_owned(),
         };

@@ -43,8 +43,6 @@ struct Script {
     /// The second review drops the calls that contain this.
     unwanted: &'static str,
     is_derived: bool,
-    /// Its messages have no phase and no fresh calls.
-    is_of_0_4: bool,
     /// The samples that the last step has scored, and what it finds.
     scored: Rc<RefCell<Vec<Sample>>>,
     mismatch: Option<String>,
@@ -65,7 +63,6 @@ impl Default for Script {
             jobs: Rc::default(),
             unwanted: "x=-",
             is_derived: false,
-            is_of_0_4: false,
             scored: Rc::default(),
             mismatch: None,
             prompts: Rc::default(),
@@ -192,11 +189,7 @@ impl Script {
                     };
                     // As in a fleet, the record goes through a message.
                     let answer = self.answer(&request.question);
-                    let mut reply = json!(ReviewReply { answer, executed: request.executed, phase: request.phase });
-                    if self.is_of_0_4 {
-                        reply["review"].as_object_mut().map(|review| review.remove("fresh"));
-                        reply.as_object_mut().expect("an object").remove("phase");
-                    }
+                    let reply = json!(ReviewReply { answer, executed: request.executed, phase: request.phase });
                     let ReviewReply { executed, answer, phase } = serde_json::from_value(reply).expect("a reply");
                     (name, Record::InReview(Box::new(executed), Phase::Asked(phase)), Event::Answered(answer))
                 }
@@ -258,23 +251,15 @@ fn dropped_calls_stay_in_the_record_and_out_of_the_sample() {
 }
 
 #[test]
-fn a_message_of_format_4_is_taken() {
+fn a_stored_record_of_format_4_gets_marks() {
     let function = Function { name: "f".into(), code: CODE.into(), ..Function::default() };
-    let mut message =
+    let mut record =
         json!(Script::default().execute(&function, "examples = [dict(x=1), dict(x=2), dict(x=3), dict(x=4)]"));
-    message["review"] = json!({ "attempt": "none", "differences": [1], "counterexamples": 2 });
-    message["answer"] = json!({ "calls": [3] });
-    assert_eq!(records::RecordType::from_name("review_reply"), Some(records::RecordType::ReviewReply));
-    let ReviewReply { executed, answer, phase } = serde_json::from_value(message).expect("a reply");
-    let record = Record::InReview(Box::new(executed), Phase::Asked(phase));
-    let step = machine(&AssembleSettings::default()).next(record, Event::Answered(answer));
-    let (Step::Done(ItemOutcome::Executed(executed))
-    | Step::Run(Record::InReview(executed, Phase::ScoringOwnAnswers), _)) = step
-    else {
-        panic!("{step:?}")
-    };
-    let marks: Vec<_> = executed.executions.iter().map(|it| it.mark).collect();
-    assert_eq!(marks, [None, Some(Mark::Needed), Some(Mark::Dropped), Some(Mark::Test)]);
+    record["review"] = json!({ "attempt": "none", "differences": [1], "counterexamples": 2 });
+
+    let executed: ExecutedFunction = serde_json::from_value(record).expect("a record");
+    let marks: Vec<_> = executed.executions.iter().map(|call| call.mark).collect();
+    assert_eq!(marks, [None, Some(Mark::FailedTest), Some(Mark::Counterexample), Some(Mark::Counterexample)]);
 }
 
 #[test]
@@ -482,18 +467,6 @@ fn a_derived_function_is_mended_once_with_evidence_and_one_of_an_older_run_never
         assert_eq!(review_of(&executed).fault.is_some(), code == CODE);
         assert!(executed.original.is_none());
     }
-}
-
-#[test]
-fn messages_of_0_4_go_on_in_every_phase() {
-    let comparisons = vec![differs_for(&[500, 600]), EQUAL];
-    let script = Script { is_of_0_4: true, comparisons, ..Script::default() };
-    let (executed, steps) = script.with_generators(&[|_| Err("it fails".into()), varied]).run();
-    let expected =
-        "execute REVIEW draw GENERATOR draw execute ATTEMPT fresh compare execute CALLS ATTEMPT fresh compare";
-    assert_eq!(steps, expected);
-    let sample = sample_of(executed);
-    assert!(sample.traits.generator.is_some() && shows(&sample, 500) == Some(true), "{sample:?}");
 }
 
 #[test]

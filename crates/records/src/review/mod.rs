@@ -19,11 +19,10 @@ use crate::{Call, ExecutedFunction, Function};
 /// A function for which inputs are to be written, in a run that may review it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Submitted {
-    /// The function. Its fields stand at the top level of the JSON, where older workers expect them.
+    /// The function.
     #[serde(flatten)]
     pub function: Function,
-    /// Whether the function may be reviewed. This is false if a release without reviews has begun the run.
-    #[serde(default)]
+    /// Whether the function may be reviewed. This is false if the run has no columns for reviews.
     pub reviewable: bool,
 }
 
@@ -35,9 +34,8 @@ pub struct ReviewRequest {
     pub executed: ExecutedFunction,
     /// What to ask.
     pub question: Question,
-    /// Where the review goes on once the answer has come. Messages of release 0.4.0 and older lack this field.
-    #[serde(default)]
-    pub phase: Option<Asked>,
+    /// Where the review goes on once the answer has come.
+    pub phase: Asked,
 }
 
 /// The phase of a review that waits for the model, with what is needed to go on.
@@ -130,8 +128,7 @@ pub struct ReviewReply {
     /// The answer.
     pub answer: ReviewAnswer,
     /// A copy of [`ReviewRequest::phase`].
-    #[serde(default)]
-    pub phase: Option<Asked>,
+    pub phase: Asked,
 }
 
 /// The answer to the [`Question`] of the same name.

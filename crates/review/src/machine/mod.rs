@@ -29,7 +29,7 @@ use records::{
 
 pub use self::written_inputs::extent_for;
 use crate::{
-    calls, compat,
+    calls,
     derive::Collect,
     generated_calls,
     step::{CandidateGenerator, Event, ModelProgram, ModelStep, Phase, Record, SandboxStep, Step},
@@ -127,11 +127,7 @@ impl Machine {
         }
     }
 
-    fn take_answer(&self, executed: Executed, asked: Option<Asked>, answer: ReviewAnswer) -> Step {
-        let asked = asked.or_else(|| compat::infer_question(&executed, &answer, &self.assembler));
-        // An older release has sent an attempt at a function that now gives no prompt.
-        let Some(asked) = asked else { return end_review(executed) };
-
+    fn take_answer(&self, executed: Executed, asked: Asked, answer: ReviewAnswer) -> Step {
         match (asked, answer) {
             (Asked::Review, ReviewAnswer::Review(opinion)) => self.take_review(executed, opinion),
             (Asked::Generator(additions), ReviewAnswer::Generator(source)) => {
@@ -148,7 +144,7 @@ impl Machine {
 
 /// Returns the step that asks the model a question. `asked` comes back with the answer.
 fn ask(executed: Executed, asked: Asked, question: Question) -> Step {
-    let request = ReviewRequest { executed: *executed, question, phase: Some(asked) };
+    let request = ReviewRequest { executed: *executed, question, phase: asked };
     Step::Ask(ModelStep::Review(Box::new(request)))
 }
 
