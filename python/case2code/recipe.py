@@ -20,25 +20,18 @@ from __future__ import annotations
 import argparse
 import json
 import os
-import statistics
-import subprocess
 import sys
-import tempfile
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 
-from . import load, program, vary
-from ._program import environment
-from ._recipe import control, exams, forecast, on_data, on_variants, report, workers
-from ._recipe.builtin_tasks import Reserved
+from ._recipe import compat, control, forecast, on_data, on_variants, report, workers
 from ._recipe.published import read_test_set
 from ._recipe.samples import fingerprint, wording_of
-from ._recipe.scorer import Failure, evaluate
+from ._recipe.scorer import Failure
 from ._recipe.stored import Row, save
 from ._recipe.trial import Trial
 
-# Format 1 has only the stages' scores, on functions of normal size. Format 2 has no adapters and no forecast.
 FORMAT = 3
 MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
 # The defaults of the flags that only one of the two kinds of trial has.
@@ -103,8 +96,7 @@ def _header(file: Path, options: argparse.Namespace) -> Row:
     settings = _settings(options)
     saved = saved or {"format": FORMAT, "settings": settings}
     if "format" not in saved:
-        print(report.of_older_release(saved))
-        print(f"Release 0.5.0 has trained {file.parent} on other tasks. To train again, choose another folder.")
+        print(compat.of_first_format(saved, file))
         sys.exit(0)
     other = [name for name, value in settings.items() if saved["settings"].get(name) != value]
     if saved["format"] > FORMAT or other:
@@ -113,8 +105,7 @@ def _header(file: Path, options: argparse.Namespace) -> Row:
     test_set = options.test_set and file.parent / "results" / f"test-set-{fingerprint(options.test_set)}-after.json"
     has_new_test_set = test_set and not test_set.exists()
     if saved.get("scores") and "sets" not in saved and not has_new_test_set:
-        print(report.of_older_release(saved))
-        print(f"An older release has finished this trial. All its figures are in {file}.")
+        print(compat.of_finished_trial(saved, file))
         sys.exit(0)
     return {"format": saved["format"], "settings": settings}
 
@@ -195,48 +186,6 @@ def main() -> None:
     if not options.data:
         plots.draw_curves(results, options.out / "curve.png")
     print(f"\n{report.table(results)}\nThe figures are in {file}. scores.png and the models are beside it.")
-
-
-# These functions train and score on tasks of normal size. The command does not use them, but other programs may.
-
-
-def benchmark_tasks(out: Path, count: int) -> list[Row]:
-    """So many tasks of the benchmark, evenly from all its functions and numbers of rules."""
-    file = out / "baselines" / "tasks.jsonl"
-    if not file.exists():
-        subprocess.run([program(), "benchmark", "--out", str(file.parent)], env=environment(), check=True)
-    tasks = [json.loads(line) for line in file.read_text().splitlines()]
-    # The 40 functions take turns.
-    return tasks[:count]
-
-
-def score(name: str, tasks: list[Row], max_tokens: int) -> Row:
-    """The number of tasks that a model solves, and its loss on the true answers."""
-    from ._recipe import attempts, network
-
-    examiner = attempts.CodeExaminer(*network.load(name), max_tokens)
-    attempted = examiner.attempts(exams.of_samples(control.added_to(tasks))["tasks"])
-    answers = [it["answer"] for it in attempted]
-    with tempfile.TemporaryDirectory() as folder:
-        solved = evaluate(tasks, answers, Path(folder, "scores"))
-    return {**solved, "answers": answers, "loss": statistics.mean(it["loss"] for it in attempted)}
-
-
-def fine_tune(model: str, folder: Path, options: argparse.Namespace) -> None:
-    from ._recipe.learner import Learner
-
-    learner = Learner(model, lora=False, batch=options.batch or on_variants.SFT_BATCH, max_tokens=0)
-    samples = load(vary(n=options.sft_steps * learner.batch, chat=True, out=options.out / "samples"))
-    lessons = [(row["prompt"][-1]["content"], row["completion"][0]["content"]) for row in samples]
-    learner.train(lessons, on_variants.SEED, folder)
-
-
-def reinforce(model: str, folder: Path, options: argparse.Namespace) -> None:
-    from ._recipe.learner import Learner
-
-    learner = Learner(model, lora=False, batch=options.batch or on_variants.GRPO_BATCH, max_tokens=options.max_tokens)
-    nothing = Reserved({"seen": [], "unseen": []})
-    learner.reinforce(model, nothing, options.out / "curriculum.json", folder, options.grpo_steps, learner.batch)
 
 
 if __name__ == "__main__":

@@ -42,12 +42,12 @@ class Options(unittest.TestCase):
 
     def test_what_cannot_act_gives_a_warning(self):
         reviewer = {"model": "big one", "price": (2, 8), "extra_body": {"top_k": 20}}
-        said = self.run_with(SOURCE, dry_run=True, price=(1, 4), review=False, reviewer=reviewer, frugl=False)
+        said = self.run_with(SOURCE, dry_run=True, price=(1, 4), review=False, reviewer=reviewer)
         self.assertIn("--reviewer has no effect with --review off", said)
-        self.assertIn("did you mean `frugal`?", said)
 
     def test_an_error_carries_its_reason(self):
-        for options, reason in ({"shown": (1, 2)}, "at least 3"), ({"chatt": True}, "`chat`"), ({"sed": 1}, "--seed"):
+        misspelt = ({"chatt": True}, "`chat`"), ({"frugl": False}, "`frugal`"), ({"sed": 1}, "--seed")
+        for options, reason in ({"shown": (1, 2)}, "at least 3"), *misspelt:
             with self.assertRaises(subprocess.CalledProcessError) as caught:
                 self.run_with(SOURCE, **options)
             self.assertIn(reason, str(pickle.loads(pickle.dumps(caught.exception))))

@@ -59,14 +59,3 @@ def table(results: Row) -> str:
     for name, it in results.get("groups", {}).items():
         parts.append(f"groups with mixed rewards, {name}: {it['mixed']:.0%} of {it['groups']}")
     return "\n\n".join([*parts, LEGEND])
-
-
-def of_older_release(saved: Row) -> str:
-    """The figures of a trial on built-in tasks, as formats 1 and 2 have them."""
-    lines = []
-    for stage, it in saved["scores"].items():
-        lines.append(f"{stage}: {it['solved']} of {it['tasks']} held-out tasks solved, loss {it['loss']:.3f}")
-        lines += [f"  {name}: {cell(share(own), '.0%')}" for name, own in it.get("sets", {}).items()]
-    for when, it in saved.get("test_set", {}).items():
-        lines.append(f"test set {when} training: {it['solved']} of {it['tasks']}")
-    return "\n".join(lines)

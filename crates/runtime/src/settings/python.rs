@@ -23,8 +23,7 @@ pub(super) fn add_options(program: &Command, arguments: &mut Vec<OsString>) -> R
     let mut switched_off = Vec::new();
     for (key, value) in serde_json::from_str::<Map<String, Value>>(&options)? {
         let Some(flag) = flags.iter().find(|flag| python_name(flag).as_ref() == Some(&key)) else {
-            report_unknown_option(command, &flags, &key, &value)?;
-            continue;
+            return Err(unknown_option(command, &flags, &key));
         };
         if value.is_object() && !values::TAKING_OBJECTS.contains(&key.as_str()) {
             return Err(Failure::Usage(format!("`{key}` takes no dict")));
@@ -43,17 +42,9 @@ fn python_name(flag: &Arg) -> Option<String> {
     Some(flag.get_long()?.replace('-', "_"))
 }
 
-/// Handles an option `key` that none of the `flags` has, usually by failing. If the value is `False`, `None` or an
-/// empty list, this only warns, because earlier releases have accepted these values under any name.
-fn report_unknown_option(command: &Command, flags: &[&Arg], key: &str, value: &Value) -> Result<(), Failure> {
+/// The error for an option `key` that none of the `flags` has.
+fn unknown_option(command: &Command, flags: &[&Arg], key: &str) -> Failure {
     let known: Vec<String> = flags.iter().filter_map(|flag| python_name(flag)).collect();
     let hint = suggestion(key, known.iter().map(String::as_str));
-    let problem = format!("`{}` has no option `{key}`{hint}", command.get_name());
-
-    let sets_nothing = *value == false || values::texts(key, value).is_empty();
-    if !sets_nothing {
-        return Err(Failure::Usage(problem));
-    }
-    tracing::warn!("{problem}");
-    Ok(())
+    Failure::Usage(format!("`{}` has no option `{key}`{hint}", command.get_name()))
 }
