@@ -15,7 +15,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 PROGRAMS, SOURCE = (Path(argument).resolve() for argument in sys.argv[1:])
-LISTED = "".join(path.read_text() for path in Path(__file__).parent.glob("*.txt"))
 
 
 def output(program: str, *arguments: str) -> str:
@@ -31,11 +30,8 @@ def command_line(command: str) -> Iterator[str]:
         yield f"argument {command} {position} {name}"
     yield from (f"variable {name}" for name in re.findall(r"\[env:\s+(\w+)", text))
     shown = re.findall(r"^  (?:-\w,|   ) (--[\w-]+)", text, re.MULTILINE)
-    # A flag that the help hides may still work.
-    for flag in {*shown, *re.findall(rf"^flag {command} (--[\w-]+)$", LISTED, re.MULTILINE)}:
+    for flag in shown:
         answer = output(*command.split(), f"{flag}=?", "--help")
-        if "unexpected argument" in answer:
-            continue
         yield f"flag {command} {flag}"
         values = re.search(r"(?:possible values:|: choose) ([^\]\n]+)", answer)
         if answer.startswith("error") and values:
@@ -51,14 +47,14 @@ def settings(flags: set[str], scratch: Path) -> Iterator[str]:
             yield f"variable CASE2CODE_{key.upper()}"
 
 
-def columns(options: list[str], scratch: Path) -> Iterator[str]:
-    out = scratch / "".join(["out", *options])
+def columns(scratch: Path) -> Iterator[str]:
+    out = scratch / "out"
     rejected = scratch / "rejected.py"
     rejected.write_text("def f():\n    pass\n")
     inputs = [str(SOURCE / "examples/roman.py"), str(rejected)]
     sandbox = os.environ.get("TEST_SANDBOX", "namespace")
     flags = ["--writer=builtin", f"--sandbox={sandbox}", "--format=jsonl", f"--out={out}"]
-    log = output("case2code", "run", *inputs, *flags, *options)
+    log = output("case2code", "run", *inputs, *flags)
     for kind, folder in [("sample", "data"), ("rejection", "rejected")]:
         rows = [json.loads(row) for part in out.glob(f"{folder}/*.jsonl") for row in part.read_bytes().splitlines()]
         if not rows:
@@ -100,11 +96,9 @@ def main() -> None:
     commands = [f"case2code {name}" for name in names if name != "help"] + ["worker-llm", "worker-exec"]
     lines = {line for command in commands for line in command_line(command)}
     with tempfile.TemporaryDirectory() as scratch:
-        # These two flags were never read from a settings file.
+        # These two flags are not read from a settings file.
         flags = set(re.findall(r" --([\w-]+)", "\n".join(lines))) - {"out", "dry-run"}
-        lines.update(in_source(), settings(flags, Path(scratch)), columns([], Path(scratch)))
-        if "legacy-columns" in flags:
-            lines.update(columns(["--legacy-columns"], Path(scratch)))
+        lines.update(in_source(), settings(flags, Path(scratch)), columns(Path(scratch)))
     print("\n".join(sorted(lines)))
 
 

@@ -21,10 +21,10 @@ const OF_SERVICES: &str = "sandbox python sandbox-image runtime slots sandbox-pr
 
 /// The commands that run the whole stage to which a group belongs. The tests of that stage show its flags.
 const WHOLE_STAGES: [(&str, &str); 4] = [
-    ("collect", "run collect submit"),
+    ("collect", "run collect"),
     ("writer", "run retry"),
     ("exec", "run retry execute solve"),
-    ("assemble", "run assemble sink"),
+    ("assemble", "run assemble"),
 ];
 
 /// Flags that need special input or much time to show, and `--n` where a command has its own.
@@ -44,7 +44,6 @@ const PROBES: [(&str, &[&str]); 5] = [
             "--profile reference",
             "--format jsonl",
             "--chat",
-            "--legacy-columns",
             "--keep-raw | --format reference",
             "--for-eval | --format reference",
             "--task deduction",
@@ -107,7 +106,7 @@ fn each_offered_flag_of_a_shared_group_is_known_to_act() {
             unknown.extend(offered.into_iter().filter(|flag| !is_known(flag)).map(|flag| format!("{name} --{flag}")));
         }
     }
-    assert!(unknown.is_empty(), "add a probe here, or list them in cli/idle.rs: {unknown:#?}");
+    assert!(unknown.is_empty(), "add a probe here, or list them in the command's `UnreadFlags`: {unknown:#?}");
 }
 
 /// What a command prints, writes as samples, and asks the model.
@@ -167,13 +166,38 @@ fn each_probed_flag_changes_the_output() {
 }
 
 #[test]
-fn an_idle_flag_leaves_the_help_and_gives_a_warning() {
+fn a_command_refuses_the_flags_that_it_does_not_read() {
     let folder = tempfile::tempdir().expect("a folder");
-    assert!(!listed("vary --help", "      --").iter().any(|flag| flag == "mutants" || flag == "metrics-addr"));
-    fs::write(folder.path().join("fleet.toml"), "stability = false\nmetrics_addr = '127.0.0.1:0'\n").expect("a file");
-    let line = "vary --size small --n 1 --out out --mutants=5 --config fleet.toml";
-    let said = expect_exit(0, folder.path(), line);
-    assert!(said.contains("--mutants has no effect in `vary`") && said.matches("no effect").count() == 1, "{said}");
+    for line in [
+        "vary --n 1 --out out --shown",
+        "vary --n 1 --out out --metrics-addr",
+        "doctor --slots",
+        "doctor --rounds",
+        "benchmark --out out --n",
+        "solve samples --out out --n",
+        "eval --data none --out out --mutants",
+        "write-inputs --review",
+    ] {
+        let said = expect_exit(2, folder.path(), &format!("{line} 5"));
+        let flag = line.rsplit(' ').next().expect("a flag");
+        assert!(said.contains(&format!("unexpected argument '{flag}'")), "{line}: {said}");
+    }
+
     let said = expect_exit(2, folder.path(), "eval --data none --out none --completions none --temperature 1");
     assert!(said.contains("--temperature has no effect with --completions"), "{said}");
+}
+
+#[test]
+fn one_settings_file_and_one_environment_serve_all_commands() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let settings = "stability = false\nshown = '4..6'\nmetrics_addr = '127.0.0.1:0'\n";
+    fs::write(folder.path().join("fleet.toml"), settings).expect("a file");
+
+    let mut vary = command(folder.path(), "vary --size small --n 1 --out out");
+    let output = vary.env("CASE2CODE_CONFIG", "fleet.toml").env("CASE2CODE_MAX_OUTPUT_CHARS", "1").output();
+    let output = output.expect("it starts");
+
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && !said.contains("no effect"), "{said}");
+    assert!(expect_exit(0, folder.path(), "vary --size small --n 1 --out out").contains("complete already"));
 }

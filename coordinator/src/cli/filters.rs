@@ -20,7 +20,12 @@ use queue::{
 };
 use records::{FilterCounts, Record, Rejection};
 use runtime::{
-    command::Context, error::Failure, profile::ProfileArg, shutdown::CancellationToken, telemetry::register,
+    command::Context,
+    error::Failure,
+    profile::ProfileArg,
+    settings::{Subset, UnreadFlags},
+    shutdown::CancellationToken,
+    telemetry::register,
 };
 use sandbox::{
     Executor,
@@ -113,15 +118,19 @@ pub(crate) struct WriteInputsArgs {
     #[command(flatten)]
     profile: ProfileArg,
     #[command(flatten)]
-    writer: WriterSettings,
+    writer: Subset<WriterSettings, Self>,
     #[command(flatten)]
     seed: SeedArg,
+}
+
+impl UnreadFlags for WriteInputsArgs {
+    const UNREAD: &[&str] = &["frugal", "review"];
 }
 
 impl WriteInputsArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let seed = self.seed.seed.unwrap_or(0);
-        let settings = self.writer.under(self.profile.profile).without_auto();
+        let settings = self.writer.clone().under(self.profile.profile).without_auto();
         let budget = settings.budget(Usage::default())?;
         let writer = runtime::shutdown::unless_stopped(&context.stop, Writer::start(&settings, budget.clone())).await?;
         register(&context.telemetry.registry, writer.metrics().collectors()).map_err(anyhow::Error::from)?;

@@ -3,8 +3,6 @@
 
 use clap::{Arg, Command};
 
-use super::idle;
-
 /// What `-h` shows for one command.
 struct CommandHelp {
     name: &'static str,
@@ -21,39 +19,18 @@ struct HelpSection {
 }
 
 /// All visible commands, in the order of the help.
-const SECTIONS: [HelpSection; 5] = [
+const SECTIONS: [HelpSection; 4] = [
     HelpSection { heading: "Making samples", commands: MAKING_SAMPLES },
     HelpSection { heading: "Training and scoring", commands: TRAINING_AND_SCORING },
     HelpSection { heading: "Inspecting and managing runs", commands: MANAGING_RUNS },
     HelpSection { heading: "Single stages", commands: SINGLE_STAGES },
-    HelpSection { heading: "The old fleet (new runs use `run --fleet`)", commands: OLD_FLEET },
 ];
 
 const MAKING_SAMPLES: &[CommandHelp] = &[
     CommandHelp {
         name: "run",
         example: "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
-        common: &[
-            "dry-run",
-            "max-samples",
-            "derive",
-            "variants",
-            "imports",
-            "validation",
-            "chat",
-            "format",
-            "llm-url",
-            "model",
-            "reviewer",
-            "batch",
-            "cache",
-            "price",
-            "max-cost",
-            "fleet",
-            "parts",
-            "part",
-            "sandbox",
-        ],
+        common: &["dry-run", "max-samples", "sample", "exclude", "llm-url", "model", "cache", "task", "chat"],
     },
     CommandHelp {
         name: "retry",
@@ -155,19 +132,6 @@ const SINGLE_STAGES: &[CommandHelp] = &[
     },
 ];
 
-const OLD_FLEET: &[CommandHelp] = &[
-    CommandHelp {
-        name: "submit",
-        example: "corpus/ --run demo",
-        common: &["run", "amqp-url", "parts", "part", "derive", "imports", "max-functions", "validation"],
-    },
-    CommandHelp {
-        name: "sink",
-        example: "--run demo --out OUT",
-        common: &["run", "amqp-url", "parts", "part", "chat", "format"],
-    },
-];
-
 /// Pairs of a heading and the ids of the options that are moved under it. clap puts an option under the heading of its
 /// settings struct, or else under that of the struct before it. These options are in no struct with a heading, and
 /// would end up under a wrong one.
@@ -205,7 +169,6 @@ pub(super) fn arrange(program: Command) -> Command {
         .mut_subcommand("eval", adapt_eval)
         .mut_subcommand("solve", adapt_solve)
         .mut_args(|option| with_heading(option).hide_short_help(true));
-    let program = idle::accept(program);
 
     let commands = list_of_commands(&program);
     let template = format!("{{about}}\n\n{{usage-heading}} {{usage}}\n{commands}\nOptions:\n{{options}}{{after-help}}");
@@ -292,9 +255,7 @@ fn first_sentence(text: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
-    use super::{super::Cli, CommandHelp, all_command_help, arrange};
+    use super::{super::program, CommandHelp, all_command_help};
 
     /// The options that have an entry of their own. Descriptions, which may name others, are indented further.
     fn listed(help: &str) -> Vec<&str> {
@@ -303,7 +264,7 @@ mod tests {
 
     #[test]
     fn each_command_has_a_valid_example_and_its_common_options() {
-        let mut program = arrange(Cli::command());
+        let mut program = program();
         let entries = Vec::from_iter(all_command_help());
         assert_eq!(entries.len(), program.get_subcommands().filter(|command| !command.is_hide_set()).count());
         program.build();
@@ -312,11 +273,24 @@ mod tests {
             assert!(program.clone().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
             let command = program.find_subcommand_mut(name).expect("a command");
             let (long, short) = (command.render_long_help().to_string(), command.render_help().to_string());
-            for option in command.get_arguments().filter(|flag| !flag.is_hide_set()).filter_map(clap::Arg::get_long) {
+            for option in command.get_arguments().filter_map(clap::Arg::get_long) {
                 assert!(listed(&long).contains(&option), "`{name} --help` lacks --{option}");
             }
             assert!(common.iter().all(|option| listed(&short).contains(option)), "{short}");
             assert!(listed(&short).len() <= 22 && short.contains("Example:"), "{short}");
         }
+    }
+
+    #[test]
+    fn the_short_help_of_run_fits_on_one_screen() {
+        let mut program = program().term_width(100);
+        program.build();
+        let help = program.find_subcommand_mut("run").expect("a command").render_help().to_string();
+
+        assert!(help.lines().count() <= 40 && help.lines().all(|line| line.chars().count() <= 100), "{help}");
+        for option in ["out", "llm-url", "task", "sample", "exclude"] {
+            assert!(listed(&help).contains(&option), "--{option} is missing in {help}");
+        }
+        assert!(help.trim_end().ends_with("`--help` lists all options."), "{help}");
     }
 }

@@ -10,7 +10,7 @@ use sandbox::{
     settings::{CheckArgs, ExecOutput},
 };
 
-use super::{idle, prompt_files};
+use super::prompt_files;
 use crate::{command::StayArgs, run::fleet::args::FleetArgs};
 pub(super) use runtime::settings::warn_of;
 
@@ -21,7 +21,7 @@ struct FlagOverride {
     overridden: &'static [&'static str],
 }
 
-const OVERRIDES: [FlagOverride; 8] = [
+const OVERRIDES: [FlagOverride; 7] = [
     FlagOverride {
         flag: "profile",
         value: "reference",
@@ -39,7 +39,6 @@ const OVERRIDES: [FlagOverride; 8] = [
         ],
     },
     FlagOverride { flag: "collect", value: "reference", overridden: &["max-code-chars", "min-lines"] },
-    FlagOverride { flag: "format", value: "reference", overridden: &["legacy-columns"] },
     FlagOverride { flag: "review", value: "off", overridden: &["reviewer", "reader"] },
     FlagOverride {
         flag: "writer",
@@ -60,10 +59,9 @@ const OVERRIDES: [FlagOverride; 8] = [
     FlagOverride { flag: "variants", value: "0", overridden: &["distractors"] },
 ];
 
-/// Warns of the flags that the command ignores, either always or when a certain other flag is given.
+/// Warns of the flags that the command ignores because of its other flags.
 pub(super) fn warn(command: &str, given: &ArgMatches) {
-    warn_of(idle::flags_of(command), &format!("in `{command}`"));
-    warn_of_overridden(command, given);
+    warn_of_overridden(given);
     warn_of_skipped_filters(given);
     warn_of_unknown_licenses(given);
     prompt_files::warn(command, given);
@@ -83,10 +81,7 @@ pub(super) fn warn(command: &str, given: &ArgMatches) {
     }
 }
 
-fn warn_of_overridden(command: &str, given: &ArgMatches) {
-    // Idle flags are those that the command never reads. `warn` has named them already, so they are skipped here.
-    let idle_flags = idle::flags_of(command);
-
+fn warn_of_overridden(given: &ArgMatches) {
     for FlagOverride { flag: cause, value, overridden } in OVERRIDES {
         if !has_value(given, cause, value) {
             continue;
@@ -95,7 +90,7 @@ fn warn_of_overridden(command: &str, given: &ArgMatches) {
         for flag in overridden {
             // A flag that switches something off agrees with its override, and needs no warning.
             let switches_off = has_value(given, flag, "0") || has_value(given, flag, "off");
-            if is_set(flag) && !switches_off && !idle_flags.contains(flag) {
+            if is_set(flag) && !switches_off {
                 tracing::warn!("--{flag} has no effect with --{cause} {value}");
             }
         }
@@ -110,10 +105,7 @@ fn warn_of_skipped_filters(given: &ArgMatches) {
 
     for rule in values_of(given, "skip-filters") {
         let is_rule_of_reference = rule == "nothing_returned" || rule == "prompt_too_long";
-        // This check has moved from the filters of `assemble` to the collector's screens.
-        if rule == "context_too_long" {
-            tracing::warn!("--skip-filters context_too_long has no effect; give it to --without-screens");
-        } else if has_value(given, "profile", "reference") && !is_rule_of_reference {
+        if has_value(given, "profile", "reference") && !is_rule_of_reference {
             tracing::warn!(
                 "--skip-filters {} has no effect, because the reference profile lacks that rule",
                 rule.display()

@@ -3,11 +3,11 @@
 
 use std::{fs, path::Path};
 
-use clap::{Arg, Command, CommandFactory as _};
+use clap::{Arg, Command};
 use queue::worker_process::WorkerProcess;
 use records::reason::{Reason, StageName};
 
-use super::{Cli, help};
+use super::{help, program};
 
 const FLAGS_INTRODUCTION: &str = "\
 # Commands and flags
@@ -17,7 +17,6 @@ This page is generated from `--help`. Most flags can also be set in [an environm
 
 const WORKERS_INTRODUCTION: &str = "\
 The flags that affect samples come from each run's [plan](fleet.md#the-plan), so pass those to `case2code run --fleet`.
-A worker reads them itself only in [the old fleet](legacy.md).
 ";
 
 const REASONS_INTRODUCTION: &str = "\
@@ -29,7 +28,7 @@ switch a check off. This page is generated from the texts that `report.html` sho
 
 /// Returns the page with one section for each command and each worker.
 fn flags_page() -> String {
-    let mut program = help::arrange(Cli::command());
+    let mut program = program();
     program.build();
     let workers = [worker_llm::process::command(), worker_exec::process::command()].map(WorkerProcess::with_flags);
 
@@ -67,7 +66,7 @@ fn about(command: &Command) -> String {
 fn section(title: &str, command: &Command, introduction: &str) -> String {
     let mut text = format!("\n## {title}\n\n{}\n\n{introduction}", about(command));
 
-    let is_listed = |option: &&Arg| !option.is_hide_set() && !["help", "version"].contains(&option.get_id().as_str());
+    let is_listed = |option: &&Arg| !["help", "version"].contains(&option.get_id().as_str());
     let mut options: Vec<&Arg> = command.get_arguments().filter(is_listed).collect();
     options.sort_by_key(|option| (!option.is_positional(), option.get_help_heading().is_some()));
 

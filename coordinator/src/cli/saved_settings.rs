@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use assemble::{ShownRange, Task};
+use assemble::{AssembleSettings, ShownRange, Task};
 use clap::{ArgMatches, FromArgMatches};
 use dataset::output::counts::has_task;
 use runtime::{error::Failure, format::MAX_SHARD_SIZE, manifest::Identity, output_folder::saved_identity};
@@ -42,6 +42,8 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     }
 
     let mut settings: Map<_, _> = identity.settings().clone().into_iter().filter_map(as_setting).collect();
+    compat::retired_flags::remove(&mut settings);
+
     // A run stores `answer` even if the user gave none. The default must not come back as if it were a flag.
     if is_answer_implied(&settings) {
         settings.remove("answer");
@@ -63,6 +65,26 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
         settings.remove("sandbox");
     }
     Ok(settings)
+}
+
+/// Gives `vary` those settings of its saved output which flags cannot carry.
+pub fn complete_vary(samples: &mut AssembleSettings, given: &ArgMatches) {
+    if let Some(out) = path_of(given, "out")
+        && let Ok(Some(saved)) = saved_identity(out)
+    {
+        compat::retired_flags::restore_vary(&saved, samples);
+    }
+}
+
+/// The run's range of shown examples, if the user gave only its maximum, as in `--shown 6`. The default minimum may have
+/// changed since the run began, and must not count as another setting.
+pub fn shown_of_run(given: &ArgMatches) -> Option<ShownRange> {
+    let given_text = given.get_raw("shown")?.next()?.to_str()?;
+    let maximum: usize = given_text.parse().ok()?;
+
+    let run = identity_to_continue("run", given).ok()??;
+    let saved: ShownRange = run.settings().get("shown")?.as_str()?.parse().ok()?;
+    if saved.max == maximum { Some(saved) } else { None }
 }
 
 /// The identity of the work that `command` continues, if there is any.
@@ -97,17 +119,6 @@ fn path_of<'a>(given: &'a ArgMatches, id: &str) -> Option<&'a Path> {
 fn is_answer_implied(settings: &Map<String, Value>) -> bool {
     let has = |name: &str, value: Value| settings.get(name) == Some(&value);
     has("profile", "strict".into()) && has("answer", "clean".into()) && has("docstrings", false.into())
-}
-
-/// The run's range of shown examples, if the user gave only its maximum, as in `--shown 6`. The default minimum may have
-/// changed since the run began, and must not count as another setting.
-pub fn shown_of_run(command: &str, given: &ArgMatches) -> Option<ShownRange> {
-    let given_text = given.try_get_raw("shown").ok().flatten()?.next()?.to_str()?;
-    let maximum: usize = given_text.parse().ok()?;
-
-    let settings = of_run(command, given).ok()?;
-    let saved: ShownRange = settings.get("shown")?.as_str()?.parse().ok()?;
-    if saved.max == maximum { Some(saved) } else { None }
 }
 
 /// Turns an entry of an identity into a flag and its value. Most entries have the name of their flag. Returns `None` for

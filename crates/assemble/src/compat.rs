@@ -1,4 +1,4 @@
-//! Handles the records, runs and flags of older releases.
+//! Handles the records and runs of older releases.
 
 use records::{ExecutedFunction, Execution, Mark, reason::Reason};
 use serde_json::Value;
@@ -18,8 +18,8 @@ impl AssembleSettings {
     /// shows at most ten examples. [`Self::with_names_of_run`] is applied too.
     pub fn for_run(&self, identity: &Value) -> Self {
         let item_rules = identity["item_rules"].as_u64();
-        let is_of_older_run = item_rules.is_none_or(|version| version < ITEM_RULES_AFTER_0_8);
-        Self { is_of_older_run, ..self.with_names_of_run(identity) }
+        let has_form_of_test_set = item_rules.is_none_or(|version| version < ITEM_RULES_AFTER_0_8);
+        Self { has_form_of_test_set, ..self.with_names_of_run(identity) }
     }
 
     /// Turns `--names auto` into `--names keep` if 0.9.0 or an older release has begun the run with this identity. The
@@ -31,11 +31,30 @@ impl AssembleSettings {
         let names = if self.names == Names::Auto && lacks_masked_column { Names::Keep } else { self.names };
         Self { names, ..self.clone() }
     }
+
+    /// Takes those of a run's `stored` settings that only the flags of 0.11.0 and older could set: `--legacy-columns`,
+    /// and the [`retired_rule`] of `--skip-filters`.
+    pub fn restore_retired(&mut self, stored: &Self) {
+        self.legacy_columns = stored.legacy_columns;
+
+        for (position, name) in stored.skip_filters.iter().enumerate() {
+            if retired_rule(name).is_some() {
+                self.skip_filters.insert(position.min(self.skip_filters.len()), name.clone());
+            }
+        }
+    }
+
+    /// A copy without what [`Self::restore_retired`] takes, so that flags can express it.
+    pub fn without_retired(&self) -> Self {
+        let mut settings = Self { legacy_columns: false, ..self.clone() };
+        settings.skip_filters.retain(|name| retired_rule(name).is_none());
+        settings
+    }
 }
 
-/// Recognizes a name that `--skip-filters` still accepts, although it switches nothing off.
+/// Recognizes a name that the `skip_filters` of a stored run may have, although it switches nothing off.
 ///
-/// The first release checked `context_too_long` in this crate. Now only `collect` checks it.
+/// The first release checked `context_too_long` in this crate, and releases up to 0.11.0 accepted the name.
 pub(crate) fn retired_rule(name: &str) -> Option<Reason> {
     (name == Reason::ContextTooLong.as_str()).then_some(Reason::ContextTooLong)
 }

@@ -23,7 +23,7 @@
 //! - [`chosen`] makes samples from examples that the caller has chosen.
 //! - [`control`] shuffles the outputs of a prompt.
 //!
-//! `compat` has all logic for the records and runs of older releases.
+//! `compat` converts the old forms of stored records and settings.
 //!
 //! Filters read the syntax tree and the kinds of mutants, never the layout or the names of locals. All random choices
 //! come from the run's seed and the sample's id.

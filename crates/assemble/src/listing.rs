@@ -65,8 +65,7 @@ pub fn listing(executed: &ExecutedFunction, is_wanted: impl Fn(usize) -> bool, a
         }
     }
 
-    let keeps_docstrings = true;
-    groups.into_listing(for_reviewer(&in_use.function.program(), keeps_docstrings))
+    groups.into_listing(for_reviewer(&in_use.function.program()))
 }
 
 struct ListedCall<'a> {

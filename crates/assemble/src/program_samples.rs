@@ -177,9 +177,10 @@ impl InductionWriter<'_> {
 
         let mut design = match settings.profile {
             Profile::Strict => self.strict_design(random)?,
-            Profile::Reference => {
-                SampleDesign::showing(select::reference(examples, settings.is_of_older_run, random), self.candidate)
-            }
+            Profile::Reference => SampleDesign::showing(
+                select::reference(examples, settings.has_form_of_test_set, random),
+                self.candidate,
+            ),
         };
 
         let mut program = PreparedProgram::clone(program);

@@ -82,7 +82,7 @@ pub(crate) fn assemble_inductions(
     mut executed: ExecutedFunction,
     assembler: &Assembler,
 ) -> Result<Vec<AssembledSample>, Box<Rejection>> {
-    if executed.function.has_long_context && !assembler.skips(Reason::ContextTooLong) {
+    if executed.function.has_long_context {
         let detail = "it needs more other code than examples can show";
         return Err(Box::new(Rejection::of(&executed, Reason::NotInferable, detail)));
     }

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use basics::{profile::Profile, usage::UsageError};
 use clap::{Args as _, FromArgMatches as _};
+use records::reason::Reason;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -172,9 +173,8 @@ pub struct AssembleSettings {
     /// Write prompts and completions as lists of messages, for models with a chat template
     #[arg(long)]
     pub chat: bool,
-    /// Also write the columns `output` and `messages`, for programs that read them. TRL cannot train on such samples.
-    /// `--format reference` ignores this
-    #[arg(long)]
+    /// Whether samples also have the columns `output` and `messages`. This is no flag: only a stored run has it.
+    #[arg(skip)]
     #[serde(default)]
     pub legacy_columns: bool,
     /// With `--format reference`, also write the columns of the published intermediate files (`code`, `func_name`,
@@ -222,14 +222,22 @@ pub struct AssembleSettings {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wording_text: Option<String>,
-    /// Whether 0.8.0 or an older release has begun the run. This is no flag: [`Self::for_run`] sets it.
+    /// Whether the reference profile has the wording of the test set, and shows at most ten examples. This is no flag: [`Self::for_run`] sets it.
     #[arg(skip)]
     #[serde(skip)]
-    pub is_of_older_run: bool,
+    pub has_form_of_test_set: bool,
     /// Switch off filters. A filter is named by its rejection reason (`identity`, `constant_output` …);
     /// separate several by commas
-    #[arg(long, value_delimiter = ',', value_name = "REASON,…")]
+    #[arg(long, value_delimiter = ',', value_name = "REASON,…", value_parser = name_of_filter)]
     pub skip_filters: Vec<String>,
+}
+
+/// Reads one name of `--skip-filters`. [`super::Assembler::new`] checks that there is such a filter.
+fn name_of_filter(name: &str) -> Result<String, &'static str> {
+    if name == Reason::ContextTooLong.as_str() {
+        return Err("this is a check of the collector; give it to --without-screens");
+    }
+    Ok(name.to_owned())
 }
 
 impl Default for AssembleSettings {
@@ -246,7 +254,7 @@ impl AssembleSettings {
     pub(crate) fn base_wording(&self) -> BaseWording {
         match self.profile {
             Profile::Strict => BaseWording::Strict,
-            Profile::Reference if self.for_eval || self.is_of_older_run => BaseWording::TestSet,
+            Profile::Reference if self.for_eval || self.has_form_of_test_set => BaseWording::TestSet,
             Profile::Reference => BaseWording::Reference,
         }
     }

@@ -26,8 +26,8 @@ use super::{
     settings::{MIN_EXAMPLES, ShownRange},
 };
 
-/// How many examples a prompt of the reference profile shows. The maximum applies only to runs that an older release
-/// has begun.
+/// How many examples a prompt of the reference profile shows. The maximum applies only with
+/// [`crate::AssembleSettings::has_form_of_test_set`].
 const REFERENCE_RANGE: ShownRange = ShownRange { min: 3, max: 10 };
 
 /// Chooses the shown examples and the tests for the strict profile.

@@ -71,7 +71,7 @@ pub const SAMPLES: [Column; 39] = samples(ColumnType::Text, ColumnType::Text);
 /// The columns of `data/` with `--chat`.
 pub const CHAT_SAMPLES: [Column; 39] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
-/// The further columns of `data/` with `--legacy-columns`.
+/// The further columns of `data/` in a run that has stored `legacy_columns`.
 pub const LEGACY: [Column; 2] = [
     column("output", ColumnType::Text, "the same text as `completion`"),
     column("messages", ColumnType::Conversation, "question and answer as a conversation; remove this column for TRL"),

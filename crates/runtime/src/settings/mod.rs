@@ -8,6 +8,7 @@
 mod file;
 mod python;
 mod startup;
+mod subset;
 mod unread;
 mod values;
 
@@ -22,7 +23,12 @@ use clap::{
 use serde_json::{Map, Value};
 
 use self::file::read_file;
-pub use self::{file::check_keys, startup::retry_while_unavailable, unread::suggestion};
+pub use self::{
+    file::check_keys,
+    startup::retry_while_unavailable,
+    subset::{Subset, UnreadFlags},
+    unread::suggestion,
+};
 use crate::error::Failure;
 
 /// Options that say what a single command does. They have no effect in a settings file.
@@ -112,8 +118,7 @@ fn added_arguments(
     };
     let mut flags: Vec<&Arg> = program.get_arguments().collect();
     if let Some(subcommand) = subcommand {
-        // A subcommand may have its own copy of a global flag, which must not be added twice.
-        flags.extend(subcommand.get_arguments().filter(|flag| !flag.is_global_set()));
+        flags.extend(subcommand.get_arguments());
     }
 
     let mut added = Vec::new();
@@ -125,8 +130,8 @@ fn added_arguments(
     // In a deployment with containers, all subcommands get the same settings file through an environment variable.
     // Keys that a subcommand does not read are normal there, so they are mentioned only if `--config` is typed.
     if subcommand.is_none() || has_flag(typed_arguments(), "config") {
-        let visible_flags = flags.iter().filter(|flag| flag.get_long().is_some() && !flag.is_hide_set());
-        let read_keys: Vec<&str> = visible_flags.map(|flag| flag.get_id().as_str()).collect();
+        let named_flags = flags.iter().filter(|flag| flag.get_long().is_some());
+        let read_keys: Vec<&str> = named_flags.map(|flag| flag.get_id().as_str()).collect();
         unread::note_keys(file, &read_keys);
     }
     Ok(added)
