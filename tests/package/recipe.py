@@ -7,14 +7,12 @@ import subprocess
 import sys
 import tempfile
 import unittest
-from argparse import Namespace
 from pathlib import Path
 from unittest import mock
 
 import case2code
 import torch
 import trl
-from case2code import recipe
 from case2code._recipe import attempts, exams, learner, network, samples
 from safetensors.torch import load_file
 from tiny_model import make_tiny_model
@@ -108,15 +106,6 @@ class Recipe(unittest.TestCase):
         (self.folder / "variants" / "scores.json").write_text(json.dumps(older))
         self.assertIn("grpo: 0 of 2 held-out tasks solved", subprocess.check_output(command, text=True))
         self.assertEqual(self.scores("variants"), older)
-
-    def test_the_released_functions_train_and_score(self):
-        out = self.folder / "functions"
-        options = Namespace(out=out, batch=2, sft_steps=2, grpo_steps=1, max_tokens=4)
-        recipe.fine_tune(self.model, out / "sft", options)
-        recipe.reinforce(str(out / "sft"), out / "grpo", options)
-        before, after = (recipe.score(model, self.rows, 4) for model in (self.model, str(out / "grpo")))
-        self.assertEqual((after["solved"], after["tasks"]), (0, len(self.rows)))
-        self.assertLess(after["loss"], before["loss"])
 
 
 if __name__ == "__main__":

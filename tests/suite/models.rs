@@ -1,9 +1,6 @@
 //! Models that think, that give nothing usable, or that cache only up to a breakpoint.
 
-use std::{
-    fs,
-    sync::{Arc, Mutex},
-};
+use std::sync::{Arc, Mutex};
 
 use axum::http::StatusCode;
 use serde_json::{Value, json};
@@ -118,15 +115,4 @@ fn only_a_model_that_needs_breakpoints_gets_them() {
         }
     }
     assert_eq!(std::collections::BTreeSet::from_iter(scene.asked("review")).len(), 2, "all models read the same text");
-}
-
-#[test]
-fn cached_answers_of_0_7_are_not_paid_for_again() {
-    let scene = scene_behind(1, |request, model| model(&request));
-    fs::write(scene.path().join("review.jinja"), include_str!("../../prompts/0.7.0/review.jinja")).expect("a file");
-    let inputs = include_str!("../../prompts/0.8.0/write-inputs.jinja").replace("may_mend", "false");
-    fs::write(scene.path().join("write-inputs.jinja"), inputs).expect("a file");
-    scene.run("old", "--review on --cache cache --prompts-dir .");
-    assert!(scene.run("new", "--review on --cache cache")[0].traits.reviewed);
-    assert_eq!([scene.asked("inputs").len(), scene.asked("review").len()], [1, 1]);
 }

@@ -142,8 +142,11 @@ fn flags_keep_the_meaning_that_they_had_when_the_run_began() {
     let out = folder.path().join("stopped");
     let sorted = json!(["context_too_long", "identity"]);
     edit(&out.join(".state/run.jsonl"), |event| event["open"]["identity"]["skip_filters"] = sorted);
-    expect_exit(0, folder.path(), &format!("{RUN} --out stopped --shown 8 --skip-filters identity,context_too_long"));
-    assert_eq!(run_json(&out)["identity"]["shown"], "3..8");
+    expect_exit(0, folder.path(), &format!("{RUN} --out stopped --shown 8"));
+
+    let identity = &run_json(&out)["identity"];
+    let kept = ["shown", "skip_filters", "legacy_columns", "files"].map(|name| &identity[name]);
+    assert_eq!(json!(kept), json!(["3..8", ["context_too_long", "identity"], true, "legacy"]));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 use clap::Args;
 use evaluate::benchmark::BenchmarkCommand;
 use llm::settings::LlmSettings;
-use runtime::{command::Context, error::Failure};
+use runtime::{command::Context, error::Failure, settings::{Subset, UnreadFlags}};
 use sandbox::ExecSettings;
 use variants::form::Size;
 
@@ -30,9 +30,13 @@ pub(crate) struct BenchmarkArgs {
     #[arg(long, value_name = "N", default_value = "1")]
     attempts: NonZeroU32,
     #[command(flatten)]
-    llm: LlmSettings,
+    llm: Subset<LlmSettings, Self>,
     #[command(flatten)]
     exec: ExecSettings,
+}
+
+impl UnreadFlags for BenchmarkArgs {
+    const UNREAD: &[&str] = &["n"];
 }
 
 impl BenchmarkArgs {

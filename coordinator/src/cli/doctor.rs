@@ -3,7 +3,7 @@
 
 use clap::Args;
 use queue::rabbitmq::BrokerAddress;
-use runtime::{command::print, error::Failure};
+use runtime::{command::print, error::Failure, settings::{Subset, UnreadFlags}};
 use sandbox::{
     settings::{ExecSettings, SandboxChoice},
     survey::{self, FindingSeverity},
@@ -17,19 +17,40 @@ const FOR_THE_ADMINISTRATOR: &str = "see above for what is missing. Without Dock
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
-    exec: ExecSettings,
+    exec: Subset<ExecSettings, Self>,
     #[command(flatten)]
     broker: BrokerAddress,
     #[command(flatten)]
-    writer: Box<WriterSettings>,
+    writer: Box<Subset<WriterSettings, Self>>,
     #[command(flatten)]
     roles: RoleArgs,
+}
+
+impl UnreadFlags for DoctorArgs {
+    const UNREAD: &[&str] = &[
+        "sandbox",
+        "sandbox-programs",
+        "slots",
+        "timeout",
+        "run",
+        "parts",
+        "part",
+        "cache",
+        "frugal",
+        "inputs",
+        "repair",
+        "repair-prompt",
+        "review",
+        "rounds",
+        "structured",
+        "writer",
+    ];
 }
 
 impl DoctorArgs {
     /// Prints a line for each requirement of each backend: `backend subject ok|weak|missing explanation`.
     pub(crate) async fn run(self) -> Result<(), Failure> {
-        let writer = self.writer.with_roles(&self.roles)?;
+        let writer = WriterSettings::clone(&self.writer).with_roles(&self.roles)?;
 
         let best_backend = check_sandboxes(&self.exec).await?;
         check_broker(&self.broker).await?;

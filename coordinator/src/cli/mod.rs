@@ -2,7 +2,7 @@
 //!
 //! Most modules here are one command. The others serve several commands:
 //!
-//! - `help` arranges the help texts, and `idle` keeps flags accepted that a command does not read
+//! - `help` arranges the help texts
 //! - `ignored`, `prompt_files` and `wording_file` warn of settings that have no effect
 //! - `removed` names the replacement of a removed command
 //! - `saved_settings` takes settings from the run that a command continues
@@ -17,7 +17,6 @@ mod evaluation;
 mod export;
 mod filters;
 mod help;
-mod idle;
 mod ignored;
 mod make_test;
 mod prompt_files;
@@ -36,9 +35,9 @@ mod vary;
 mod view;
 mod wording_file;
 
-use std::{io::ErrorKind, path::PathBuf};
+use std::{io::ErrorKind, net::SocketAddr, path::PathBuf};
 
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand, value_parser};
 use runtime::{command::Context, error::Failure, settings, telemetry::Telemetry};
 
 use crate::{run, status};
@@ -50,9 +49,6 @@ struct Cli {
     /// Settings file (TOML). Its keys are the names of flags, with underscores
     #[arg(long, global = true, value_name = "FILE", env = "CASE2CODE_CONFIG")]
     config: Option<PathBuf>,
-    /// Address on which to serve /metrics, /livez and /readyz, e.g. 127.0.0.1:9090
-    #[arg(long, global = true, value_name = "ADDR", env = "CASE2CODE_METRICS_ADDR")]
-    metrics_addr: Option<std::net::SocketAddr>,
     #[command(subcommand)]
     command: Command,
 }
@@ -110,10 +106,29 @@ enum Command {
     Controls(controls::ControlsArgs),
 }
 
+/// The commands that serve metrics. The others must not open that port: under `kubectl exec`, it is already in use.
+const WITH_METRICS: [&str; 6] = ["eval", "retry", "run", "serve", "solve", "write-inputs"];
+
+/// The whole command line, with its help.
+fn program() -> clap::Command {
+    let metrics_flag = Arg::new("metrics_addr")
+        .long("metrics-addr")
+        .value_name("ADDR")
+        .env("CASE2CODE_METRICS_ADDR")
+        .value_parser(value_parser!(SocketAddr))
+        .help("Address on which to serve /metrics, /livez and /readyz, e.g. 127.0.0.1:9090");
+
+    let mut program = Cli::command();
+    for name in WITH_METRICS {
+        program = program.mut_subcommand(name, |command| command.arg(&metrics_flag));
+    }
+    help::arrange(program)
+}
+
 /// Parses the command line and runs the command.
 pub fn main() -> Result<(), Failure> {
-    removed::refuse(Cli::command)?;
-    let matches = settings::read_with_saved(help::arrange(Cli::command()), saved_settings::of_run)?;
+    removed::refuse(program)?;
+    let matches = settings::read_with_saved(program(), saved_settings::of_run)?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| Failure::Usage(error.to_string()))?;
     if let Some(file) = &cli.config {
         settings::check_keys(file, &known_keys())?;
@@ -121,11 +136,14 @@ pub fn main() -> Result<(), Failure> {
 
     let (name, given) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
     ignored::warn(name, given);
-    keep_saved_range_of_shown(&mut cli.command, name, given);
-    let run_label = run_label(&cli.command, given)?;
+    match &mut cli.command {
+        Command::Run(args) if let Some(shown) = saved_settings::shown_of_run(given) => args.assemble.shown = shown,
+        Command::Vary(args) => saved_settings::complete_vary(&mut args.assemble, given),
+        _ => {}
+    }
 
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
-    let result = runtime.block_on(run_command(cli, name, run_label.as_deref()));
+    let result = runtime.block_on(run_command(cli, name, given));
     // A thread that reads stdin cannot be stopped, so this does not wait for the threads of the runtime.
     runtime.shutdown_background();
 
@@ -133,15 +151,6 @@ pub fn main() -> Result<(), Failure> {
         // The reader of our output has seen enough and closed the pipe, as `| head` does.
         Err(Failure::Other(error)) if is_broken_pipe(&error) => Ok(()),
         result => result,
-    }
-}
-
-/// If `--shown` names only the maximum of the range that the continued run has, takes that whole range.
-fn keep_saved_range_of_shown(command: &mut Command, name: &str, given: &ArgMatches) {
-    if let Command::Run(args) = command
-        && let Some(shown) = saved_settings::shown_of_run(name, given)
-    {
-        args.assemble.shown = shown;
     }
 }
 
@@ -154,10 +163,10 @@ fn run_label(command: &Command, given: &ArgMatches) -> Result<Option<String>, Fa
 }
 
 /// Starts the metrics and the handling of signals, and runs the command, which is called `name`.
-async fn run_command(cli: Cli, name: &str, run_label: Option<&str>) -> Result<(), Failure> {
-    let telemetry = Telemetry::of(name, run_label)?;
-    if idle::serves_metrics(name) {
-        telemetry.serve(cli.metrics_addr)?;
+async fn run_command(cli: Cli, name: &str, given: &ArgMatches) -> Result<(), Failure> {
+    let telemetry = Telemetry::of(name, run_label(&cli.command, given)?.as_deref())?;
+    if WITH_METRICS.contains(&name) {
+        telemetry.serve(given.get_one("metrics_addr").copied())?;
     }
     let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
     let context = Context { telemetry, stop };
@@ -197,7 +206,7 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
 
 /// The valid keys of a settings file: the flags of all commands, so that one file can serve a whole fleet.
 fn known_keys() -> Vec<String> {
-    let program = idle::accept(Cli::command());
+    let program = program();
     let flags = program.get_subcommands().chain([&program]).flat_map(clap::Command::get_arguments);
     let keys_of_workers = ["role"].map(str::to_owned);
 

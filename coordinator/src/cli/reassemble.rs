@@ -125,7 +125,8 @@ fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assem
 /// Warns about settings that had a non-default value in the run, but have their default value in this command. A user
 /// who changes one setting may expect the others to stay.
 fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
-    let Ok(mut saved) = AssembleSettings::from_identity(run.settings()) else { return };
+    let Ok(saved) = AssembleSettings::from_identity(run.settings()) else { return };
+    let mut saved = saved.without_retired();
 
     // A run stores a value for `--answer` even if the user gave none. So the value is kept only if it differs from the
     // default for the run's other settings, which `answer_form` returns once `answer` is taken out.

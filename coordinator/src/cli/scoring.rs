@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use evaluate::model::ModelSettings;
 use llm::settings::LlmSettings;
+use runtime::settings::{Subset, UnreadFlags};
 
 use super::filters::SeedArg;
 
@@ -13,13 +14,17 @@ use super::filters::SeedArg;
 #[command(next_help_heading = "Asking a model")]
 pub(super) struct ModelArgs {
     #[command(flatten)]
-    pub llm: LlmSettings,
+    pub llm: Subset<LlmSettings, Self>,
     /// `plain` is the sample's prompt alone. A template in --prompts-dir can add to it
     #[arg(long, value_name = "NAME", default_value = "plain")]
     prompt: String,
     /// Folder with your own templates (NAME.jinja). They replace built-in templates of the same name
     #[arg(long, value_name = "DIR")]
     prompts_dir: Option<PathBuf>,
+}
+
+impl UnreadFlags for ModelArgs {
+    const UNREAD: &[&str] = &["n"];
 }
 
 impl ModelArgs {

@@ -4,7 +4,7 @@ use std::{ops::RangeInclusive, path::PathBuf};
 
 use assemble::AssembleSettings;
 use clap::Args;
-use runtime::{command::Context, error::Failure};
+use runtime::{command::Context, error::Failure, settings::{Subset, UnreadFlags}};
 use sandbox::ExecSettings;
 use variants::{
     command::VaryCommand,
@@ -48,9 +48,13 @@ pub(crate) struct VaryArgs {
     #[arg(long, default_value_t = 0)]
     seed: u64,
     #[command(flatten)]
-    assemble: AssembleSettings,
+    pub(super) assemble: Subset<AssembleSettings, Self>,
     #[command(flatten)]
     exec: ExecSettings,
+}
+
+impl UnreadFlags for VaryArgs {
+    const UNREAD: &[&str] = &["shown", "min-mutation-score", "max-output-chars"];
 }
 
 /// Parses the value of `--rules`, which is `N`, `A-B` or `A..B`.

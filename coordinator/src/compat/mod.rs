@@ -4,4 +4,5 @@ pub mod evaluation_prompt;
 pub mod first_format;
 pub mod fleet_name;
 pub mod older_parts;
+pub mod retired_flags;
 pub mod run_settings;

@@ -17,7 +17,6 @@ use worker_llm::{
 use super::{fleet::args::FleetArgs, models::has_batches, part_job::PartArgs, setup::RetryInput};
 use crate::{
     command::{InputArgs, StayArgs},
-    compat,
     identity::SharedSettings,
 };
 
@@ -80,7 +79,6 @@ impl RunArgs {
     /// Passes each flag that concerns several stages, such as `--profile`, on to the settings of those stages.
     pub(super) fn completed(mut self) -> Result<Self, Failure> {
         self.collect = self.shared.for_collecting(self.collect);
-        compat::run_settings::skip_moved_filter(&self.assemble, &mut self.collect);
 
         self.writer.llm.batch = self.batch.mode();
         self.writer = self.writer.under(self.assemble.profile).with_roles(&self.roles)?;

@@ -108,6 +108,12 @@ impl RunArgs {
 
         // `PartRun` reports it if the saved identity cannot be read.
         let earlier = places.saved_identity().ok().flatten().or_else(|| job.earlier_identity());
+        if let Some(run) = &earlier
+            && self.retry.is_none()
+        {
+            compat::retired_flags::restore_run(run, &mut self.collect, &mut self.assemble);
+        }
+
         let earlier = earlier.or_else(|| self.retry.as_ref().map(|retry| retry.identity.clone()));
         if !earlier.is_some_and(|run| compat::run_settings::treats_all_tasks_alike(&run)) {
             self.fit_to_tasks();

@@ -34,8 +34,8 @@ pub enum Files {
     Project,
     /// All of these too
     All,
-    /// Only for a run that has stored this value: fewer kinds of files are read, and repeated ids are not renamed
-    #[value(hide = true)]
+    /// Only a stored run has this value: all files with a few extensions, and repeated ids are not renamed
+    #[value(skip)]
     Legacy,
 }
 

@@ -2,7 +2,7 @@
 
 use std::{fmt::Display, ops::RangeInclusive, path::PathBuf, time::Duration};
 
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
+use clap::{Args, ValueEnum, value_parser};
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use runtime::{
     error::Failure,
@@ -47,51 +47,6 @@ pub enum Api {
     Chat,
     /// `/completions`: the model continues the prompt. For models without a chat template.
     Completion,
-}
-
-/// The value of `--n`: the number of answers to ask for in one request.
-///
-/// The flag is declared by hand, because some commands, such as `eval`, have an `--n` with another meaning. In those
-/// commands, this value is 1.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct AnswersPerRequest(pub u32);
-
-impl Args for AnswersPerRequest {
-    fn augment_args(command: Command) -> Command {
-        if command.get_arguments().any(|option| option.get_long() == Some("n")) {
-            return command;
-        }
-
-        let help = "Number of answers to ask for in one request. Their inputs become one list. A server that gives \
-                    fewer is asked for the rest";
-        let parser = clap::builder::TypedValueParser::map(value_parser!(u32), Self);
-        command.arg(
-            Arg::new("n")
-                .long("n")
-                .value_name("N")
-                .default_value("1")
-                .value_parser(parser)
-                .help(help)
-                .help_heading("Sampling"),
-        )
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        Self::augment_args(command)
-    }
-}
-
-impl FromArgMatches for AnswersPerRequest {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        // The lookup fails if `--n` is the command's own flag.
-        let given = matches.try_get_one::<Self>("n").unwrap_or_default();
-        Ok(given.copied().unwrap_or(Self(1)))
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
 }
 
 /// A value of `--llm-header`. It may hold a secret. It is validated here and not by clap, because clap would print an
@@ -157,9 +112,10 @@ pub struct LlmSettings {
     #[command(flatten)]
     #[serde(flatten)]
     pub sampling: Sampling,
-    /// Number of answers to ask for in one request.
-    #[command(flatten)]
-    pub n: AnswersPerRequest,
+    /// Number of answers to ask for in one request. Their inputs become one list. A server that gives fewer is asked
+    /// for the rest
+    #[arg(long, value_name = "N", default_value_t = 1, help_heading = "Sampling")]
+    pub n: u32,
     /// Price of a million prompt tokens and of a million completion tokens, e.g. 0.15,0.6. Two more prices may follow:
     /// for cached prompt tokens [default: IN], and for those that are written to the cache [default: 1.25 times IN]
     #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true, help_heading = "Cost")]
@@ -295,7 +251,7 @@ impl LlmSettings {
         check_range("temperature", self.sampling.temperature, 0.0..=100.0)?;
         check_range("top-p", self.sampling.top_p, 0.0..=1.0)?;
         check_range("max-tokens", self.sampling.max_tokens, 1..=u32::MAX)?;
-        check_range("n", self.n.0, 1..=64)?;
+        check_range("n", self.n, 1..=64)?;
 
         if self.servers.llm_timeout == 0 {
             return Err(Failure::Usage("--llm-timeout 0: must be at least 1".into()));
@@ -464,6 +420,8 @@ pub fn check_range<T: PartialOrd + Display>(flag: &str, value: T, range: RangeIn
 
 #[cfg(test)]
 mod tests {
+    use clap::{Command, FromArgMatches};
+
     use super::*;
 
     #[test]

@@ -68,9 +68,10 @@ pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> Stri
 }
 
 /// Returns the program as the reviewing model sees it: tidied, without comments, and without strings that are
-/// statements of their own. Docstrings stay if `keeps_docstrings` is set.
-pub fn for_reviewer(program: &str, keeps_docstrings: bool) -> String {
-    let removed = Removals { comments: true, docstrings: !keeps_docstrings, annotations: false };
+/// statements of their own. Docstrings stay.
+pub fn for_reviewer(program: &str) -> String {
+    let keeps_docstrings = true;
+    let removed = Removals { comments: true, docstrings: false, annotations: false };
     let program = with_module(program, |module| module.without(removed)).unwrap_or_default();
     tidy(&without_needless_pass(&without_loose_texts(&program, keeps_docstrings)))
 }

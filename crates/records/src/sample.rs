@@ -124,7 +124,7 @@ fn write_completion<S: Serializer>(completion: &str, serializer: S) -> Result<S:
 }
 
 /// Reads the completion from the column `completion`, or else from `output`. Published rows and those of the first
-/// release have only `output`. With `--legacy-columns`, a row has both.
+/// release have only `output`. With the setting `legacy_columns`, a row has both.
 fn completion_or_output<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     #[derive(Deserialize)]
     struct Text(#[serde(deserialize_with = "text_or_messages")] String);

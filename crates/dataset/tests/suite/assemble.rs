@@ -326,7 +326,7 @@ fn published_columns_are_written_and_read_back() -> Result {
 }
 
 #[test]
-fn a_rule_that_moved_to_collect_can_still_be_named() {
+fn a_stored_run_may_name_a_rule_that_moved_to_collect() {
     let settings = AssembleSettings { skip_filters: vec!["context_too_long".into()], ..AssembleSettings::default() };
     assert!(Assembler::new(&settings, SEED).is_ok());
 }

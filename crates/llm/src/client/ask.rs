@@ -59,14 +59,6 @@ impl Client {
         Self { repeats_unusable, ..self }
     }
 
-    /// Whether the cache has an answer to this request.
-    pub async fn is_cached(&self, request: &Request) -> bool {
-        match &self.cache {
-            Some(cache) => cache.get(request).await.is_some(),
-            None => false,
-        }
-    }
-
     /// Looks a request up in the cache, and counts the hit or the miss.
     async fn cached_reply(
         &self,

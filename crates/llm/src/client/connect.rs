@@ -321,6 +321,6 @@ fn with_all_optional_fields(canary: &Request, settings: &LlmSettings) -> Request
     let mut request = Request { fixed_bytes: Some("Say".len()), ..canary.clone() };
     // The canary has the seed 0, which some servers treat like no seed.
     request.body.insert("seed".into(), Value::from(1 << 30));
-    request.set_answer_count(settings.n.0 as usize);
+    request.set_answer_count(settings.n as usize);
     request
 }

@@ -116,7 +116,7 @@ fn for_other_samples(samples: &AssembleSettings, new_seed: Option<u64>, out: &Pa
     if let Some(seed) = new_seed {
         words.push(format!("--seed={seed}"));
     }
-    words.extend(flags_of(samples));
+    words.extend(flags_of(&samples.without_retired()));
 
     let quoted_words: Vec<_> = words.iter().map(|word| shell_word(word.as_ref())).collect();
     let command = quoted_words.join(" ");
