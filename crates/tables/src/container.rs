@@ -8,7 +8,7 @@ use std::{
 
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
-use crate::{Options, Table, columnar, csv, json, source::WatchedReader};
+use crate::{Options, Table, columnar, csv, csv_header, json, source::WatchedReader};
 
 /// This many leading bytes are enough to recognize a compression, an archive or a binary format.
 const SIGNATURE_BYTES: u64 = 512;
@@ -173,7 +173,7 @@ fn open_text(stream: Stream, options: &Options) -> io::Result<Table> {
         return Err(unsupported("it is not JSON, CSV, Parquet or Arrow"));
     }
 
-    match csv::Dialect::of(&start, options) {
+    match csv_header::dialect_of(&start, options) {
         Some(dialect) => csv::open(text, dialect, options),
         // This may be JSON Lines whose first row is bad.
         None => Ok(json::open(text, &start, options)),

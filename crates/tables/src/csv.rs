@@ -1,9 +1,6 @@
-//! Reads CSV, with any of the usual separators.
-//!
-//! The names of the wanted columns help to find the header row.
+//! Reads the rows of CSV.
 
 use std::{
-    cmp::Reverse,
     io::{self, BufRead, ErrorKind},
     iter, mem,
 };
@@ -11,68 +8,25 @@ use std::{
 use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 use serde_json::Value;
 
-use crate::{Columns, Options, Row, RowError, Table, columns::is_wanted, list_or_object};
-
-const SEPARATORS: [u8; 4] = *b",;\t|";
-/// The header must be among this many rows. Spreadsheets may have a title above it.
-const MAX_TITLE_ROWS: usize = 10;
+use crate::{Columns, Options, Row, RowError, Table, list_or_object};
 
 /// How a file is laid out.
 #[derive(Clone, Copy)]
 pub(crate) struct Dialect {
-    separator: u8,
-    /// The number of rows above the header.
-    title_rows: usize,
+    pub separator: u8,
+    /// Whether spaces after a separator belong to the separator.
+    pub skips_spaces: bool,
+    /// The size of all that stands above the header, such as a title.
+    pub title_bytes: usize,
 }
 
-/// Ranks a candidate for the header: one row, read with one separator. Ranks compare field by field, from the top.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct HeaderRank {
-    has_wanted_column: bool,
-    /// An earlier row is better.
-    row: Reverse<usize>,
-    wanted_columns: usize,
-    all_columns: usize,
-}
-
-impl Dialect {
-    /// Finds the header in the start of a file. Returns `None` if the file does not look like CSV.
-    pub fn of(start: &[u8], options: &Options) -> Option<Self> {
-        let is_json_lines =
-            start.split(|byte| *byte == b'\n').take(MAX_TITLE_ROWS).any(|line| line.starts_with(b"{\""));
-        // Without this check, any one-line text file would be accepted as a table with a header and no rows.
-        let has_several_lines = start.trim_ascii().iter().any(|byte| b"\r\n".contains(byte));
-        let accepts_any_first_row = has_several_lines && !is_json_lines;
-
-        let mut best: Option<(HeaderRank, Self)> = None;
-        for separator in SEPARATORS {
-            let mut reader = CsvReader::new(start, separator, u64::MAX);
-            for title_rows in 0..MAX_TITLE_ROWS {
-                let Ok(Some(row)) = reader.next_row() else { break };
-                let rank = row.rank_as_header(title_rows, options);
-
-                let may_be_header = rank.has_wanted_column || (title_rows == 0 && accepts_any_first_row);
-                if may_be_header && best.is_none_or(|(best_rank, _)| rank > best_rank) {
-                    best = Some((rank, Self { separator, title_rows }));
-                }
-            }
-        }
-        best.map(|(_, dialect)| dialect)
-    }
-}
-
-pub(crate) fn open(text: impl BufRead + Send + 'static, dialect: Dialect, options: &Options) -> io::Result<Table> {
+pub(crate) fn open(mut text: impl BufRead + Send + 'static, dialect: Dialect, options: &Options) -> io::Result<Table> {
     let max_bytes = options.max_row_bytes;
     let list_columns = options.list_columns;
-    let mut reader = CsvReader::new(text, dialect.separator, max_bytes);
 
-    // Reads past the title rows. The last row that the loop reads is the header.
-    let mut names = Vec::new();
-    for _ in 0..=dialect.title_rows {
-        let Some(row) = reader.next_row()? else { break };
-        names = row.names();
-        reader.skips_spaces = row.has_spaces_after_separators();
-    }
+    text.read_exact(&mut vec![0; dialect.title_bytes])?;
+    let mut reader = CsvReader::new(text, dialect, max_bytes);
+    let names = reader.next_row()?.map(|row| row.names()).unwrap_or_default();
     let header = names.clone();
 
     let csv_rows = iter::from_fn(move || reader.next_row().transpose());
@@ -88,37 +42,31 @@ pub(crate) fn open(text: impl BufRead + Send + 'static, dialect: Dialect, option
 
 /// The fields of one row, without their quotes.
 #[derive(Default)]
-struct CsvRow {
+pub(crate) struct CsvRow {
     /// If the row is over the limit, these are only its first fields.
-    fields: Vec<Vec<u8>>,
+    pub fields: Vec<Vec<u8>>,
     /// The bytes of all fields and separators, including those that were not kept.
     length: u64,
 }
 
 impl CsvRow {
     fn is_blank(&self) -> bool {
-        self.fields.iter().all(|field| field.trim_ascii().is_empty())
+        self.width() == 0
+    }
+
+    /// The number of fields, without the empty ones at the end.
+    pub fn width(&self) -> usize {
+        self.fields.iter().rposition(|field| !field.trim_ascii().is_empty()).map_or(0, |last| last + 1)
     }
 
     /// Whether the row is written like `a, b, c`.
-    fn has_spaces_after_separators(&self) -> bool {
-        self.fields.len() > 1 && self.fields[1..].iter().all(|field| field.starts_with(b" "))
+    pub fn has_spaces_after_separators(&self) -> bool {
+        self.width() > 1 && self.fields[1..self.width()].iter().all(|field| field.starts_with(b" "))
     }
 
     /// Reads the row as a header.
-    fn names(&self) -> Vec<String> {
+    pub fn names(&self) -> Vec<String> {
         self.fields.iter().map(|field| String::from_utf8_lossy(field).trim().to_owned()).collect()
-    }
-
-    fn rank_as_header(&self, rows_above: usize, options: &Options) -> HeaderRank {
-        let wanted_columns = self.names().iter().filter(|name| is_wanted(name, &options.columns)).count();
-
-        HeaderRank {
-            has_wanted_column: wanted_columns > 0,
-            row: Reverse(rows_above),
-            wanted_columns,
-            all_columns: self.fields.len(),
-        }
     }
 
     /// Pairs the fields with the `names` of the header. Empty fields are left out.
@@ -141,12 +89,12 @@ impl CsvRow {
     }
 }
 
-struct CsvReader<R> {
-    text: R,
+pub(crate) struct CsvReader<R> {
+    /// What has not been read yet.
+    pub text: R,
     parser: Reader,
     /// Roughly the most bytes of one row that are kept in memory.
     max_bytes: u64,
-    /// Whether spaces after a separator belong to the separator.
     skips_spaces: bool,
 }
 
@@ -160,12 +108,13 @@ enum PieceEnd {
 }
 
 impl<R: BufRead> CsvReader<R> {
-    fn new(text: R, separator: u8, max_bytes: u64) -> Self {
-        Self { text, parser: ReaderBuilder::new().delimiter(separator).build(), max_bytes, skips_spaces: false }
+    pub fn new(text: R, dialect: Dialect, max_bytes: u64) -> Self {
+        let parser = ReaderBuilder::new().delimiter(dialect.separator).build();
+        Self { text, parser, max_bytes, skips_spaces: dialect.skips_spaces }
     }
 
     /// Reads the next row that is not blank.
-    fn next_row(&mut self) -> io::Result<Option<CsvRow>> {
+    pub fn next_row(&mut self) -> io::Result<Option<CsvRow>> {
         while let Some(row) = self.next_row_or_blank()? {
             if !row.is_blank() {
                 return Ok(Some(row));

@@ -5,6 +5,7 @@
 //!
 //! - `columns` matches the columns of a file with those that the caller wants, and `nested` reads lists and objects
 //!   that a cell has as text.
+//! - `csv_header` finds the separator of a CSV file, and its header below a title.
 //! - `items` makes a row of each object in a list, such as each file of a repository.
 //! - `projection` chooses the parts of a Parquet file that are decoded, and `arrow_cells` turns its cells into JSON.
 //! - `source` tells a file that cannot be read from one that is damaged.
@@ -14,6 +15,7 @@ mod columnar;
 mod columns;
 mod container;
 mod csv;
+mod csv_header;
 mod duckdb;
 mod items;
 mod json;

@@ -180,6 +180,50 @@ fn bad_rows_and_cut_files_are_reported() -> TestResult {
 }
 
 #[test]
+fn a_title_never_changes_how_the_table_below_it_is_read() -> TestResult {
+    let titles = [
+        "",
+        "Functions\n",
+        "Functions, May 2026\n\n",
+        "Functions,May 2026\r\n",
+        "Functions, May 2026\nChecked, in part; see below\n",
+        "\"Functions, May 2026\",,\n,,\n",
+        "Functions, \"new\" and old\n",
+        "Code, May 2026\n",
+        "Code, May, 2026, checked\n",
+        "Export, code,\n",
+    ];
+    let tables = [
+        "id,code\na,\"x, y\"\nb,z\n",
+        "id, code\na, \"x, y\"\nb, z\n",
+        "id, code,\na, \"x, y\",\nb, z,\n",
+        "note, id, code\r\n, a, \"x, y\"\r\nold, b, z\r\n",
+        "\"id\", \"code\"\n\"a\", \"x, y\"\n\"b\", \"z\"\n",
+        "id; code\na; x, y\nb; z\n",
+        "id\tnote\tcode\na\t\tx, y\nb\told\tz\n",
+    ];
+
+    for title in titles {
+        for table in tables {
+            let file = format!("{title}{table}");
+            assert_eq!(column(file.as_bytes(), "id", 1000)?, ["a", "b"], "{file}");
+            assert_eq!(column(file.as_bytes(), "code", 1000)?, ["x, y", "z"], "{file}");
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_row_with_the_names_of_columns_is_not_taken_for_the_header() -> TestResult {
+    assert_eq!(column(b"code,kind,place\nx,id,tags\ny,id,tags\n", "code", 1000)?, ["x", "y"]);
+    assert_eq!(
+        column(b"code\n\"x\n| id | tags |\n| 1 | 2 |\"\ny\n", "code", 1000)?,
+        ["x\n| id | tags |\n| 1 | 2 |", "y"]
+    );
+    Ok(())
+}
+
+#[test]
 fn nested_values_are_found() -> TestResult {
     let csv = b"tags,meta\n\"['x', None]\",{'a': 1}\n\"[\"\"y\"\"]\",\"{\"\"a\"\": 2}\"\n";
     assert_eq!(column(csv, "tags", 1000)?, [json!(["x", null]), json!(["y"])]);
