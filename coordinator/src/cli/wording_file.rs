@@ -1,7 +1,7 @@
 //! Warns of unknown placeholders and unused keys in a `--wording` file. That file has the texts from which the prompts
 //! and answers of samples are put together.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{collections::BTreeSet, path::Path};
 
 use serde_json::Value;
 
@@ -45,9 +45,8 @@ fn read(file: &Path) -> Option<Value> {
         return None;
     }
 
-    let text = fs::read_to_string(file).ok()?;
-    let without_byte_order_mark = text.trim_start_matches('\u{feff}');
-    let source = config::File::from_str(without_byte_order_mark, config::FileFormat::Toml);
+    let text = runtime::text::read_file(file).ok()?;
+    let source = config::File::from_str(&text, config::FileFormat::Toml);
     config::Config::builder().add_source(source).build().ok()?.try_deserialize().ok()
 }
 

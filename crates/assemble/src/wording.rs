@@ -245,9 +245,9 @@ pub(crate) fn read_text(file: Option<&Path>, base: BaseWording) -> Result<Cow<'s
     let Some(path) = file else { return Ok(Cow::Borrowed(base.text())) };
 
     let text =
-        std::fs::read_to_string(path).map_err(|error| UsageError(format!("--wording {}: {error}", path.display())))?;
-    // An editor on Windows may have added a byte order mark and carriage returns.
-    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into())
+        basics::text::read_file(path).map_err(|error| UsageError(format!("--wording {}: {error}", path.display())))?;
+    // An editor on Windows may have added carriage returns.
+    Ok(text.replace("\r\n", "\n").into())
 }
 
 impl Wording {

@@ -3,4 +3,5 @@
 pub mod parallel;
 pub mod profile;
 pub mod random;
+pub mod text;
 pub mod usage;

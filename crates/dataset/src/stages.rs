@@ -4,15 +4,15 @@
 
 use std::{
     fs::File,
-    io::{self, BufRead, BufReader, BufWriter, Write},
+    io::{self, BufRead, BufReader, Write},
     path::{Path, PathBuf},
 };
 
 use anyhow::Context;
-use runtime::{format, output_folder::numbered_files, saved_state};
+use runtime::{format, new_file::NewFile, output_folder::numbered_files, saved_state};
 use serde_json::{Value, json};
 
-use crate::output::atomic_file::{AtomicFile, ClosedFile};
+use crate::output::closed_file::{self, ClosedFile};
 
 /// The folder in the output that holds the records and their format version.
 pub const FOLDER: &str = "stages";
@@ -25,17 +25,17 @@ const FORMAT_FILE: &str = "format.json";
 
 /// Writes the records of one shard.
 pub struct StageWriter {
-    file: AtomicFile,
-    encoder: zstd::Encoder<'static, BufWriter<File>>,
+    path: PathBuf,
+    encoder: zstd::Encoder<'static, NewFile>,
 }
 
 impl StageWriter {
     /// Creates the file under a temporary name.
     pub fn new(out: &Path, shard: u64) -> anyhow::Result<Self> {
-        let file = AtomicFile::new(&out.join(OUTCOMES), &format!("part-{shard:05}.jsonl.zst"))?;
-        let encoder = zstd::Encoder::new(file.create()?, zstd::DEFAULT_COMPRESSION_LEVEL)?;
+        let path = out.join(OUTCOMES).join(format!("part-{shard:05}.jsonl.zst"));
+        let encoder = zstd::Encoder::new(closed_file::create(&path)?, zstd::DEFAULT_COMPRESSION_LEVEL)?;
         write_format_version(out)?;
-        Ok(Self { file, encoder })
+        Ok(Self { path, encoder })
     }
 
     /// Adds the outcome of the next function, as JSON.
@@ -46,7 +46,7 @@ impl StageWriter {
 
     /// Completes the file, which the caller still has to commit.
     pub fn close(self) -> anyhow::Result<ClosedFile> {
-        self.file.close(Some(self.encoder.finish()?))
+        ClosedFile::new(self.path, Some(self.encoder.finish()?))
     }
 }
 

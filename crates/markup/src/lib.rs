@@ -27,6 +27,6 @@ pub fn without_reasoning(answer: &str) -> String {
 
 /// Removes a byte order mark and converts all newlines to `\n`, even in string literals, as CPython does.
 pub fn normalize(text: &str) -> Cow<'_, str> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let text = basics::text::without_mark(text);
     if text.contains('\r') { Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n")) } else { Cow::Borrowed(text) }
 }

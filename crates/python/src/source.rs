@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::Encoding;
+use encoding_rs::{Encoding, KOI8_U, UTF_8, WINDOWS_1252};
 use markup::normalize;
 
 /// The bytes are not Python source code.
@@ -12,6 +12,9 @@ pub enum DecodeError {
     /// The bytes are not UTF-8, and no coding line names another encoding.
     #[error("not UTF-8 at byte {0}, and no coding line names another encoding")]
     NotUtf8(usize),
+    /// The bytes are UTF-16, which Python does not read.
+    #[error("encoding `UTF-16` is not supported; save the file as UTF-8")]
+    Utf16,
     /// The coding line names an unsupported encoding.
     #[error("encoding `{0}` is not supported; save the file as UTF-8")]
     UnsupportedEncoding(String),
@@ -25,9 +28,8 @@ pub enum DecodeError {
 /// # Errors
 /// The bytes are not valid in the declared encoding, or in UTF-8 if none is declared.
 pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
-    let has_utf_16_mark = bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff");
-    if has_utf_16_mark {
-        return Err(DecodeError::UnsupportedEncoding("UTF-16".to_owned()));
+    if Encoding::for_bom(bytes).is_some_and(|(encoding, _)| encoding != UTF_8) {
+        return Err(DecodeError::Utf16);
     }
 
     let declared = declared_encoding(bytes).unwrap_or_else(|| "utf-8".to_owned());
@@ -36,14 +38,15 @@ pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
         return std::str::from_utf8(bytes).map(normalize).map_err(|error| DecodeError::NotUtf8(error.valid_up_to()));
     }
 
-    let text: Option<String> = if let Some(page) = code_page(&name) {
-        bytes.iter().map(|byte| page[usize::from(*byte)]).collect()
-    } else if let Some(encoding) = multi_byte_encoding(&name) {
-        encoding.decode_without_bom_handling_and_without_replacement(bytes).map(Cow::into_owned)
-    } else {
-        return Err(DecodeError::UnsupportedEncoding(declared));
+    let text = match encoding_in_python(&name) {
+        Some(encoding) if encoding == WINDOWS_1252 && is_stand_in(encoding, &name) => {
+            encoding_rs::mem::decode_latin1(bytes)
+        }
+        Some(encoding) if !differs_from_python(encoding, &name, bytes) => {
+            decode_strictly(encoding, bytes).ok_or(DecodeError::InvalidBytes(declared))?
+        }
+        _ => return Err(DecodeError::UnsupportedEncoding(declared)),
     };
-    let text = text.ok_or(DecodeError::InvalidBytes(declared))?;
     Ok(Cow::Owned(normalize(&text).into_owned()))
 }
 
@@ -63,45 +66,43 @@ fn declared_encoding(bytes: &[u8]) -> Option<String> {
     lines.take(2).take_while(is_blank_or_comment).find_map(encoding_in_comment)
 }
 
-/// Returns the character of each byte in a single-byte encoding, with `None` for an invalid byte.
-///
-/// The characters come from `code_pages.txt`, because `encoding_rs` follows web browsers, whose tables differ from
-/// Python's.
-fn code_page(name: &str) -> Option<Vec<Option<char>>> {
+/// Looks up the name in a coding line. The decoders for Chinese, Japanese and Korean differ from Python's in a few
+/// punctuation marks.
+fn encoding_in_python(name: &str) -> Option<&'static Encoding> {
     // Emacs appends the kind of line ends to the name, as in `latin-1-unix`. A `_` is appended to the name here, so
     // that a prefix such as `iso_8859_1_` matches the name with and without that suffix, but does not match
     // `iso_8859_15`.
     let terminated_name = format!("{name}_");
     let is_latin_1 =
         ["latin_1_", "iso_8859_1_", "iso_latin_1_"].iter().any(|prefix| terminated_name.starts_with(prefix));
-    let name = if is_latin_1 { "latin_1" } else { name };
+    let encoding = basics::text::encoding_named(if is_latin_1 { "latin1" } else { name })?;
 
-    // A line has the names of one encoding, a colon, and the hexadecimal code points of the bytes from 0x80 on.
-    let lines = include_str!("code_pages.txt").lines().filter(|line| !line.starts_with('#'));
-    let mut pages = lines.filter_map(|line| line.split_once(':'));
-    let (_, codes) = pages.find(|(names, _)| names.split(' ').any(|listed| listed == name))?;
-
-    let ascii_half = ('\0'..='\x7f').map(Some);
-    let upper_half = codes.split(' ').map(|code| char::from_u32(u32::from_str_radix(code, 16).ok()?));
-    Some(ascii_half.chain(upper_half).collect())
+    // The coding line was ASCII, so the file cannot be in UTF-16. Only web browsers know the third encoding.
+    let impossible = [encoding_rs::UTF_16LE, encoding_rs::UTF_16BE, encoding_rs::X_USER_DEFINED];
+    (!impossible.contains(&encoding)).then_some(encoding)
 }
 
-/// Looks up an encoding of Chinese, Japanese or Korean. These decoders of `encoding_rs` differ from Python's in a few
-/// punctuation marks.
-fn multi_byte_encoding(name: &str) -> Option<&'static Encoding> {
-    Some(match name.replace('_', "").as_str() {
-        "gbk" | "cp936" | "ms936" | "936" | "gb2312" | "gb231280" | "euccn" | "chinese" | "gb18030" => {
-            encoding_rs::GB18030
-        }
-        "big5" | "big5tw" | "cp950" | "ms950" | "950" | "big5hkscs" | "hkscs" => encoding_rs::BIG5,
-        "shiftjis" | "sjis" | "cp932" | "ms932" | "932" | "mskanji" | "windows31j" => encoding_rs::SHIFT_JIS,
-        "eucjp" | "ujis" => encoding_rs::EUC_JP,
-        "iso2022jp" => encoding_rs::ISO_2022_JP,
-        "euckr" | "cp949" | "ms949" | "949" | "uhc" | "korean" | "ksc5601" | "ksc56011987" | "ksx1001" => {
-            encoding_rs::EUC_KR
-        }
-        _ => return None,
-    })
+/// Whether `encoding` is a code page of Windows that only extends the encoding `name`.
+fn is_stand_in(encoding: &'static Encoding, name: &str) -> bool {
+    encoding.name().strip_prefix("windows-").is_some_and(|number| !name.ends_with(number))
+}
+
+/// Whether the file has a byte for which the library, which follows web browsers, has another character than Python.
+fn differs_from_python(encoding: &'static Encoding, name: &str, bytes: &[u8]) -> bool {
+    if encoding == KOI8_U {
+        return bytes.iter().any(|byte| matches!(byte, 0xae | 0xbe));
+    }
+    is_stand_in(encoding, name) && bytes.iter().any(|byte| matches!(byte, 0x80..=0x9f))
+}
+
+/// Returns `None` if a byte is not valid in the encoding.
+fn decode_strictly<'b>(encoding: &'static Encoding, bytes: &'b [u8]) -> Option<Cow<'b, str>> {
+    let text = encoding.decode_without_bom_handling_and_without_replacement(bytes)?;
+
+    // The library fills the gaps in the code pages of Windows with control characters.
+    let has_gap =
+        encoding.name().starts_with("windows-") && text.contains(|character| matches!(character, '\u{80}'..='\u{9f}'));
+    (!has_gap).then_some(text)
 }
 
 /// Returns the encoding after `coding:` or `coding=`, if the line is a comment that has one.
@@ -117,7 +118,7 @@ pub(super) fn encoding_in_comment(line: &[u8]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::decode;
+    use super::{DecodeError, decode};
 
     #[test]
     fn encodings_are_read_as_python_reads_them() {
@@ -125,7 +126,10 @@ mod tests {
             (b"# coding: Latin-1-unix\n\x80", Some('\u{80}')),
             (b"#!python\r\n# coding=windows-1252\r\n\x80", Some('€')),
             (b"\r# the coding is coding: iso-8859-15\r\xa4", Some('€')),
-            (b"# coding: cp437\n\x80", Some('Ç')),
+            (b"# coding: iso-8859-9\n\xfe", Some('ş')),
+            (b"# coding: latin_2\n\xb3", Some('ł')),
+            (b"# coding: mac_roman\n\x8e", Some('é')),
+            (b"# coding: koi8-u\n\xa7", Some('ї')),
             (b"# coding: KOI8-R\n\xd1", Some('я')),
             (b"# coding: GBK\n\xd6\xd0", Some('中')),
             (b"# coding: shift_jis\n\x95\x5c", Some('表')),
@@ -136,6 +140,16 @@ mod tests {
         ];
         for (bytes, last) in cases {
             assert_eq!(decode(bytes).ok().and_then(|text| text.chars().last()), *last, "{}", bytes.escape_ascii());
+        }
+    }
+
+    #[test]
+    fn an_encoding_that_the_library_lacks_is_refused() {
+        for (name, byte) in
+            [("cp437", 0x80), ("iso-8859-9", 0x80), ("tis-620", 0x85), ("koi8-u", 0xae), ("utf-16", b'a')]
+        {
+            let file = [format!("# coding: {name}\n").as_bytes(), &[byte]].concat();
+            assert_eq!(decode(&file), Err(DecodeError::UnsupportedEncoding(name.to_owned())));
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::{Module, syntax::Nodes, with_module};
 
 /// Whether the `#!` line of a file names Python 2.
 pub fn declares_python_2(source: &str) -> bool {
-    let Some(rest) = source.trim_start_matches('\u{feff}').strip_prefix("#!") else { return false };
+    let Some(rest) = basics::text::without_mark(source).strip_prefix("#!") else { return false };
     let command = rest.split(['\n', '\r']).next().unwrap_or_default().to_ascii_lowercase();
 
     let is_python_2 = |word: &str| ["python2", "pypy2"].iter().any(|name| word.starts_with(name));

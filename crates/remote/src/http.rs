@@ -7,6 +7,7 @@ use reqwest::{
     header::{self, HeaderMap, HeaderValue},
     redirect::Policy,
 };
+use runtime::backoff::Backoff;
 use url::Url;
 
 use crate::RemoteResult;
@@ -39,14 +40,14 @@ pub(crate) struct RangeHeader<'a> {
 /// Counts the failures of one request, and pauses longer after each.
 pub(crate) struct Retries {
     left: u32,
-    pause: Duration,
+    backoff: Backoff,
     rate_limit_wait: Duration,
 }
 
 impl Retries {
     /// Retries for about 6 s. This is for the start of a command, when the user waits.
     pub fn few() -> Self {
-        Self { left: 6, pause: FIRST_PAUSE, rate_limit_wait: Duration::ZERO }
+        Self { left: 6, backoff: Backoff::new(FIRST_PAUSE, MAX_PAUSE), rate_limit_wait: Duration::ZERO }
     }
 
     /// Retries for about 2 minutes. This is for the middle of a run.
@@ -64,21 +65,21 @@ impl Retries {
         if self.are_used_up() {
             return Err(problem);
         }
-        if self.pause >= Duration::from_secs(1) {
+
+        let pause = self.backoff.next_pause();
+        if pause >= Duration::from_secs(1) {
             tracing::warn!(problem, "a download has failed; trying again");
         }
 
-        tokio::time::sleep(self.pause).await;
+        tokio::time::sleep(pause).await;
         self.left -= 1;
-        self.double_pause();
         Ok(())
     }
 
     /// Waits as long as the server asks, and at least for the usual pause. This uses up no attempt.
     async fn wait_after_rate_limit(&mut self, headers: &HeaderMap, has_token: bool) -> RemoteResult<()> {
-        self.double_pause();
         let requested = Duration::from_secs(seconds_to_wait(headers).unwrap_or(0));
-        let pause = requested.max(self.pause).min(MAX_RATE_LIMIT_WAIT);
+        let pause = requested.max(self.backoff.next_pause()).min(MAX_RATE_LIMIT_WAIT);
         self.rate_limit_wait += pause;
 
         let hint = if has_token { "" } else { "; on the Hub, a token (HF_TOKEN) raises it" };
@@ -89,10 +90,6 @@ impl Retries {
         tracing::warn!("the server's rate limit is reached, so the download waits {:.0} s{hint}", pause.as_secs_f64());
         tokio::time::sleep(pause).await;
         Ok(())
-    }
-
-    fn double_pause(&mut self) {
-        self.pause = (2 * self.pause).min(MAX_PAUSE);
     }
 }
 

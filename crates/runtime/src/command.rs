@@ -19,7 +19,6 @@ pub fn print(text: &str) -> Result<(), Failure> {
 
 /// A path as a user would type it in a shell.
 pub fn shell_word(path: &Path) -> String {
-    let text = path.display().to_string();
-    let is_plain = text.chars().all(|character| character.is_alphanumeric() || "-_./@:+=,".contains(character));
-    if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+    let quoter = shlex::Quoter::new().allow_nul(true);
+    quoter.quote(&path.to_string_lossy()).expect("only a NUL byte could be refused").into_owned()
 }

@@ -5,6 +5,7 @@
 //! - [`error`]: failures that end a process, and their exit codes
 //! - [`attempt`]: failures that concern one record
 //! - [`timers`]: the timeouts and intervals of the fleet
+//! - [`backoff`]: pauses that grow after each failure
 //! - [`shutdown`]: stopping by signal
 //! - [`permit`]: the permission to begin paid requests
 //! - [`telemetry`]: logs, metrics and health endpoints. `scrapes` waits for the last scrape, and `new_counters` start
@@ -20,17 +21,20 @@
 //! - [`new_file`]: replaces a file in one step
 //! - [`saved_state`]: what a stopped process needs to continue
 //! - [`progress`]: a progress bar. `pace` estimates its time left
+//! - [`human`]: writes times and counts for people
 //! - [`tls`]: the cryptography of HTTP clients
 //! - [`failpoint`]: lets tests abort a process
 
 pub mod attempt;
 pub mod command;
+pub mod backoff;
 mod compat;
 pub mod descriptors;
 pub mod error;
 pub mod failpoint;
 pub mod folder_guard;
 pub mod format;
+pub mod human;
 pub mod lock_file;
 pub mod log_throttle;
 pub mod manifest;
@@ -49,7 +53,7 @@ pub mod telemetry;
 pub mod timers;
 pub mod tls;
 
-pub use basics::{parallel, profile, random, usage};
+pub use basics::{parallel, profile, random, text, usage};
 
 /// Prints a line to stderr. Does nothing if nobody reads stderr any more, where `eprintln!` would panic.
 #[macro_export]

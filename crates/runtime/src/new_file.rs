@@ -2,8 +2,8 @@
 
 use std::{
     fs::{self, File},
-    io::{self, BufWriter, Write},
-    path::Path,
+    io::{self, BufWriter, ErrorKind, Write},
+    path::{Path, PathBuf},
 };
 
 use tempfile::{NamedTempFile, TempPath};
@@ -14,11 +14,20 @@ pub struct NewFile {
 }
 
 impl NewFile {
-    /// Creates `PATH.tmp`. Use this if only one process writes `path`: it then overwrites what a crash has left.
+    /// Creates the hidden file `.NAME.tmp` beside `path`. Use this if only one process writes `path`: it then overwrites
+    /// what a crash has left.
     pub fn beside(path: &Path) -> io::Result<Self> {
-        let temporary = path.with_added_extension("tmp");
+        let temporary = temporary_path(path);
         let file = File::create(&temporary)?;
         Ok(NamedTempFile::from_parts(file, TempPath::try_from_path(temporary)?).into())
+    }
+
+    /// Deletes what a crash has left of a new file [beside](Self::beside) `path`, for a process that may not write it again.
+    pub fn remove_leftover(path: &Path) -> io::Result<()> {
+        match fs::remove_file(temporary_path(path)) {
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(()),
+            result => result,
+        }
     }
 
     /// Creates a hidden file with a random name in `folder`, which is created if it is missing. Use this if several
@@ -35,10 +44,13 @@ impl NewFile {
         Ok(copy)
     }
 
-    /// Waits until the content is on disk.
-    pub fn sync_content(&mut self) -> io::Result<()> {
+    /// Waits until the content is on disk. Returns its size in bytes.
+    pub fn sync_content(&mut self) -> io::Result<u64> {
         self.writer.flush()?;
-        self.writer.get_ref().as_file().sync_all()
+
+        let file = self.writer.get_ref().as_file();
+        file.sync_all()?;
+        Ok(file.metadata()?.len())
     }
 
     /// Replaces `path`, and waits until the disk has the new content under that name.
@@ -71,10 +83,41 @@ impl Write for NewFile {
     }
 }
 
-/// Waits until the disk has the name of a new or renamed file.
-pub(crate) fn sync_folder_of(path: &Path) -> io::Result<()> {
+/// The name begins with a dot, so that uploads and patterns such as `data/*` skip the file.
+fn temporary_path(path: &Path) -> PathBuf {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    path.with_file_name(format!(".{}.tmp", name.trim_start_matches('.')))
+}
+
+/// Waits until the disk has the name of a new, renamed or deleted file.
+pub fn sync_folder_of(path: &Path) -> io::Result<()> {
     let Some(folder) = path.parent() else { return Ok(()) };
 
     // The parent of a bare file name is the empty path, which cannot be opened. Joining it to `.` makes it valid.
     File::open(Path::new(".").join(folder))?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_file_replaces_what_a_crash_has_left_and_has_the_usual_permissions() -> io::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let path = folder.path().join("run.json");
+        fs::write(&path, "old")?;
+        fs::write(folder.path().join(".run.json.tmp"), "half of a longer text")?;
+        let usual_permissions = path.metadata()?.permissions();
+
+        let mut file = NewFile::beside(&path)?;
+        file.write_all(b"newer")?;
+        assert_eq!(file.sync_content()?, 5);
+        assert_eq!(fs::read_to_string(&path)?, "old");
+
+        file.commit(&path)?;
+        assert_eq!(fs::read_to_string(&path)?, "newer");
+        assert_eq!(path.metadata()?.permissions(), usual_permissions);
+        assert_eq!(folder.path().read_dir()?.count(), 1);
+        Ok(())
+    }
 }

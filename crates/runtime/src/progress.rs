@@ -8,7 +8,7 @@ use std::{
 use indicatif::{ProgressBar, ProgressState, ProgressStyle};
 use parking_lot::Mutex;
 
-use crate::pace::Pace;
+use crate::{human, pace::Pace};
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 const LOG_INTERVAL: Duration = Duration::from_secs(30);
@@ -148,14 +148,14 @@ impl WorkProgress {
             None => String::new(),
         };
         let time = match self.time_left(now) {
-            Some(left) => format!("{} left", in_two_units(left)),
-            None => format!("{} elapsed", in_two_units(now - self.started)),
+            Some(left) => format!("{} left", human::duration(left)),
+            None => format!("{} elapsed", human::duration(now - self.started)),
         };
         let rate = self.pace.as_ref().map_or(0.0, |pace| pace.rate_per_s(now));
 
         let mut line = format!("{}{total} {}  {rate:.1}/s  {time}", self.done, self.unit);
         if let Some(service) = self.awaited_service(now) {
-            line += &format!(", waiting for {service} for {}", in_two_units(self.idle_time(now)));
+            line += &format!(", waiting for {service} for {}", human::duration(self.idle_time(now)));
         }
         line
     }
@@ -163,27 +163,9 @@ impl WorkProgress {
     fn log(&self, note: &str) {
         let total = self.expected_total().unwrap_or(self.done);
         let is_estimate = self.total.is_none();
-        let left = self.time_left(Instant::now()).map(in_two_units);
+        let left = self.time_left(Instant::now()).map(human::duration);
         let waits_for = self.awaited_service(Instant::now());
         tracing::info!(done = self.done, total, unit = self.unit, is_estimate, left, note, waits_for, "progress");
-    }
-}
-
-/// Writes a time such as `1h 30m`. With only one unit, rounding alone could make it wrong by a third.
-fn in_two_units(time: Duration) -> String {
-    let seconds = time.as_secs();
-    let minutes = seconds / 60;
-    let hours = minutes / 60;
-    let days = hours / 24;
-
-    if days > 0 {
-        format!("{days}d {}h", hours % 24)
-    } else if hours > 0 {
-        format!("{hours}h {}m", minutes % 60)
-    } else if minutes > 0 {
-        format!("{minutes}m {}s", seconds % 60)
-    } else {
-        format!("{seconds}s")
     }
 }
 

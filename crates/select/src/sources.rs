@@ -3,7 +3,6 @@
 
 use std::{
     fmt::Write as _,
-    fs,
     path::{Path, PathBuf},
 };
 
@@ -127,9 +126,9 @@ pub(crate) fn publishable(identity: &Identity, inputs: &[Dataset]) -> anyhow::Re
     // The text of a wording file takes the place of its path.
     let wording_file = stored["wording_file"].take();
     if let Some(path) = wording_file.as_str()
-        && let Ok(text) = fs::read_to_string(path)
+        && let Ok(text) = runtime::text::read_file(path.as_ref())
     {
-        stored["wording_text"] = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into();
+        stored["wording_text"] = text.replace("\r\n", "\n").into();
     }
     stored[KEY] = of(inputs).into();
     identity.with(stored)

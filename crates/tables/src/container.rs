@@ -1,12 +1,10 @@
-//! Finds the compression, the encoding and the format of a file from its first bytes.
+//! Finds the compression and the format of a file from its first bytes.
 
 use std::{
     fs::File,
     io::{self, BufReader, Cursor, ErrorKind, Read, Seek},
     path::Path,
 };
-
-use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use crate::{Options, Table, columnar, csv, csv_header, json, source::WatchedReader};
 
@@ -135,13 +133,7 @@ fn open_uncompressed(start: &[u8], mut whole: BufReader<Stream>, options: &Optio
         return columnar::arrow_stream(whole, options);
     }
 
-    // The decoder of UTF-16 slows reading down, so it gets only the files that may need it.
-    let may_have_byte_order_mark = matches!(start, [0xef | 0xfe | 0xff, ..]);
-    if may_have_byte_order_mark {
-        let decoder = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(whole);
-        return open_text(Box::new(decoder), options);
-    }
-    open_text(Box::new(whole), options)
+    open_text(Box::new(basics::text::reader(whole)), options)
 }
 
 /// Recognises the kinds of files that people give by mistake, and says what to do.

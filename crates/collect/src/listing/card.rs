@@ -5,6 +5,7 @@
 
 use std::io::Read as _;
 
+use runtime::text;
 use yaml_rust2::{Yaml, YamlLoader};
 
 use crate::Input;
@@ -22,7 +23,7 @@ impl CardPatterns {
         let mut bytes = Vec::new();
         card.object.as_ref()?.open().take(MAX_BYTES).read_to_end(&mut bytes).ok()?;
 
-        let patterns = Self(patterns_in(&String::from_utf8_lossy(&bytes))?);
+        let patterns = Self(patterns_in(&text::decode_lossy(&bytes))?);
         let names_any_file = inputs.iter().any(|input| patterns.matches(input));
         names_any_file.then_some(patterns)
     }
@@ -35,7 +36,7 @@ impl CardPatterns {
 }
 
 fn patterns_in(card: &str) -> Option<Vec<glob::Pattern>> {
-    let header_text = card.trim_start_matches('\u{feff}').trim_start().strip_prefix("---")?.split("\n---").next()?;
+    let header_text = card.trim_start().strip_prefix("---")?.split("\n---").next()?;
     let header = YamlLoader::load_from_str(header_text).ok()?.pop()?;
     let configs = header["configs"].as_vec()?;
 

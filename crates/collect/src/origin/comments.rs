@@ -12,7 +12,7 @@ pub(super) struct CommentBlock {
 /// Returns the blocks of a file. At the first function or class, `may_matter` is called with the rest of the source. If
 /// it returns false, the rest is not read.
 pub(super) fn comment_blocks(source: &str, may_matter: impl Fn(&str) -> bool) -> Vec<CommentBlock> {
-    let source = source.trim_start_matches('\u{feff}');
+    let source = runtime::text::without_mark(source);
     let line_end = if source.contains('\n') { '\n' } else { '\r' };
 
     let mut scanner = BlockScanner::default();

@@ -12,10 +12,8 @@ pub(super) fn read(path: &Path) -> Option<String> {
         return None;
     }
 
-    // This also decodes UTF-16, if the file begins with its byte order mark.
     let bytes = fs::read(path).ok()?;
-    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
-    Some(markup::normalize(&text).into())
+    Some(markup::normalize(&runtime::text::decode_lossy(&bytes)).into())
 }
 
 /// A line of an INI file that sets a value.

@@ -4,9 +4,10 @@
 
 use std::io::Read as _;
 
+use python::DecodeError;
 use records::reason::Reason;
 use remote::{Mirror, PendingFile};
-use runtime::error::Failure;
+use runtime::{error::Failure, text};
 use serde_json::Value;
 use sha1::{Digest as _, Sha1};
 use tables::Columns;
@@ -23,10 +24,6 @@ const ID_DIGITS: usize = 40;
 
 /// The first bytes of data that gzip has compressed.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
-
-/// The names of encodings that The Stack v2 uses, each with the name under which `encoding_rs` knows it.
-const ENCODING_ALIASES: [(&str, &str); 4] =
-    [("UHC", "euc-kr"), ("MacRoman", "macintosh"), ("MacCyrillic", "x-mac-cyrillic"), ("CP932", "shift_jis")];
 
 /// The code of a blob, or why its row is rejected.
 pub(crate) type BlobContent = Result<String, (Reason, String)>;
@@ -127,10 +124,14 @@ impl BlobFetcher {
 fn decode(id: &str, bytes: &[u8], encoding_name: Option<&str>) -> BlobContent {
     let by_python = match python::decode(bytes) {
         Ok(text) if !text.contains('\0') => return Ok(text.into_owned()),
+        // The file names its encoding, so the guess would give a wrong text.
+        Err(error @ DecodeError::UnsupportedEncoding(_)) => {
+            return unreadable(id, &format!("cannot be decoded: {error}"));
+        }
         doubtful => doubtful,
     };
 
-    if let Some(encoding) = encoding_name.and_then(encoding_of) {
+    if let Some(encoding) = encoding_name.and_then(text::encoding_named) {
         let (text, _, has_errors) = encoding.decode(bytes);
         if !has_errors {
             return Ok(text.into_owned());
@@ -145,16 +146,25 @@ fn decode(id: &str, bytes: &[u8], encoding_name: Option<&str>) -> BlobContent {
     }
 }
 
-fn encoding_of(name: &str) -> Option<&'static encoding_rs::Encoding> {
-    let alias = ENCODING_ALIASES.iter().find(|(alias, _)| alias.eq_ignore_ascii_case(name));
-    let known_name = alias.map_or(name, |(_, known_name)| known_name);
-    encoding_rs::Encoding::for_label(known_name.as_bytes())
-}
-
 fn unreadable(id: &str, problem: &str) -> BlobContent {
     Err((Reason::Unreadable, format!("the blob {id:.40} {problem}")))
 }
 
 fn unavailable(problem: String) -> Failure {
     Failure::Unavailable(format!("--blobs: {problem}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::decode;
+
+    #[test]
+    fn the_guess_of_a_row_never_overrules_a_coding_line() {
+        let text_of = |bytes: &[u8], guess| decode("id", bytes, Some(guess)).ok();
+
+        assert_eq!(text_of(b"# \xc7\xd1", "UHC").as_deref(), Some("# 한"));
+        assert_eq!(text_of(b"\xff\xfea\0", "UTF-16LE").as_deref(), Some("a"));
+        assert_eq!(text_of(b"# coding: koi8-r\n\xd1", "windows-1252").as_deref(), Some("# coding: koi8-r\nя"));
+        assert_eq!(text_of(b"# coding: cp437\n\x80", "windows-1252"), None);
+    }
 }

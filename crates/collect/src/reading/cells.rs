@@ -32,7 +32,7 @@ pub(crate) struct CodeCell {
 impl Notebook {
     /// Returns `None` if the text is not a notebook.
     pub fn in_text(text: &str) -> Option<Self> {
-        let text = text.trim_start_matches('\u{feff}').trim_start();
+        let text = runtime::text::without_mark(text).trim_start();
         if !text.starts_with('{') {
             return None;
         }

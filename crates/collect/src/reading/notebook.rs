@@ -14,8 +14,6 @@ use super::{
 };
 use crate::{CollectSettings, origin::Origin};
 
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
-
 /// The cells of a notebook after they have been parsed.
 struct JoinedCells {
     /// The code of the cells that are valid Python.
@@ -37,11 +35,8 @@ pub(crate) fn read(
     if tables::is_lfs_pointer(file.fill_buf()?) {
         return unreadable(tables::LFS_POINTER.into());
     }
-    if file.fill_buf()?.starts_with(BYTE_ORDER_MARK) {
-        file.consume(BYTE_ORDER_MARK.len());
-    }
 
-    let notebook: Notebook = match serde_json::from_reader(file) {
+    let notebook: Notebook = match serde_json::from_reader(BufReader::new(runtime::text::reader(file))) {
         Ok(notebook) => notebook,
         Err(error) if error.is_io() => return Err(error.into()),
         Err(error) => return unreadable(format!("not a notebook: {error}")),

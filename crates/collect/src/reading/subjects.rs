@@ -38,7 +38,7 @@ pub(crate) fn read(input: &Input) -> Result<Vec<LocatedCode>, Failure> {
     let mut bytes = Vec::new();
     input.open().and_then(|mut file| file.read_to_end(&mut bytes)).map_err(|error| input.unavailable(&error))?;
     input.check()?;
-    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    let text = runtime::text::decode_lossy(&bytes);
 
     let mut subjects = Vec::new();
     for (line, number) in text.replace("\r\n", "\n").split(['\n', '\r']).map(str::trim).zip(1..) {

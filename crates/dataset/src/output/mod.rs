@@ -4,7 +4,7 @@
 //! - [`rows`]: converts records to rows of these columns, and back
 //! - [`answers`]: the rows of the tables that `solve` adds
 //! - [`shard_file`]: writes the files of a shard
-//! - `atomic_file`: lets a file appear only when it is complete
+//! - `closed_file`: lets the files of a shard appear only when all are complete
 //! - [`read`]: reads shard files
 //! - [`upgrade_shards`]: gives the shard files of an older release the current columns
 //! - [`counts`]: the counts in `run.json`, with the [`funnel`] of the steps at which items were rejected
@@ -17,9 +17,9 @@
 //! - [`episodes`]: samples in the form that programs for reinforcement learning read
 
 pub mod answers;
-pub(crate) mod atomic_file;
 pub mod benchmarks;
 pub mod card;
+pub(crate) mod closed_file;
 pub mod columns;
 pub mod counts;
 pub mod credits;

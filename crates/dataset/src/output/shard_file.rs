@@ -1,9 +1,8 @@
 //! Writes the files of a shard. A file appears under its name only when it is complete.
 
 use std::{
-    fs::File,
-    io::{self, BufWriter, Write},
-    path::Path,
+    io::{self, Write},
+    path::{Path, PathBuf},
 };
 
 use anyhow::Context;
@@ -12,11 +11,12 @@ use parquet::{
     basic::{Compression, ZstdLevel},
     file::properties::WriterProperties,
 };
+use runtime::new_file::NewFile;
 
-pub use super::atomic_file::ClosedFile;
+pub use super::closed_file::ClosedFile;
 use super::{
     Format, Layout,
-    atomic_file::AtomicFile,
+    closed_file::{self, writing},
     columns::schema,
     rows::{self, Row},
 };
@@ -35,7 +35,7 @@ const CREATED_BY: &str = "case2code version 1";
 
 /// Writes a file `part-NNNNN`. The same rows always give the same bytes.
 pub struct ShardFileWriter<R> {
-    file: AtomicFile,
+    path: PathBuf,
     layout: Layout,
     /// `None` before the first batch.
     writer: Option<RowWriter>,
@@ -45,12 +45,12 @@ pub struct ShardFileWriter<R> {
 
 /// An open shard file.
 enum RowWriter {
-    Lines(BufWriter<File>),
-    Parquet(Box<ArrowWriter<BufWriter<File>>>),
+    Lines(NewFile),
+    Parquet(Box<ArrowWriter<NewFile>>),
 }
 
 impl RowWriter {
-    fn new<R: Row>(file: BufWriter<File>, layout: Layout) -> anyhow::Result<Self> {
+    fn new<R: Row>(file: NewFile, layout: Layout) -> anyhow::Result<Self> {
         Ok(match layout.format {
             Format::Parquet => Self::Parquet(Box::new(parquet_writer::<R, _>(file, layout)?)),
             Format::Jsonl | Format::Reference => Self::Lines(file),
@@ -70,8 +70,9 @@ impl<R: Row> ShardFileWriter<R> {
     /// Prepares the file of a shard in `folder`, which is one of [`Row::FOLDERS`]. The file is created with the first
     /// rows.
     pub fn new(folder: &Path, shard: u64, layout: Layout) -> io::Result<Self> {
-        let file = AtomicFile::new(folder, &format!("part-{shard:05}.{}", layout.extension()))?;
-        Ok(Self { file, layout, writer: None, batch: Vec::new() })
+        let path = folder.join(format!("part-{shard:05}.{}", layout.extension()));
+        NewFile::remove_leftover(&path)?;
+        Ok(Self { path, layout, writer: None, batch: Vec::new() })
     }
 
     /// Adds a row.
@@ -95,19 +96,19 @@ impl<R: Row> ShardFileWriter<R> {
         let file = match self.writer {
             None => None,
             Some(RowWriter::Lines(file)) => Some(file),
-            Some(RowWriter::Parquet(writer)) => Some(writer.into_inner().with_context(|| self.file.error_context())?),
+            Some(RowWriter::Parquet(writer)) => Some(writer.into_inner().with_context(|| writing(&self.path))?),
         };
-        self.file.close(file)
+        ClosedFile::new(self.path, file)
     }
 
     fn write_batch(&mut self) -> anyhow::Result<()> {
         let writer = match &mut self.writer {
             Some(writer) => writer,
-            None => self.writer.insert(RowWriter::new::<R>(self.file.create()?, self.layout)?),
+            None => self.writer.insert(RowWriter::new::<R>(closed_file::create(&self.path)?, self.layout)?),
         };
 
         let rows = std::mem::take(&mut self.batch);
-        writer.write(&rows, self.layout).with_context(|| self.file.error_context())
+        writer.write(&rows, self.layout).with_context(|| writing(&self.path))
     }
 }
 

@@ -7,9 +7,8 @@ use std::{
     time::Duration,
 };
 
-use backon::{BackoffBuilder, ExponentialBuilder};
 use reqwest::{Method, RequestBuilder, header::CONTENT_TYPE};
-use runtime::{error::Failure, failpoint, log_throttle::LogThrottle, print_note};
+use runtime::{backoff::Backoff, error::Failure, failpoint, log_throttle::LogThrottle, print_note};
 use serde_json::{Value, json};
 
 use super::saved::{Batch, BatchEnding};
@@ -65,8 +64,7 @@ pub(super) async fn wait_for_results(
     provider: &Endpoint,
     waits: bool,
 ) -> Result<(BatchEnding, Vec<PathBuf>), Failure> {
-    let backoff = ExponentialBuilder::new().with_min_delay(FIRST_PAUSE).with_max_delay(MAX_PAUSE).without_max_times();
-    let mut pauses = backoff.build();
+    let mut backoff = Backoff::new(FIRST_PAUSE, MAX_PAUSE);
     let throttle = LogThrottle::default();
     print_note!("{}: waiting for the provider to answer {} requests", batch.name, batch.requests.len());
 
@@ -83,7 +81,7 @@ pub(super) async fn wait_for_results(
             }
             Err(error) => fail_unless_temporary(error, batch, &throttle)?,
         }
-        tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE)).await;
+        tokio::time::sleep(backoff.next_pause()).await;
     }
 }
 

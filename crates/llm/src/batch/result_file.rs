@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use runtime::text;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -45,7 +46,7 @@ impl ResultFile {
 
 /// Returns the lines of a file that are JSON, and skips the others.
 pub(super) fn results_in(file: &Path) -> io::Result<impl Iterator<Item = io::Result<Value>>> {
-    let lines = BufReader::new(File::open(file)?).split(b'\n');
+    let lines = BufReader::new(text::reader(File::open(file)?)).split(b'\n');
     Ok(lines.filter_map(|line| match line {
         Ok(bytes) => parse_line(&bytes).map(Ok),
         Err(error) => Some(Err(error)),
@@ -57,7 +58,7 @@ pub(super) fn readable_results_in(file: &Path) -> impl Iterator<Item = Value> {
     results_in(file).into_iter().flatten().map_while(Result::ok)
 }
 
+/// If several files were joined, any line may begin with a byte order mark.
 fn parse_line(bytes: &[u8]) -> Option<Value> {
-    const BYTE_ORDER_MARK: char = '\u{feff}';
-    serde_json::from_str(String::from_utf8_lossy(bytes).trim_start_matches(BYTE_ORDER_MARK)).ok()
+    serde_json::from_str(&text::decode_lossy(bytes)).ok()
 }

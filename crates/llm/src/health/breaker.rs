@@ -12,7 +12,7 @@
 
 use std::time::{Duration, Instant};
 
-use runtime::timers;
+use runtime::{backoff::Backoff, timers};
 
 /// The bounds of [`Breaker::max_tries`].
 const MIN_TRIES: u32 = 2;
@@ -185,8 +185,7 @@ impl Breaker {
 
         let max_pause =
             if fault == ServerFault::Nonsense { timers::MAX_TEST_PAUSE.get() } else { timers::MAX_PING_PAUSE.get() };
-        let pause =
-            timers::FIRST_PROBE_PAUSE.get().saturating_mul(2_u32.saturating_pow(earlier_failures)).min(max_pause);
+        let pause = Backoff::new(timers::FIRST_PROBE_PAUSE.get(), max_pause).pause_after(earlier_failures);
         self.ejection =
             Some(Ejection { problem, since, fault, failures: earlier_failures + 1, next_probe: now + pause });
     }

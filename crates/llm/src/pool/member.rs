@@ -19,7 +19,7 @@ use std::{
 
 use parking_lot::Mutex;
 use records::fleet::ServerLoad;
-use runtime::timers;
+use runtime::{backoff::Backoff, timers};
 use tokio::sync::OnceCell;
 
 use crate::{
@@ -288,11 +288,8 @@ impl PooledServer {
 
         // Failures within one pause count once, because their requests were sent together.
         if now >= setback.paused_until {
-            let pause = timers::FIRST_PROBE_PAUSE
-                .get()
-                .saturating_mul(2_u32.saturating_pow(setback.failures))
-                .min(timers::MAX_SETBACK_PAUSE.get());
-            setback.paused_until = now + pause;
+            let backoff = Backoff::new(timers::FIRST_PROBE_PAUSE.get(), timers::MAX_SETBACK_PAUSE.get());
+            setback.paused_until = now + backoff.pause_after(setback.failures);
             setback.failures += 1;
             setback.repeats = if cause == setback.cause { setback.repeats + 1 } else { 1 };
             setback.cause = cause;

@@ -48,7 +48,7 @@ fn find_token() -> RemoteResult<Option<String>> {
     let file = path_in("HF_TOKEN_PATH").or_else(|| in_hub_home("token"));
     let Some(file) = file.filter(|file| file.exists()) else { return Ok(None) };
 
-    let text = std::fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
+    let text = runtime::text::read_file(&file).map_err(|error| format!("{}: {error}", file.display()))?;
     Ok(non_blank(&text))
 }
 

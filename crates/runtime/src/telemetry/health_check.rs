@@ -1,11 +1,8 @@
 //! The health check of the container images: a second process asks the running one whether it is ready.
 
-use std::{
-    io::{Read, Write},
-    net::{SocketAddr, TcpStream},
-    process::ExitCode,
-    time::Duration,
-};
+use std::{net::SocketAddr, process::ExitCode, thread, time::Duration};
+
+use reqwest::{Client, StatusCode};
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -18,27 +15,30 @@ pub fn probe() -> Option<ExitCode> {
     }
 
     let address = std::env::var("CASE2CODE_METRICS_ADDR").unwrap_or_default();
-    Some(match is_ready(&address) {
+    // The caller may be inside an async runtime, and a thread can have only one.
+    let result = thread::scope(|scope| scope.spawn(|| is_ready(&address)).join());
+
+    Some(match result.unwrap_or_else(|panic| std::panic::resume_unwind(panic)) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            crate::print_note!("CASE2CODE_METRICS_ADDR={address}: {error}");
+            crate::print_note!("CASE2CODE_METRICS_ADDR={address}: {error:#}");
             ExitCode::FAILURE
         }
     })
 }
 
-fn is_ready(address: &str) -> std::io::Result<bool> {
-    let address: SocketAddr = address.parse().map_err(std::io::Error::other)?;
+#[tokio::main(flavor = "current_thread")]
+async fn is_ready(address: &str) -> anyhow::Result<bool> {
+    let address: SocketAddr = address.parse()?;
     // A process that listens on all addresses can be reached at the loopback address.
     let loopback = SocketAddr::from(([127, 0, 0, 1], address.port()));
     let address = if address.ip().is_unspecified() { loopback } else { address };
 
-    let mut stream = TcpStream::connect_timeout(&address, TIMEOUT)?;
-    stream.set_read_timeout(Some(TIMEOUT))?;
-    stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
+    // The request needs no certificates, and an image may have none.
+    crate::tls::use_ring();
+    let client = Client::builder().no_proxy().tls_certs_only([]).timeout(TIMEOUT).build()?;
 
-    let mut response = String::new();
-    stream.read_to_string(&mut response)?;
-    Ok(response.starts_with("HTTP/1.1 200"))
+    let response = client.get(format!("http://{address}/readyz")).send().await?;
+    Ok(response.status() == StatusCode::OK)
 }

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, ErrorKind, Read};
 
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+use basics::text::BYTE_ORDER_MARK;
 
 /// The text of one row.
 pub(super) struct JsonPiece {
@@ -109,7 +109,7 @@ impl<R: BufRead> Splitter<R> {
             }
 
             // If several files were joined, each may have had a byte order mark.
-            if bytes.starts_with(BYTE_ORDER_MARK) {
+            if bytes.starts_with(BYTE_ORDER_MARK.as_bytes()) {
                 bytes.drain(..BYTE_ORDER_MARK.len());
             }
 

@@ -4,6 +4,7 @@ mod filters;
 
 use anyhow::Context as _;
 use minijinja::{AutoEscape, Environment, value::Serde};
+use runtime::human;
 use serde_json::Value;
 
 const SHARED: [(&str, &str); 7] = [
@@ -20,10 +21,10 @@ const SHARED: [(&str, &str); 7] = [
 pub fn render(template: &str, values: &Value) -> anyhow::Result<String> {
     let mut environment = Environment::new();
     environment.set_auto_escape_callback(|_| AutoEscape::Html);
-    environment.add_filter("number", filters::number);
+    environment.add_filter("number", human::count);
     environment.add_filter("counted", filters::counted);
     environment.add_filter("amount", filters::amount);
-    environment.add_filter("duration", filters::duration);
+    environment.add_filter("duration", human::seconds);
 
     for (name, text) in SHARED {
         environment.add_template(name, text)?;
