@@ -157,7 +157,6 @@ fn errors_name_the_setting_and_have_the_right_exit_code() {
     let (input, out) = (input.to_str().expect("plain"), out.to_str().expect("plain"));
     let cases: &[(&[&str], i32, &str)] = &[
         (&["run", "/nowhere.jsonl", "--out", out, "--writer", "builtin"], 3, "/nowhere.jsonl"),
-        (&["run", input, "--out", out, "--llm-url", "http://127.0.0.1:1/v1"], 3, "--llm-url"),
         (&["run", input, "--out", out, "--writer", "builtin", "--python", "/no/python"], 3, "--python"),
         (
             &["run", input, "--out", out, "--fleet", "--amqp-url", "amqp://127.0.0.1:1", "--startup-wait", "1"],

@@ -180,21 +180,52 @@ fn a_dry_run_shows_prompts_and_cost_without_a_server() {
     assert!(!out.exists(), "a dry run must not write anything");
 }
 
-#[test]
-fn a_run_waits_for_a_server_that_refuses_connections_while_it_loads() {
-    let (scene, runtime) = (crate::batches::scene(), tokio::runtime::Runtime::new().expect("a runtime"));
+/// Returns a socket that refuses connections until it listens, and its URL.
+fn closed_port() -> (tokio::net::TcpSocket, String) {
     let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
     socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
     let url = format!("http://{}/v1", socket.local_addr().expect("it is bound"));
+    (socket, url)
+}
+
+#[test]
+fn a_run_waits_for_a_server_that_refuses_connections_while_it_loads() {
+    let (scene, runtime) = (crate::batches::scene(), tokio::runtime::Runtime::new().expect("a runtime"));
+    let (socket, url) = closed_port();
     let mut command =
         crate::process::command(scene.path(), &scene.line("out", "--review off").replace(&scene.url, &url));
     let mut run = Running(command.stderr(std::process::Stdio::piped()).spawn().expect("it starts"));
     let mut said = BufReader::new(run.0.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
-    assert!(said.any(|line| line.contains("refuses connections") && line.contains("1800 s")));
+    assert!(said.any(|line| line.contains("refuses connections") && line.contains("up to 30m")));
     let complete = Arc::clone(&scene.complete);
     let app = crate::chat::routes(move |body: String| std::future::ready(complete(body)));
     runtime.spawn(async { axum::serve(socket.listen(16).expect("it listens"), app).await });
     assert!(said.any(|line| line.contains("accepted")));
     said.for_each(drop);
     assert_eq!(run.wait(Duration::from_secs(600)), Some(0));
+}
+
+#[test]
+fn a_port_that_stays_closed_ends_a_run_after_the_wait_and_doctor_without_one() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let input = corpus(folder.path(), 1);
+    let (socket, url) = closed_port();
+    let has_waited = |command: &mut std::process::Command| {
+        let output = command.args(["--llm-url", &url]).output().expect("it starts");
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(3), "{said}");
+        assert!(
+            said.contains(&format!("cannot use the LLM server at {url} (connection failed); check --llm-url")),
+            "{said}"
+        );
+        said.contains("may be loading its model")
+    };
+
+    let mut run = crate::process::command(folder.path(), "run --out out");
+    assert!(has_waited(run.arg(input).env(runtime::timers::SPEED_VARIABLE, "600")));
+
+    let no_broker = format!("amqp://{}", socket.local_addr().expect("it is bound"));
+    let no_docker = format!("unix://{}", folder.path().join("docker.sock").display());
+    let mut doctor = crate::process::command(folder.path(), &format!("doctor --amqp-url {no_broker}"));
+    assert!(!has_waited(doctor.env("DOCKER_HOST", no_docker)));
 }

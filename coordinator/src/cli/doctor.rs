@@ -2,6 +2,7 @@
 //! LLM server accepts.
 
 use clap::Args;
+use llm::settings::LlmSettings;
 use queue::rabbitmq::BrokerAddress;
 use runtime::{command::print, error::Failure, settings::{Subset, UnreadFlags}};
 use sandbox::{
@@ -96,8 +97,10 @@ async fn check_llm_servers(writer: &WriterSettings) -> Result<Option<Failure>, F
     let mut last_failure = None;
     for llm in writer.models() {
         let role = llm.role_name().unwrap_or("llm");
+        let llm = LlmSettings { fails_at_closed_port: true, ..llm.clone() };
+
         for url in &llm.servers.llm_url {
-            match try_server(writer, llm, url).await {
+            match try_server(writer, &llm, url).await {
                 Ok(findings) => {
                     for finding in findings {
                         let state = if finding.is_fine { FindingSeverity::Fine } else { FindingSeverity::Weak };

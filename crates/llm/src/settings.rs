@@ -100,6 +100,10 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub is_in_fleet: bool,
+    /// Whether a closed port is an error at once. Otherwise it is taken for a server that is loading. `doctor` sets it.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub fails_at_closed_port: bool,
     /// Set if only the plan of a run names the model, for this role. Some servers answer under any name, so it must be listed.
     #[arg(skip)]
     #[serde(skip)]
@@ -124,7 +128,7 @@ pub struct LlmSettings {
     #[command(flatten)]
     #[serde(flatten)]
     pub limits: SpendingLimits,
-    /// How long requests for one function may wait for a server that works. Only tests set it.
+    /// How long requests for one function may wait for a server that works. Only `doctor` and tests set it.
     #[arg(skip)]
     #[serde(skip)]
     pub max_wait: Option<Duration>,

@@ -47,7 +47,8 @@ pub(crate) fn task(id: &str) -> WriteTask {
 }
 
 pub(crate) async fn start_writer(url: &str, flags: &[&str]) -> Result<Arc<Writer>, Failure> {
-    let settings = settings(&[&["--llm-url", url], flags].concat());
+    let mut settings = settings(&[&["--llm-url", url], flags].concat());
+    settings.llm.fails_at_closed_port = true;
     Writer::start(&settings, settings.budget(Usage::default())?).await
 }
 
