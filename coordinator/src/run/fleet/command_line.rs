@@ -69,6 +69,6 @@ mod tests {
         let line = "run 'my code' --amqp-url amqp://a:secret@host --llm-header='key: secret' --max-cost=3 \
                     --reviewer \"--llm-url https://u:secret@host/v1?key=secret --llm-header 'key: secret' --model big\"";
         let shown = super::without_secrets(shlex::split(line).expect("closed quotes"));
-        assert_eq!(shown, "run 'my code' --max-cost=3 --reviewer '--llm-url https://host/v1 --model big'");
+        assert_eq!(shown, "run 'my code' '--max-cost=3' --reviewer '--llm-url https://host/v1 --model big'");
     }
 }

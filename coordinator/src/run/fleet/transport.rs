@@ -17,7 +17,7 @@ use queue::{
     rabbitmq::{RabbitQueue, consumer::RabbitConsumer, ownership::Ownership},
 };
 use records::message::{Message, RunId};
-use runtime::{shutdown::CancellationToken, timers};
+use runtime::{backoff::Backoff, shutdown::CancellationToken, timers};
 use store::{run_status::OldestFunction, sink::BATCH_SIZE};
 
 use super::{cursor::Cursor, link::FleetLink};
@@ -50,8 +50,8 @@ struct FunctionCopy {
     begun_at: Instant,
     /// From this time on, the function may count as a straggler.
     overdue_at: Instant,
-    /// How much time the function gets after it is published again.
-    next_wait: Duration,
+    /// How much time the function gets each time that it is published again.
+    backoff: Backoff,
 }
 
 impl FleetTransport {
@@ -86,8 +86,8 @@ impl FleetTransport {
     /// Republishes the functions that the broker has lost or has moved to its dead-letter queue.
     pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> ! {
         let pause = timers::REPORT_INTERVAL.get() / 2;
-        let mut idle_timer = BackoffTimer::with_shortest_wait();
-        let mut declare_timer = BackoffTimer::with_shortest_wait();
+        let mut idle_timer = BackoffTimer::up_to(Duration::MAX);
+        let mut declare_timer = BackoffTimer::up_to(timers::MAX_DECLARE_INTERVAL.get());
         let mut steps_before = BTreeMap::new();
 
         loop {
@@ -106,8 +106,8 @@ impl FleetTransport {
                 idle_timer.repeat_wait();
             }
             if have_some_finished {
-                idle_timer = BackoffTimer::with_shortest_wait();
-                declare_timer = BackoffTimer::with_shortest_wait();
+                idle_timer = BackoffTimer::up_to(Duration::MAX);
+                declare_timer = BackoffTimer::up_to(timers::MAX_DECLARE_INTERVAL.get());
             }
 
             // Declare the queues and bindings again, in case one was deleted. The workers never declare them, and would
@@ -115,16 +115,14 @@ impl FleetTransport {
             if declare_timer.has_expired() {
                 // The consumers log an outage, so the error is not logged here.
                 let _ = self.broker.declare().await;
-                declare_timer.wait = timers::MAX_DECLARE_INTERVAL.get().min(2 * declare_timer.wait);
-                declare_timer.repeat_wait();
+                declare_timer.wait_longer();
             }
 
             if idle_timer.has_expired() {
                 let all_under_way = self.copies.lock().values().map(|copy| copy.message.clone()).collect();
                 self.publish_again(all_under_way).await;
                 // The same fault may lose the functions again, and each attempt costs tokens.
-                idle_timer.wait *= 2;
-                idle_timer.repeat_wait();
+                idle_timer.wait_longer();
             }
 
             self.publish_again(self.take_stragglers()).await;
@@ -148,8 +146,7 @@ impl FleetTransport {
             if let Some(copy) = copies.get_mut(&item)
                 && copy.overdue_at <= Instant::now()
             {
-                copy.overdue_at = Instant::now() + copy.next_wait;
-                copy.next_wait *= 2;
+                copy.overdue_at = Instant::now() + copy.backoff.next_pause();
                 stragglers.push(copy.message.clone());
             }
         }
@@ -179,18 +176,26 @@ impl FleetTransport {
     }
 }
 
-/// Says when a remedy is due. Its user lengthens `wait` each time that the remedy does not help.
+/// Says when a remedy is due. The wait grows each time that the remedy does not help.
 struct BackoffTimer {
     /// The sum of the pauses between checks. Calls to a slow broker do not count, because nobody watches the workers
     /// meanwhile.
     waited: Duration,
     wait: Duration,
+    backoff: Backoff,
 }
 
 impl BackoffTimer {
     /// Starts a timer with the shortest wait.
-    fn with_shortest_wait() -> Self {
-        Self { waited: Duration::ZERO, wait: timers::LOST_WHEN_IDLE.get() }
+    fn up_to(longest_wait: Duration) -> Self {
+        let mut backoff = Backoff::new(timers::LOST_WHEN_IDLE.get(), longest_wait);
+        Self { waited: Duration::ZERO, wait: backoff.next_pause(), backoff }
+    }
+
+    /// Begins the next wait, which is longer.
+    fn wait_longer(&mut self) {
+        self.wait = self.backoff.next_pause();
+        self.repeat_wait();
     }
 
     /// Lets the current wait begin again.
@@ -237,7 +242,7 @@ impl Queue for FleetTransport {
             message,
             begun_at,
             overdue_at: begun_at + wait,
-            next_wait: 2 * timers::LOST_WHEN_OVERTAKEN.get(),
+            backoff: Backoff::new(2 * timers::LOST_WHEN_OVERTAKEN.get(), Duration::MAX),
         };
         self.copies.lock().insert(item, copy);
         Ok(())

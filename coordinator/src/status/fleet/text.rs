@@ -55,7 +55,7 @@ impl FleetStatus {
         let left = match sink.seconds_left() {
             Some(0.0) => ", done".to_owned(),
             // While there is a problem, the time left would be a guess.
-            Some(seconds) if self.problems.is_empty() => format!(", {} min left", (seconds / 60.0).ceil()),
+            Some(seconds) if self.problems.is_empty() => format!(", {} left", runtime::human::seconds(seconds)),
             _ => String::new(),
         };
 

@@ -3,6 +3,7 @@
 
 use std::{
     fmt::Display,
+    io::Write as _,
     path::{Path, PathBuf},
     sync::Once,
 };
@@ -17,7 +18,7 @@ use futures_util::TryStreamExt as _;
 use object_store::{ObjectStoreExt as _, PutMode, buffered::BufWriter, path::Path as Key};
 use records::{Rejection, Sample};
 use remote::{ObjectUrl, again_if_cut};
-use runtime::error::Failure;
+use runtime::{error::Failure, new_file::NewFile};
 use serde::de::DeserializeOwned;
 use tokio::io::AsyncWriteExt as _;
 
@@ -166,18 +167,16 @@ impl Remote {
 
     /// Copies a file to `path`. The copy appears there only when it is complete.
     pub async fn download(&self, name: &str, path: &Path) -> anyhow::Result<()> {
-        let temporary = path.with_added_extension("tmp");
         tokio::fs::create_dir_all(path.parent().unwrap_or(path)).await?;
-        let mut file = tokio::fs::File::create(&temporary).await?;
+        let mut file = NewFile::beside(path)?;
 
         let mut chunks = self.url.store.get(&self.key(name)?).await.with_context(|| name.to_owned())?.into_stream();
         while let Some(chunk) = chunks.try_next().await.with_context(|| name.to_owned())? {
-            file.write_all(&chunk).await?;
+            file.write_all(&chunk)?;
         }
 
-        file.flush().await?;
-        file.sync_all().await?;
-        Ok(tokio::fs::rename(temporary, path).await?)
+        let path = path.to_owned();
+        Ok(tokio::task::spawn_blocking(move || file.commit(&path)).await??)
     }
 
     /// Lists the tables of the output. They are not downloaded: a reader fetches the ranges that it needs. That blocks the

@@ -61,12 +61,7 @@ pub fn state_path(out: &Path, shard: u64) -> PathBuf {
 pub fn publish(out: &Path, file_number: u64, content: &[u8]) -> anyhow::Result<()> {
     let path = shard_manifest::path(out, file_number);
     fs::create_dir_all(out.join(shard_manifest::FOLDER))?;
-
-    // `replace` makes a temporary file beside its target, and names it after the target. Uploads skip hidden files, so
-    // the manifest is written under a hidden name first. Otherwise the temporary file could be uploaded.
-    let hidden = path.with_file_name(format!(".part-{file_number:05}"));
-    saved_state::replace(&hidden, content)?;
-    Ok(fs::rename(hidden, path)?)
+    saved_state::replace(&path, content)
 }
 
 /// Returns the functions of a shard that no later function may repeat. A shard that is not written has none.
