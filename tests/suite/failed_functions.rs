@@ -35,7 +35,7 @@ fn failing_from(scene: &Scene, first: u32, fault: Fault, is_mended: &Arc<AtomicB
 
 #[test]
 fn a_run_with_exclude_tries_failed_functions_again() {
-    // The manifests of 0.9.0 do not mark failed functions.
+    // Older manifests do not mark failed functions.
     for has_marks in [true, false] {
         let (scene, is_mended) = (scene_with(5), Arc::default());
         let url = failing_from(&scene, 3, Fault::TooLong, &is_mended);

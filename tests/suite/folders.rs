@@ -1,6 +1,6 @@
 //! An output folder never mixes the files of two commands, and one bad record does not stop it.
 
-use std::{fs, path::Path};
+use std::fs;
 
 use dataset::output::{read_rejections, read_samples};
 use records::reason::{Reason, StageName};

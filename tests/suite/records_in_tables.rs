@@ -59,7 +59,7 @@ fn records_are_whole_without_the_columns_that_follow_from_others() {
     let redundant = ["name", "parameters", "meta", "calls", "extraction", "validation"];
     assert_eq!(again(without(&records, &redundant)).0, records);
 
-    // The records of 0.9.0 have no `packed`.
+    // Older records have no `packed`.
     let parts = ["name", "parameters", "context", "validation", "calls", "extraction"];
     for dropped in ["name", "parameters"] {
         let (read, _) = again(without(&records, &["packed", dropped]));

@@ -318,7 +318,7 @@ fn the_backup_gets_the_answers_of_batches_that_were_finished_without_one() {
     let mut packed = files_below(scene.path());
     packed.retain(|path| path.to_string_lossy().ends_with(".answers.jsonl"));
     assert!(packed.len() >= 2, "{packed:?}");
-    packed.iter().try_for_each(fs::remove_file).expect("the files that 0.8.0 does not write");
+    packed.iter().try_for_each(fs::remove_file).expect("the files that older runs lack");
     expect_exit(5, scene.path(), &format!("{line} --max-cost 4"));
     fs::remove_dir_all(scene.path().join("work")).expect("the work folder");
     expect_exit(0, scene.path(), &line);

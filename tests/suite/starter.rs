@@ -176,7 +176,7 @@ fn two_runs_of_the_benchmark_are_compared() {
     fs::write(path("tasks.jsonl"), &tasks).expect("a file");
     expect_exit(0, folder.path(), &format!("eval --data tasks.jsonl {} --out strong", model(known)));
 
-    // The rows of 0.5.0 have no index.
+    // Older rows have no index.
     let rows = fs::read_to_string(path("weak/verdicts.jsonl")).expect("verdicts");
     fs::write(path("weak/verdicts.jsonl"), rows.replace("\"index\":0,", "")).expect("a file");
     let output = command(folder.path(), "compare weak strong --json").output().expect("it starts");

@@ -12,9 +12,11 @@ use crate::{
     standing::Fleet,
 };
 
-const LAST_RELEASE: &str = "3825c30";
-const OLDER_RELEASES: [&str; 10] =
-    ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7", "bdc6fd6"];
+const LAST_RELEASE: &str = "c9f0b18";
+const OLDER_RELEASES: [&str; 11] = [
+    "a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7", "bdc6fd6",
+    "3825c30",
+];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --shard-size 4";
 
@@ -94,6 +96,7 @@ fn continue_stopped_run(release: &str, out: &str) {
     );
     let run = run_json(&stopped);
     let (version, answer, later_column) = match release {
+        "c9f0b18" => ("0.11.0".to_owned(), "clean", "no later column"),
         "3825c30" => ("0.10.0".to_owned(), "clean", "no later column"),
         "bdc6fd6" => ("0.9.0".to_owned(), "clean", "no later column"),
         "7c84cf7" => ("0.8.0".to_owned(), "clean", "no later column"),
@@ -287,8 +290,14 @@ fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
 }
 
 /// The releases whose archives have a run in parts. Part 0 is finished, part 1 is stopped, and part 2 has only collected.
-const RELEASES_IN_PARTS: [(&str, &str); 5] =
-    [("ba0f5f8", "0.6.0"), ("9a3d3e8", "0.7.0"), ("7c84cf7", "0.8.0"), ("bdc6fd6", "0.9.0"), ("3825c30", "0.10.0")];
+const RELEASES_IN_PARTS: [(&str, &str); 6] = [
+    ("ba0f5f8", "0.6.0"),
+    ("9a3d3e8", "0.7.0"),
+    ("7c84cf7", "0.8.0"),
+    ("bdc6fd6", "0.9.0"),
+    ("3825c30", "0.10.0"),
+    ("c9f0b18", "0.11.0"),
+];
 
 #[test]
 fn a_run_in_parts_of_a_release_is_finished() {

@@ -5,7 +5,11 @@ use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 use clap::Args;
 use evaluate::benchmark::BenchmarkCommand;
 use llm::settings::LlmSettings;
-use runtime::{command::Context, error::Failure, settings::{Subset, UnreadFlags}};
+use runtime::{
+    command::Context,
+    error::Failure,
+    settings::{Subset, UnreadFlags},
+};
 use sandbox::ExecSettings;
 use variants::form::Size;
 

@@ -4,7 +4,11 @@
 use clap::Args;
 use llm::settings::LlmSettings;
 use queue::rabbitmq::BrokerAddress;
-use runtime::{command::print, error::Failure, settings::{Subset, UnreadFlags}};
+use runtime::{
+    command::print,
+    error::Failure,
+    settings::{Subset, UnreadFlags},
+};
 use sandbox::{
     settings::{ExecSettings, SandboxChoice},
     survey::{self, FindingSeverity},

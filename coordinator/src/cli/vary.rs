@@ -4,7 +4,11 @@ use std::{ops::RangeInclusive, path::PathBuf};
 
 use assemble::AssembleSettings;
 use clap::Args;
-use runtime::{command::Context, error::Failure, settings::{Subset, UnreadFlags}};
+use runtime::{
+    command::Context,
+    error::Failure,
+    settings::{Subset, UnreadFlags},
+};
 use sandbox::ExecSettings;
 use variants::{
     command::VaryCommand,

@@ -11,7 +11,7 @@ pub const FORMAT: u64 = 12;
 pub const COLUMN_FORMAT: u64 = 12;
 
 /// The key under which a run's identity stores the version of the rules that turn raw code into
-/// numbered items. Runs of 0.6.0 and older lack the key, and have version 1.
+/// numbered items. A run without the key has version 1.
 ///
 /// All parts of a run need the same rules, because they divide the items among them by number.
 pub const ITEM_RULES: &str = "item_rules";

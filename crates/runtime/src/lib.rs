@@ -26,8 +26,8 @@
 //! - [`failpoint`]: lets tests abort a process
 
 pub mod attempt;
-pub mod command;
 pub mod backoff;
+pub mod command;
 mod compat;
 pub mod descriptors;
 pub mod error;

@@ -61,7 +61,7 @@ impl FleetStatus {
 
         let mut hosts_by_error: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
         for process in self.working_processes() {
-            // Skip the errors of a sink that has finished the run and has exited. They no longer matter.
+            // Skip the errors of a coordinator that has finished the run and has exited. They no longer matter.
             if process.program == "sink" && has_sink_ended {
                 continue;
             }

@@ -69,8 +69,8 @@ impl Client {
     ) -> Result<Option<Reply>, CallError> {
         let mut entry = cache.get(request).await;
 
-        // Earlier releases mistook thoughts without an opening tag for an answer, and stored them. So the missing tags
-        // are added here. The filter below then drops an entry that has only thoughts, and the lookup counts as a miss.
+        // A cache may have thoughts without an opening tag, which look like an answer. So the missing tags are added
+        // here. The filter below then drops an entry that has only thoughts, and the lookup counts as a miss.
         if let Some(reply) = &mut entry
             && self.may_raise_limit()
         {

@@ -52,8 +52,8 @@ pub struct Reply {
     /// The tools that the first answer calls, as the server has sent them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tool_calls: Vec<Value>,
-    /// Whether the reply is unusable, although its server is known to work. Releases before 0.11.0 have also stored the
-    /// nonsense of broken servers, so an unusable reply without this mark is requested again.
+    /// Whether the reply is unusable, although its server is known to work. A stored reply that is unusable
+    /// and lacks this mark may be the nonsense of a broken server, so it is requested again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_models_fault: bool,
     /// The name that the server has given its model in this reply, if any.

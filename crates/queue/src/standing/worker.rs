@@ -12,7 +12,9 @@ use std::{
 };
 
 use records::fleet::WorkerState;
-use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken, timers};
+use runtime::{
+    backoff::Backoff, error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken, timers,
+};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{
@@ -137,7 +139,7 @@ impl<R: Resources> StandingWorker<R> {
         status: &AssignmentStatus<R>,
     ) -> Option<Follower<R::Stage>> {
         let log_throttle = LogThrottle::default();
-        let mut outage_pause = timers::RETRY_PAUSE.get();
+        let mut backoff = Backoff::new(timers::RETRY_PAUSE.get(), timers::REPORT_INTERVAL.get());
         loop {
             let failure = match &order.run.plan {
                 Some(plan) if plan.version != VERSION => {
@@ -159,8 +161,7 @@ impl<R: Resources> StandingWorker<R> {
             status.awaits_service.store(!is_plan_unsuitable, Ordering::SeqCst);
             status.state.send_replace(WorkerState::Refuses(reason));
 
-            sleep(if is_plan_unsuitable { timers::PLAN_REFUSAL_PAUSE.get() } else { outage_pause }).await;
-            outage_pause = (2 * outage_pause).min(timers::REPORT_INTERVAL.get());
+            sleep(if is_plan_unsuitable { timers::PLAN_REFUSAL_PAUSE.get() } else { backoff.next_pause() }).await;
         }
     }
 

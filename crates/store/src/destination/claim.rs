@@ -110,7 +110,7 @@ fn new_start_id() -> String {
     start
 }
 
-/// Returns the [start](Claim::start) id that is stored in a work folder. Releases up to 0.6.0 did not store one.
+/// Returns the [start](Claim::start) id that is stored in a work folder, if there is one.
 pub fn start_of(folder: &Path) -> Option<String> {
     saved_state::read_json(&folder.join(START_MARK)).ok().flatten()
 }

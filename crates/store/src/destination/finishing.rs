@@ -152,7 +152,7 @@ impl Destination {
         for (number, part) in (0..).zip(&parts) {
             let uploaded = remote.read_json(&list_name(number)).await?.unwrap_or_default();
             ensure_complete(part, &uploaded, &stored).map_err(|problem| {
-                anyhow!("part {number}: {problem}; put them back, or repeat the command of part {number}. With a sink, make the part again, as docs/legacy.md says")
+                anyhow!("part {number}: {problem}; put them back, or repeat the command of part {number}")
             })?;
         }
 
