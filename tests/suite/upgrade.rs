@@ -220,11 +220,8 @@ fn the_datasets_of_all_releases_exclude_their_functions() {
         let output = command(folder, "collect corpus --exclude finished").output().expect("it starts");
         assert!(output.status.success(), "{release}: {output:?}");
         let records = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
-        let collected = Vec::from_iter(records.map(|record| record.expect("JSON")["id"].clone()));
-
-        let samples = read_samples(&folder.join("finished")).expect("samples");
-        assert!(collected.contains(&json!("new.py")), "{release}");
-        assert!(samples.iter().all(|sample| !collected.contains(&json!(sample.function_id()))), "{release}");
+        let names = Vec::from_iter(records.map(|record| record.expect("JSON")["name"].clone()));
+        assert_eq!(names, [json!("fee")], "{release}");
     }
 }
 
