@@ -156,11 +156,6 @@ impl Index {
         self.state.lock().interval
     }
 
-    /// Whether a collector that must reach this item can start at a checkpoint, instead of at the start of the input.
-    pub fn has_checkpoint_before(&self, item: u64) -> bool {
-        self.checkpoint_before(item).items > 0
-    }
-
     /// Deletes the index. No collector may use it afterwards.
     ///
     /// # Errors
