@@ -6,7 +6,7 @@ use dataset::output::{read_rejections, read_samples};
 use serde_json::{Value, json};
 
 use crate::{
-    process::{counts, repository},
+    process::{command, counts, expect_exit, repository},
     standing::Fleet,
 };
 
@@ -58,7 +58,7 @@ fn the_finished_output_of_a_sink_opens_whole() {
 
     assert!(fleet.expect_exit(0, &format!("{RUN} --out finished")).contains("complete already"));
     for line in ["show finished", "report finished", "status finished", "assemble finished --out again"] {
-        crate::process::expect_exit(0, folder, line);
+        expect_exit(0, folder, line);
     }
     assert_eq!(ids(&folder.join("again")), ids(&folder.join("finished")));
     let workers = |out: &str| read_json(&folder.join(out).join("run.json"))["workers"].take();
@@ -92,10 +92,17 @@ fn a_fleet_finishes_the_parts_of_stopped_sinks() {
 
     for (name, flags) in [("divided", ""), ("shared", "--shared-index index")] {
         let outcomes_before = saved_outcomes(&folder.join(format!("work-{name}/{name}.part-1-of-3")));
-        for part in [1, 2, 0] {
-            let places = format!("--out {name} --run {name} --work-dir work-{name} --parts 3 --part {part} {flags}");
-            fleet.expect_exit(0, &format!("{RUN} {places}"));
-        }
+        let places =
+            |part: u32| format!("--out {name} --run {name} --work-dir work-{name} --parts 3 --part {part} {flags}");
+        let status = command(folder, &format!("status {name}")).output().expect("it starts");
+        assert!(String::from_utf8_lossy(&status.stdout).contains("missing parts: 1,2"), "{status:?}");
+
+        // A part that no sink has begun needs the settings of the others, and the stopped part has its own.
+        let without_size = RUN.replace("--shard-size 3", "");
+        assert!(fleet.expect_exit(2, &format!("{without_size} {}", places(2))).contains("shard_size (was 3"));
+        fleet.expect_exit(0, &format!("{RUN} {}", places(2)));
+        fleet.expect_exit(0, &format!("{without_size} {}", places(1)));
+        fleet.expect_exit(0, &format!("{RUN} {}", places(0)));
 
         let out = folder.join(name);
         assert_eq!(ids(&out), ids(&folder.join("finished")), "{name}");

@@ -337,29 +337,37 @@ fn finish_parts(folder: &Path, version: &str) {
     assert_eq!(run_json(&folder.join("divided"))["versions"], json!([version, env!("CARGO_PKG_VERSION")]));
 }
 
-/// Parts without a shared index take the items in turn. 0.10.0 has numbered them as today, and 0.9.0 may not have.
+/// Parts without a shared index take the shards in turn. The older collector may have had a further item in an early shard.
 #[test]
 fn parts_that_take_turns_go_on_only_if_their_release_has_the_same_numbers() {
-    for (rules, goes_on) in [(5, true), (4, false)] {
+    for (before, flags, goes_on) in [
+        ("reference", "", true),
+        ("reference", "--no-stages", true),
+        ("broad", "", false),
+        ("broad", "--no-stages", false),
+    ] {
         let folder = tempfile::tempdir().expect("a folder");
         let folder = folder.path();
-        let expected = corpus_with_methods(folder, 40, "broad");
-        let run = "run rows.jsonl --writer builtin --mutants 0 --shard-size 8";
+        let expected = corpus_with_methods(folder, 36, "reference");
+        let run = format!("run rows.jsonl --writer builtin --mutants 0 --shard-size 8 {flags}");
         let part = |number: u32| format!("{run} --out out --work-dir work --parts 2 --part {number}");
-        expect_exit(0, folder, &part(0));
+        expect_exit(0, folder, &format!("{} --collect {before}", part(0)));
         for file in ["0.json", "0.status.json", "0.of-2.json", "first-collecting.json", "first-running.json"] {
-            edit(&folder.join("out/parts").join(file), |stored| stored["identity"]["item_rules"] = json!(rules));
+            edit(&folder.join("out/parts").join(file), |stored| {
+                stored["identity"]["item_rules"] = json!(6);
+                stored["identity"]["collect"] = json!("reference");
+            });
         }
 
+        let last_part = format!("{} --collect reference", part(1));
         if goes_on {
-            expect_exit(0, folder, &part(1));
-            assert_eq!(ids(&folder.join("out")), expected);
+            expect_exit(0, folder, &last_part);
+            assert_eq!(ids(&folder.join("out")), expected, "{flags}");
             continue;
         }
-        assert!(expect_exit(2, folder, &part(1)).contains("--exclude out"));
-        expect_exit(0, folder, &format!("{run} --out rest --exclude out"));
+        assert!(expect_exit(2, folder, &last_part).contains("--exclude out"), "{flags}");
+        expect_exit(0, folder, &format!("{run} --collect reference --out rest --exclude out"));
         let [first, rest] = ["out", "rest"].map(|out| ids(&folder.join(out)));
-        assert!(first.is_disjoint(&rest));
-        assert_eq!(&first | &rest, expected);
+        assert!(first.is_disjoint(&rest) && (&first | &rest).is_superset(&expected), "{flags}");
     }
 }

@@ -14,9 +14,11 @@ use runtime::{
     manifest::Identity,
     output_folder::{read_manifest, state_file},
     print_note, saved_state,
+    shutdown::unless_stopped,
 };
 use serde_json::json;
 use store::{
+    compat::numbering::has_same_numbers,
     items::resume::Corpus,
     restart::{Places, advice, changed_input},
     sink::{
@@ -70,19 +72,28 @@ impl PartRun<'_> {
     /// Runs all stages until everything is written, or until the process is stopped.
     pub async fn run(&self) -> Result<(), Failure> {
         let Self { args, places, job, context, .. } = *self;
+        let locked_folder = places.lock_begun_run()?;
         let setup = self.setup().await?;
 
-        let resumed = places.resume(&setup.identity);
+        let resumed = places.resume(locked_folder, &setup.identity);
         let unfinished_folder = resumed.map_err(|refusal| self.with_cheapest_remedy(refusal, &setup))?;
         let Some(folder) = unfinished_folder else {
             return self.show_finished_run().await;
         };
-        let new_run = || advice::for_new_functions(&args.out, &args.collect.exclude);
-        compat::older_parts::ensure_same_items(&setup.identity, &setup.collect, &args.out, new_run)?;
 
         let Some(corpus) = job.collect(&setup, places, &context.stop).await? else {
             return Ok(()); // `--collect-only` ends here.
         };
+        let checking = has_same_numbers(&setup.identity, &corpus, &places.destination);
+        if !unless_stopped(&context.stop, checking).await? {
+            return Err(Failure::Usage(format!(
+                "--out {}: the release that began this run has divided its functions among the parts in another way. \
+                 Go on in a new run.{}",
+                args.out.display(),
+                advice::for_new_functions(&args.out, &args.collect.exclude)
+            )));
+        }
+
         let shards = Shards::open(folder, args.assemble.clone(), !args.no_stages)?;
         changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &args.writer.llm)?;

@@ -67,10 +67,10 @@ impl PurgeArgs {
     /// Deletes the queues of a run and all messages in them.
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let broker = self.broker;
-        let queues = connect_for_purge(&broker).await?;
+        let parts = try_join_all(broker.each_part().iter().map(PartQueues::connect)).await?;
         let run = if broker.part.is_some() { broker.part_name()? } else { broker.run_name()?.to_owned() };
 
-        let QueueActivity { messages, users } = activity_of(&queues).await.map_err(anyhow::Error::from)?;
+        let QueueActivity { messages, users } = activity_of(&parts).await.map_err(anyhow::Error::from)?;
         if users > 0 && !self.force {
             let message = format!(
                 "processes still work on run {run}; stop its coordinator and wait for the requests under way, or use --force"
@@ -82,20 +82,30 @@ impl PurgeArgs {
             return Err(Failure::Usage(message));
         }
 
-        try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
+        try_join_all(parts.iter().map(|part| part.queue.delete())).await.map_err(anyhow::Error::from)?;
         print(&format!("deleted run {run} with {messages} messages\n"))
     }
 }
 
-/// Connects to the queues of each part, even if an earlier deletion was interrupted.
-async fn connect_for_purge(broker: &BrokerSettings) -> Result<Vec<RabbitQueue>, Failure> {
-    let failure = match connect(broker, "purge").await {
-        Ok(queues) => return Ok(queues),
-        Err(failure) => failure,
-    };
+/// The queues of one part.
+struct PartQueues {
+    queue: RabbitQueue,
+    /// Whether some are missing, as after a deletion that was interrupted.
+    is_half_deleted: bool,
+}
 
-    let has_restored = restore_half_deleted(broker).await?;
-    if has_restored { connect(broker, "purge").await } else { Err(failure) }
+impl PartQueues {
+    async fn connect(part: &BrokerSettings) -> Result<Self, Failure> {
+        let failure = match RabbitQueue::connect_to_existing(part, "purge").await {
+            Ok(queue) => return Ok(Self { queue, is_half_deleted: false }),
+            Err(failure) => failure,
+        };
+
+        if !rabbitmq::is_half_deleted(part).await? {
+            return Err(failure);
+        }
+        Ok(Self { queue: RabbitQueue::connect_to_remains(part, "purge").await?, is_half_deleted: true })
+    }
 }
 
 /// What deleting the queues would disturb.
@@ -107,11 +117,14 @@ struct QueueActivity {
     users: u32,
 }
 
-async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError> {
+async fn activity_of(parts: &[PartQueues]) -> Result<QueueActivity, QueueError> {
     let mut activity = QueueActivity::default();
-    for queue in queues {
+    for PartQueues { queue, is_half_deleted } in parts {
         for name in QueueName::ALL {
-            let depth = queue.depth(name).await?;
+            let depth = match queue.depth(name).await {
+                Err(_missing) if *is_half_deleted => continue,
+                depth => depth?,
+            };
             if name.holds_work() {
                 activity.messages += depth.ready;
             }
@@ -119,18 +132,4 @@ async fn activity_of(queues: &[RabbitQueue]) -> Result<QueueActivity, QueueError
         }
     }
     Ok(activity)
-}
-
-/// Recreates the queues that an interrupted deletion has removed, so that the run can be deleted as a whole. Returns
-/// whether there were any.
-async fn restore_half_deleted(broker: &BrokerSettings) -> Result<bool, Failure> {
-    let mut has_restored = false;
-    for part in broker.each_part() {
-        // Connecting recreates the missing queues. The connection is needed for nothing else, and is closed at once.
-        if rabbitmq::is_half_deleted(&part).await? {
-            RabbitQueue::connect(&part, "purge").await?.close().await;
-            has_restored = true;
-        }
-    }
-    Ok(has_restored)
 }

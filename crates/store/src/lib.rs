@@ -8,9 +8,9 @@
 //! 4. [`destination`] moves the written files to object storage, where the parts of a run meet.
 //!
 //! [`sharding`] divides the items into shards, and [`part`] says which shards belong to one process. [`run_status`] has the
-//! counts of a run, and [`snapshot`] lets commands read an unfinished one. `compat` reads what older releases have stored.
+//! counts of a run, and [`snapshot`] lets commands read an unfinished one. [`compat`] reads what older releases have stored.
 
-mod compat;
+pub mod compat;
 pub mod destination;
 pub mod identity;
 pub mod items;

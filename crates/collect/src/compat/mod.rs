@@ -8,6 +8,7 @@
 //! | 1 | up to 0.6.0 | `file_times`, or `content_identity` for a run of format 1 |
 //! | 2 | 0.7.0 | `file_times` |
 //! | 3, 4 and 5 | 0.8.0, 0.9.0 and 0.10.0 | `file_digests`, which is nearly today's |
+//! | 6 | 0.11.0 | today's |
 
 mod content_identity;
 mod file_digests;
@@ -61,8 +62,10 @@ impl ContinuedInput<'_> {
             content_identity::describe(self.arguments, self.settings)?
         } else if rules < RULES_OF_0_8 {
             file_times::describe(self)?
-        } else {
+        } else if rules <= RULES_OF_0_10 {
             file_digests::describe(self, &identity)?
+        } else {
+            json!({})
         };
 
         let mut restated = Map::from(identity.with(files)?);

@@ -54,7 +54,7 @@ impl Division {
             Some(published) if published == progress.sent || self.may_find_other_items(settings) => Ok(()),
             Some(_) => Err(Failure::Usage(format!(
                 "part {} finds other functions than it has stored in {}; use the version of case2code that stored them \
-                 with a new --state or --work-dir, or start the run from scratch with another --shared-index",
+                 with a new --work-dir, or start the run from scratch with another --shared-index",
                 self.part,
                 self.shared_folder.url()
             ))),

@@ -17,7 +17,7 @@ use crate::{
 /// The version of the rules by which raw code becomes items. A new run stores it under [`ITEM_RULES`], and keeps it.
 ///
 /// Raise it if an input gives other items than before, because the parts of a run rely on the numbers of items.
-pub const CURRENT_RULES: u64 = 6;
+pub const CURRENT_RULES: u64 = 7;
 
 /// What an identity hashes of one file. The label is its name, with further texts that must not change, such as an ETag
 /// or a hash of its bytes.

@@ -41,6 +41,14 @@ impl RabbitQueue {
         Self::connect_with(settings, role, topology, BrokerMetrics::unregistered()?).await
     }
 
+    /// Like [`Self::connect`], but neither declares nor checks any queue. This is for a run that has only some of them.
+    pub async fn connect_to_remains(settings: &BrokerSettings, role: &str) -> Result<Self, Failure> {
+        let mut topology = Topology::new(&settings.part_name()?);
+        topology.is_unchecked = true;
+
+        Self::connect_with(settings, role, topology, BrokerMetrics::unregistered()?).await
+    }
+
     /// Prepares all connections, and opens one of them. The others are opened when they are first used.
     pub(crate) async fn connect_with(
         settings: &BrokerSettings,

@@ -53,9 +53,8 @@ pub struct Topology {
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
-    /// Whether a coordinator has announced this run to the workers. The queues are then neither declared nor checked,
-    /// because many workers connect at once.
-    pub is_announced: bool,
+    /// Whether the queues are neither declared nor checked. Workers set this, because many of them connect at once.
+    pub is_unchecked: bool,
     /// Whether to go on if the broker refuses to say whether the run exists. Only worker-exec has so few rights.
     pub may_be_unseen: bool,
 }
@@ -63,7 +62,7 @@ pub struct Topology {
 impl Topology {
     /// Creates the topology of the run or part with this name.
     pub fn new(run: &str) -> Self {
-        Self { run: run.to_owned(), must_exist: false, is_announced: false, may_be_unseen: false }
+        Self { run: run.to_owned(), must_exist: false, is_unchecked: false, may_be_unseen: false }
     }
 
     /// The exchange to which all processes except worker-exec publish. Each queue is bound to it with its own name as
@@ -92,7 +91,7 @@ impl Topology {
     /// Declares the exchanges and all queues. If `must_exist` is set, or if the process lacks the permission to create
     /// them, this only checks that they exist.
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
-        if self.is_announced {
+        if self.is_unchecked {
             return Ok(());
         }
 

@@ -85,7 +85,7 @@ impl<R: Resources> StandingWorker<R> {
         let settings = BrokerSettings::new(self.amqp_url.clone(), name, 0);
         // No queues are declared for an announced run. So no worker brings back the queues of a finished run.
         let mut topology = Topology::new(name);
-        topology.is_announced = true;
+        topology.is_unchecked = true;
 
         let log_throttle = LogThrottle::default();
         loop {

@@ -73,7 +73,8 @@ fn keys_from_records(records: &Path) -> anyhow::Result<Vec<ItemKey>> {
     Ok(keys)
 }
 
-fn keys_from_tables(out: &Path, shard: u64) -> anyhow::Result<Vec<ItemKey>> {
+/// Computes the keys of a shard from its tables. They are not in the order of the items.
+pub fn keys_from_tables(out: &Path, shard: u64) -> anyhow::Result<Vec<ItemKey>> {
     let mut keys = Vec::new();
     for sample in rows::<Sample>(out, shard) {
         let sample = sample?;

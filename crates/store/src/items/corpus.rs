@@ -146,10 +146,8 @@ impl Corpus {
             return Ok((0, Box::new(items)));
         }
 
-        // The collector finds the items of all parts, and gives them their numbers in the whole run.
         let numbers = self.numbers.clone();
-        let collector =
-            Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), numbers.in_run(index))?;
+        let collector = self.items_of_all_parts_near(numbers.in_run(index))?;
         let first_index = numbers.items_before(collector.next_index());
 
         let items_of_part = collector.filter(move |result| match result {
@@ -159,6 +157,11 @@ impl Corpus {
         });
         let renumbered = items_of_part.zip(first_index..).map(|(item, index)| Ok(Item { index, ..item? }));
         Ok((first_index, Box::new(renumbered)))
+    }
+
+    /// Works like [`Self::items_near`], but gives the items of all parts, with their numbers in the whole run.
+    pub(crate) fn items_of_all_parts_near(&self, index_in_run: u64) -> Result<Collector, Failure> {
+        Ok(Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), index_in_run)?)
     }
 
     /// Keeps calling `show` with an estimate of the number of this part's items.

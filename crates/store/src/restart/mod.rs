@@ -36,7 +36,7 @@ use runtime::{
     error::Failure,
     lock_file::{LockFile, local_lock_option},
     manifest::Identity,
-    output_folder::{Command, OutputFolder, saved_identity, state_file},
+    output_folder::{Command, OutputFolder, is_unfinished, saved_identity, state_file},
     saved_state::{self, lock_folder, with_advice},
 };
 
@@ -46,6 +46,7 @@ use crate::{
     compat,
     destination::{
         Destination,
+        claim::Claim,
         names::final_name,
         remote::{Remote, unavailable},
     },
@@ -80,7 +81,7 @@ impl Places {
 
         let mut stored = inspection::read(&remote, &folder, part).await?;
         if let Some(earlier) = work_folder::earlier_folder(&folder, &stored)
-            && compat::sink_folder::move_to(&folder, &earlier)
+            && compat::sinks::move_work_folder(&earlier, &folder)
         {
             stored = inspection::read(&remote, &folder, part).await?;
         }
@@ -121,9 +122,18 @@ impl Places {
         saved.ensure_continued_by(identity, location).map_err(|refusal| with_advice(&refusal, &self.out))
     }
 
-    /// Opens the folder to write to. Returns `None` if its run is finished.
-    pub fn resume(&self, identity: &Identity) -> Result<Option<OutputFolder>, Failure> {
-        let folder = OutputFolder::open(&self.destination.folder, Command::Run)?;
+    /// Locks the folder of a run that has begun, so that `status` sees it running while its input is listed.
+    pub fn lock_begun_run(&self) -> Result<Option<OutputFolder>, Failure> {
+        let folder = &self.destination.folder;
+        is_unfinished(folder).then(|| OutputFolder::open(folder, Command::Run)).transpose()
+    }
+
+    /// Opens the folder to write to, unless it is `locked` already. Returns `None` if its run is finished.
+    pub fn resume(&self, locked: Option<OutputFolder>, identity: &Identity) -> Result<Option<OutputFolder>, Failure> {
+        let folder = match locked {
+            Some(folder) => folder,
+            None => OutputFolder::open(&self.destination.folder, Command::Run)?,
+        };
         self.ensure_continues(identity)?;
         folder.resume(identity)
     }
@@ -215,12 +225,21 @@ fn explain(refusal: RestartRefusal, out: &Path, work_folder: &Path) -> Failure {
 /// This starts its own tokio runtime, so it must be called outside of one.
 pub fn own_identity(out: &Path, folder: &Path, part: Part) -> Result<Option<Identity>, Failure> {
     let saved = saved_identity(folder)?;
-    if folder == out || saved.is_none() {
+    if folder == out {
         return Ok(saved);
     }
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let stored = runtime.block_on(async { inspection::read(&Remote::new(out)?, folder, part).await })?;
+    let remote = runtime.block_on(async { Remote::new(out) })?;
+    if saved.is_none() {
+        let claim = runtime.block_on(Claim::read(&remote, part))?;
+        return match claim.and_then(|claim| work_folder::find_claiming_folder(folder, &claim)) {
+            Some(earlier) if compat::sinks::is_work_folder(&earlier) => saved_identity(&earlier),
+            _ => Ok(None),
+        };
+    }
+
+    let stored = runtime.block_on(inspection::read(&remote, folder, part))?;
     if stored.work_folder_belongs_to_output() { Ok(saved) } else { Ok(None) }
 }
 

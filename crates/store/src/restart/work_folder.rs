@@ -137,7 +137,7 @@ fn has_made_claim(folder: &Path, claim: &Claim) -> bool {
 }
 
 /// Looks for the work folder that has made the claim, near `folder` and near the path in the claim.
-fn find_claiming_folder(folder: &Path, claim: &Claim) -> Option<PathBuf> {
+pub fn find_claiming_folder(folder: &Path, claim: &Claim) -> Option<PathBuf> {
     // A folder that was set aside lies beside its old path.
     let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
     let siblings: Vec<PathBuf> = parents.flat_map(entries_of).collect();

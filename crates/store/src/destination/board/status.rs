@@ -7,8 +7,10 @@ use runtime::{error::Failure, manifest::Identity, output_folder::PARTS};
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
 use crate::{
+    compat::sinks,
     destination::{
         TRANSFERS_AT_ONCE,
+        claim::Claim,
         names::{list_name, manifest_name},
         remote::{Remote, unavailable},
         uploads::{Sizes, ensure_stored},
@@ -92,7 +94,7 @@ pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> 
     let parts_folder = Remote::new(&out.join(PARTS))?;
     let stored = parts_folder.sizes().await.map_err(|error| unavailable(&parts_folder, error.into()))?;
 
-    let names = stored.into_keys().filter(|name| name.ends_with(".status.json"));
+    let names = Vec::from_iter(stored.keys().filter(|name| name.ends_with(".status.json")).cloned());
     let read_one = async |name: String| parts_folder.read_json::<PartStatus>(&name).await;
     let reads = stream::iter(names).map(read_one).buffered(TRANSFERS_AT_ONCE);
     let files: Vec<Option<PartStatus>> =
@@ -105,6 +107,17 @@ pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> 
             status.problem = Some("its job was killed".into());
         }
         statuses.insert(status.identity.part, status);
+    }
+
+    // A part with a claim has begun, also if it has no status.
+    for name in stored.keys() {
+        let Some(part) = sinks::claimed_part(name).filter(|part| !statuses.contains_key(&part.number)) else {
+            continue;
+        };
+        let claim = parts_folder.read_json::<Claim>(name).await.map_err(|error| unavailable(&parts_folder, error))?;
+        if let Some(identity) = claim.and_then(|claim| claim.identity) {
+            statuses.insert(part.number, PartStatus::new(PartState::Stopped, identity));
+        }
     }
     Ok(statuses)
 }
