@@ -184,7 +184,7 @@ fn flags_choose_items_scores_and_template() {
     for wrong in ["--k=0", "--k=2", "--max-items=0", "--prompt=empty", "--prompt=unknown"] {
         assert_eq!(eval(wrong), Some(2), "{wrong}");
     }
-    assert_eq!(eval("--prompt=own --n=4 --k=3 --max-items=2 --bootstrap=1"), Some(0));
+    assert_eq!(eval("--prompt=own --n=4 --k=3 --max-items=2"), Some(0));
     let requests = requests.lock().expect("no panic");
     assert_eq!(requests.len(), 8);
     assert!(requests.iter().any(|request| request["messages"][0]["content"] == "double: This is item 1."));

@@ -68,7 +68,7 @@ fn compare(first: &Path, second: &Path) -> Output {
 #[test]
 fn evaluations_of_the_releases_continue_without_the_model() {
     let (folder, (url, requests)) = (tempfile::tempdir().expect("a folder"), model());
-    let (from_file, from_model) = (["--completions=completions.jsonl", "--resume"], ["--llm-url", &url, "--n=2"]);
+    let (from_file, from_model) = (["--completions=completions.jsonl"], ["--llm-url", &url, "--n=2"]);
     let fresh = folder.path().join("fresh");
     eval(&fresh, &from_file, 0);
     for release in ["a76d395", "8f9fe95"] {

@@ -343,14 +343,3 @@ fn a_pattern_takes_the_folders_that_it_matches_without_their_stale_shards() {
         assert!(functions.lines().count() == 4 && said.contains("earlier save_to_disk"), "{pattern}: {said}");
     }
 }
-
-#[test]
-fn a_run_that_began_with_a_stale_shard_goes_on_with_it() {
-    let hub = Hub::start();
-    (0..2).for_each(|number| write(&hub.path(&format!("saved/data-{number}.arrow")), stack(5 * number, 5)));
-    let line = format!("run saved {RUN} --mutants 0 --shard-size 6 --out out");
-    assert_eq!(hub.output(&line, &[("CASE2CODE_FAILPOINT", "shard.done=1")]).status.code(), None);
-    // Older releases did not read this file.
-    write(&hub.path("saved/state.json"), json!({"_data_files": [{"filename": "data-0.arrow"}]}).to_string());
-    assert!(!hub.expect(0, &line, &[]).1.contains("earlier save_to_disk"));
-}

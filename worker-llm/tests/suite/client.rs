@@ -10,7 +10,7 @@ use clap::Parser;
 use llm::budget::Usage;
 use queue::stage::{Stage, StageDecision, StageError};
 use records::{Function, GeneratedInputs, reason::Reason};
-use runtime::error::Failure;
+use runtime::{error::Failure, settings::flags_of};
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
 
 use crate::fake::{BLOCK, ONE_MODEL, Reply, Script, serve, serve_failing_on, serve_with_startup_status};
@@ -485,13 +485,12 @@ async fn a_request_without_a_first_byte_is_sent_again() {
 }
 
 #[test]
-fn the_help_of_the_worker_lists_every_setting() {
+fn the_worker_has_flags_for_its_servers_and_none_for_what_a_plan_decides() {
     let help = std::process::Command::new(env!("CARGO_BIN_EXE_worker-llm")).arg("--help").output().expect("it starts");
     let help = String::from_utf8_lossy(&help.stdout);
-    for option in <Cli as clap::CommandFactory>::command().get_arguments().filter_map(clap::Arg::get_long) {
-        assert!(
-            [" ", "\n"].iter().any(|end| help.contains(&format!("\n      --{option}{end}"))),
-            "--{option} is not in {help}"
-        );
-    }
+    let is_listed = |flag: &String| [" ", "\n"].iter().any(|end| help.contains(&format!("\n      --{flag}{end}")));
+
+    assert!(flags_of::<llm::settings::ServerSettings>().iter().all(is_listed), "{help}");
+    let planned = [flags_of::<llm::settings::Sampling>(), flags_of::<worker_llm::settings::WriterOutput>()].concat();
+    assert!(!planned.iter().any(is_listed), "{help}");
 }

@@ -41,7 +41,7 @@ impl Destination {
     pub async fn claim(&self, identity: Option<&Identity>) -> Result<(), Failure> {
         let Some(remote) = &self.remote else { return Ok(()) };
         if self.has_claimed.load(Ordering::Relaxed) {
-            self.hold_claim(remote).await?;
+            self.ensure_still_claimed(remote).await?;
         }
 
         Claim::write(remote, self.part, &self.folder, identity).await.map_err(|error| unavailable(remote, error))?;
@@ -55,6 +55,18 @@ impl Destination {
 
     /// Fails if the output no longer belongs to this work folder. This must succeed before each upload.
     pub(super) async fn hold_claim(&self, remote: &Remote) -> Result<(), Failure> {
+        if self.has_claimed.load(Ordering::Relaxed) {
+            return self.ensure_still_claimed(remote).await;
+        }
+
+        // A process that finds its part finished gets here without a claim.
+        match saved_identity(&self.folder)? {
+            Some(identity) => self.claim(Some(&identity)).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn ensure_still_claimed(&self, remote: &Remote) -> Result<(), Failure> {
         let stored = Claim::read(remote, self.part).await.map_err(|error| unavailable(remote, error))?;
         if stored.is_some_and(|claim| start_of(&self.folder) == Some(claim.start)) {
             return Ok(());
