@@ -33,7 +33,7 @@ COST = ("Cost of the run", "short", "stat", "What a run has cost since its start
 STATE_COLOURS = {"running|finished": "green", "out_of_budget|parts missing.*": "orange", "failed|silent": "red"}
 
 PIPELINE = [
-    ("State", "short", "stat", "The same command continues a run that is `stopped`. One that is `out_of_budget` also needs a higher limit. If it has `failed` or is `silent`, read its coordinator's log. While it is `starting`, it may be collecting again. If parts are missing, the totals lack them: choose a time range that includes their end. submit and a sink have the dashboard Old fleet.",
+    ("State", "short", "stat", "The same command continues a run that is `stopped`. One that is `out_of_budget` also needs a higher limit. If it has `failed` or is `silent`, read its coordinator's log. While it is `starting`, it may be collecting again. If parts are missing, the totals lack them: choose a time range that includes their end.",
      [(states(), "{{name}}: {{state}}"), (unseen_parts(), "{{name}}: parts missing in this view"), (f"absent({in_range('case2code_run_state')})", "no run")]),
     ("Functions done", "percentunit", "stat", "The share of the functions whose outcome is on disk, in the parts that have begun. Their number is an estimate until the whole input is read.",
      [(share_done(), "{{name}}")], {"noValue": "unknown", "max": 1}),

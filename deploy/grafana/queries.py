@@ -91,7 +91,9 @@ def last_state(labels: str = "") -> str:
 def states() -> str:
     """How many parts of each run are in each state. One that has gone while it worked is `silent`."""
     ended = f'label_replace({last_state()}, "state", "silent", "state", "starting|running")'
-    return whole(f"case2code_run_state{{{RUN}}} == 1 or on (run) {ended}", "count", "name, state")
+    # A restarted Prometheus shows a coordinator at its old address too, for some minutes.
+    current = f"max by (run, state) (case2code_run_state{{{RUN}}} == 1)"
+    return whole(f"{current} or on (run) {ended}", "count", "name, state")
 
 
 def unseen_parts() -> str:

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::{
     broker::Broker,
-    process::{Running, program, repository, succeed, use_fast_timers, wait_until},
+    process::{Running, case2code, program, repository, succeed, use_fast_timers, wait_until},
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
@@ -91,8 +91,9 @@ fn a_fleet_gives_the_same_verdicts_as_one_process() {
     assert_eq!(eval.wait(DEADLINE), Some(0));
     check_same(&alone, &fleet);
     assert_eq!(beside.wait(DEADLINE), Some(0));
-    let status = succeed(&["status", "--json", "--amqp-url", &url]);
-    assert_eq!(status.stdout, b"[]\n", "the last evaluation has left the queues");
+    // The killed evaluation may still count as a user of the queues. If not, they are gone.
+    let dead = case2code(&[&["dead"][..], &run].concat());
+    assert_eq!(String::from_utf8_lossy(&dead.stdout), "", "there are dead letters");
     drop(second);
 }
 

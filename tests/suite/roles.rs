@@ -94,7 +94,8 @@ fn a_fleet_names_a_role_that_nobody_serves() {
     let (llm_url, seen) = server(scene);
     let keys = [("OPENAI_API_KEY", "w"), ("CASE2CODE_REVIEWER_API_KEY", "r"), ("CASE2CODE_READER_API_KEY", "b")];
     for (role, model) in [("writer", "any"), ("reviewer", "r"), ("reader", "b")] {
-        fleet.wait_for_status("--run roles", role);
+        let missing = if role == "writer" { "no worker-llm".into() } else { format!("for the role `{role}`") };
+        fleet.wait_for_status("--run roles", &missing);
         let line = fleet.line(&format!("--role {role} --model {model} --llm-url {llm_url}"));
         workers.push(Running(program("worker-llm").args(line.split(' ')).envs(keys).spawn().expect("it starts")));
     }

@@ -125,7 +125,7 @@ fn node_added(context: &mut CaseContext) -> Result<CaseReport, String> {
         expect_exit(3, context.folder, &line)
     };
     let old_node = urls(context).remove(0);
-    assert!(refusal_at(&old_node).contains("start one without --run"));
+    assert!(refusal_at(&old_node).contains("(start one)"));
 
     context.broker.cluster().add_node_at(free_port());
     let new_node = urls(context).remove(3);

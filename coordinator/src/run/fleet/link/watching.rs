@@ -24,7 +24,7 @@ impl FleetLink<'_> {
 
         match &*self.missing_replica.borrow() {
             // The last argument is the text for the case that no worker has given a reason.
-            None => self.roster().missing_workers(roles, "start one without --run"),
+            None => self.roster().missing_workers(roles, "start one"),
             Some(cause) => {
                 let missing = self.roster().missing_workers(roles, "none has answered")?;
                 Some(format!("{missing}; {cause}"))
