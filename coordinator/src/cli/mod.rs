@@ -64,17 +64,17 @@ enum Command {
     /// Let a model answer samples: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
     /// Filter, merge or convert datasets, without a model
-    Select(select::SelectArgs),
+    Select(Box<select::SelectArgs>),
     /// Read and search samples, rejections and answers in a browser
     View(view::ViewArgs),
     /// Extract functions from raw code (JSON Lines)
-    Collect(filters::CollectArgs),
+    Collect(Box<filters::CollectArgs>),
     /// Write example inputs for functions (JSON Lines)
-    WriteInputs(filters::WriteInputsArgs),
+    WriteInputs(Box<filters::WriteInputsArgs>),
     /// Run functions on their example inputs in a sandbox (JSON Lines)
     Execute(filters::ExecuteArgs),
     /// Make samples from executed functions (JSON Lines)
-    Assemble(filters::AssembleArgs),
+    Assemble(Box<filters::AssembleArgs>),
     /// Show the progress of a run, or the progress and the bottleneck of the runs on a fleet
     Status(status::StatusArgs),
     /// List the dead letters of a run: messages that no process could use, with the reason

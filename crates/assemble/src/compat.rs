@@ -33,7 +33,7 @@ impl AssembleSettings {
     }
 
     /// Takes those of a run's `stored` settings that only the flags of 0.11.0 and older could set: `--legacy-columns`,
-    /// and the [`retired_rule`] of `--skip-filters`.
+    /// and the `retired_rule` of `--skip-filters`.
     pub fn restore_retired(&mut self, stored: &Self) {
         self.legacy_columns = stored.legacy_columns;
 

@@ -85,7 +85,7 @@ impl RowGroups {
     /// The next repository may begin with rejected rows, which [`Self::fill`] has already added to this group. Moves
     /// those rows to the next group.
     fn hold_back_start_of_next_group(&mut self, group: &mut RowGroup, repository: &str) {
-        let Some(next_file) = self.rows.peek().and_then(|row| file_of(row)) else { return };
+        let Some(next_file) = self.rows.peek().and_then(file_of) else { return };
         if next_file.repository == repository {
             return;
         }

@@ -161,7 +161,7 @@ impl Corpus {
 
     /// Works like [`Self::items_near`], but gives the items of all parts, with their numbers in the whole run.
     pub(crate) fn items_of_all_parts_near(&self, index_in_run: u64) -> Result<Collector, Failure> {
-        Ok(Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), index_in_run)?)
+        Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), index_in_run)
     }
 
     /// Keeps calling `show` with an estimate of the number of this part's items.

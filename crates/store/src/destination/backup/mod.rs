@@ -3,7 +3,7 @@
 //!
 //! The backup has two kinds of files:
 //!
-//! - The new lines of a journal become a small file, called a [piece](pieces). The pieces of a shard are deleted once the shard
+//! - The new lines of a journal become a small file, called a piece. The pieces of a shard are deleted once the shard
 //!   is in the output.
 //! - Other state files are copied whole: batches whenever they change, the usage and the cursor at longer intervals.
 //!

@@ -1,6 +1,6 @@
 //! The *board* is the set of status files through which the jobs of a run learn about each other. Each job keeps its
 //! status in `parts/K.status.json` of the output, and checks there that it has the same input and settings as the
-//! others. [`status`] reads these files.
+//! others. `status` reads these files.
 
 mod status;
 
