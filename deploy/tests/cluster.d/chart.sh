@@ -258,6 +258,9 @@ fi
 
 step "the samples outlast the release, and the next one takes an existing Secret"
 helm uninstall fleet -n $namespace --wait --cascade foreground
+# Helm may return before the objects are gone, and the next release would then find them half deleted.
+has_no_workloads() { test -z "$(k get statefulsets,deployments -o name)"; }
+soon has_no_workloads
 k create secret generic own --from-literal={BROKER_PASSWORD=first.1,EXEC_BROKER_PASSWORD=second-2}
 helm install fleet deploy/helm -n $namespace -f without-runs.yaml --set existingSecret=own --wait --timeout 10m >/dev/null
 k cp fleet-files-0:/data/first kept
