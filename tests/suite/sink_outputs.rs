@@ -74,7 +74,9 @@ fn a_fleet_finishes_the_run_of_a_stopped_sink() {
     let (samples_before, outcomes_before) = (read_samples(&out).expect("samples"), saved_outcomes(&out));
 
     assert!(fleet.expect_exit(2, &format!("{RUN} --out stopped --renderings 2")).contains("renderings (was 1"));
-    fleet.expect_exit(0, &format!("{RUN} --out stopped --run stopped"));
+    // `submit` had the size of the shards, and only the workers knew the writer.
+    let said = fleet.expect_exit(0, "run corpus --fleet --out stopped --run stopped");
+    assert!(said.contains("--shard-size=3") && said.contains("--writer=builtin"), "{said}");
 
     assert_eq!(ids(&out), ids(&fleet.scene.path().join("finished")));
     let samples = read_samples(&out).expect("samples");

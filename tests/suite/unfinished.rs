@@ -84,5 +84,9 @@ fn status_shows_the_progress_of_a_stopped_run_and_knows_a_live_one() {
         drop(live);
         expect_exit(0, folder, &line);
         assert!(status(folder, &out).contains("the dataset is complete"));
+        assert_eq!(folder.join("out/parts").exists(), is_uploaded);
+
+        assert!(expect_exit(3, folder, &format!("status {out}-typo")).contains("no such folder"));
+        assert!(!folder.join("out-typo").exists());
     }
 }

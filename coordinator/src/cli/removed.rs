@@ -18,7 +18,7 @@ pub fn refuse(program: impl FnOnce() -> Command) -> Result<(), Failure> {
     let Err(error) = program().try_get_matches() else { return Ok(()) };
     match error.get(ContextKind::InvalidSubcommand) {
         Some(ContextValue::String(name)) if word == name.as_str() => Err(Failure::Usage(format!(
-            "`case2code run INPUT --out OUT --fleet` replaces `{name}`, and finishes a run that it has begun"
+            "`case2code run INPUT --out OUT --fleet` replaces `{name}`, and finishes a run that it has begun; see docs/upgrading.md"
         ))),
         _ => Ok(()),
     }

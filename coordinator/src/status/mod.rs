@@ -64,6 +64,9 @@ impl StatusArgs {
         }
 
         let subject = match &self.out {
+            Some(out) if is_missing_folder(out) => {
+                return Err(Failure::Unavailable(format!("{}: there is no such folder", out.display())));
+            }
             Some(out) => StatusSubject::Folder(out),
             None if self.broker.run.is_some() => StatusSubject::OneRun(connect(&self.broker, "status").await?),
             None => StatusSubject::AllRuns,
@@ -194,6 +197,12 @@ enum StatusSubject<'a> {
     /// One run on the broker, with the queues of each of its parts.
     OneRun(Vec<RabbitQueue>),
     AllRuns,
+}
+
+/// Whether `out` is the path or the URL of a folder that does not exist. Reading from there would create it.
+fn is_missing_folder(out: &Path) -> bool {
+    let text = out.to_string_lossy();
+    if text.contains("://") { store::destination::remote::is_gone(&text) } else { !out.is_dir() }
 }
 
 async fn is_blocked(alarm: Option<&AlarmWatch>) -> bool {

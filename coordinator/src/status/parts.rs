@@ -44,7 +44,7 @@ impl PartsStatus {
 
         let part_count = begun_parts.values().map(|status| status.identity.parts).max().unwrap_or(0);
         if part_count == 0 && !complete {
-            return Err(Failure::Unavailable(format!("{}: no part of a run has begun here", out.display())));
+            return Err(Failure::Unavailable(format!("{}: no run has begun here", out.display())));
         }
 
         let usage = UsageStatus::sum(begun_parts.values().filter_map(|status| status.usage));

@@ -74,7 +74,7 @@ impl fmt::Display for WholeRunStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let SavedProgress { is_running, functions, samples, failed, outcomes, items, expected_items } = self.progress;
 
-        writeln!(f, "functions: {functions} done, {samples} samples written")?;
+        writeln!(f, "functions: {functions} done; the complete shards have {samples} samples")?;
         match (items, expected_items) {
             (Some(items), _) => writeln!(f, "items: {outcomes} of {items}")?,
             (None, Some(estimate)) if estimate > outcomes => writeln!(f, "items: {outcomes} of about {estimate}")?,

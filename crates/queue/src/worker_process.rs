@@ -70,7 +70,8 @@ impl WorkerProcess {
     /// Reads the settings, begins to listen for signals, and serves the metrics.
     async fn prepare(command: Command) -> Result<Self, Failure> {
         if settings::is_set("run") {
-            let message = "a worker takes no --run. Without it, it serves every `case2code run --fleet` on its broker";
+            let message = "a worker takes no --run, and serves every `case2code run --fleet`; give that command the flags \
+                           that change samples, such as --review and --temperature";
             return Err(Failure::Usage(message.into()));
         }
 

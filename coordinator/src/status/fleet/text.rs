@@ -102,7 +102,7 @@ impl FleetStatus {
 
     fn how_to_continue(&self) -> String {
         let Some(run) = self.sink.as_ref().and_then(|sink| sink.fleet.as_ref()) else {
-            return "repeat its command".to_owned();
+            return "start `run --fleet` with its input, --out and --run".to_owned();
         };
 
         let limit = if self.state == RunPhase::OutOfBudget { ", with a higher limit" } else { "" };

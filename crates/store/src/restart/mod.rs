@@ -224,7 +224,7 @@ fn explain(refusal: RestartRefusal, out: &Path, work_folder: &Path) -> Failure {
 ///
 /// This starts its own tokio runtime, so it must be called outside of one.
 pub fn own_identity(out: &Path, folder: &Path, part: Part) -> Result<Option<Identity>, Failure> {
-    let saved = saved_identity(folder)?;
+    let saved = compat::sinks::identity_with_workers(folder)?;
     if folder == out {
         return Ok(saved);
     }
@@ -234,7 +234,9 @@ pub fn own_identity(out: &Path, folder: &Path, part: Part) -> Result<Option<Iden
     if saved.is_none() {
         let claim = runtime.block_on(Claim::read(&remote, part))?;
         return match claim.and_then(|claim| work_folder::find_claiming_folder(folder, &claim)) {
-            Some(earlier) if compat::sinks::is_work_folder(&earlier) => saved_identity(&earlier),
+            Some(earlier) if compat::sinks::is_folder_of_sink(&earlier) => {
+                compat::sinks::identity_with_workers(&earlier)
+            }
             _ => Ok(None),
         };
     }

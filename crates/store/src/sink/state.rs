@@ -20,7 +20,7 @@ pub enum StateEvent {
     Open(RunOpen),
     /// This version of the program takes part in the run.
     Version(String),
-    /// The settings of a worker. Only older runs have this event, and it changes nothing.
+    /// The settings of a worker, as JSON. Only older runs have this event, and only `compat` reads it.
     Worker(String),
     /// All items of a shard are published.
     ShardClosed(ShardClosed),

@@ -91,6 +91,11 @@ impl PartStatus {
 
 /// Reads the status of each part that has begun, by the part's number. A part whose job was killed counts as stopped.
 pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> {
+    // Opening a folder creates it, and a run without parts must not get this one.
+    if Remote::new(out)?.folder().is_some_and(|folder| !folder.join(PARTS).is_dir()) {
+        return Ok(BTreeMap::new());
+    }
+
     let parts_folder = Remote::new(&out.join(PARTS))?;
     let stored = parts_folder.sizes().await.map_err(|error| unavailable(&parts_folder, error.into()))?;
 
