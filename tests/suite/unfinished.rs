@@ -57,6 +57,22 @@ fn status(folder: &Path, arguments: &str) -> String {
 }
 
 #[test]
+fn status_counts_what_follows_a_damaged_line_of_the_state() {
+    let (scene, _) = scene();
+    let folder = scene.path();
+    write_corpus(&folder.join("corpus"), &Vec::from_iter(1..=12));
+    let line = scene.line("out", "--writer openai --review off --repair 0 --shard-size 3").replace("code.py", "corpus");
+    expect_exit(5, folder, &format!("{line} --max-tokens-total 4500"));
+
+    let events = folder.join("out/.state/run.jsonl");
+    let damaged = fs::read_to_string(&events).expect("the events").replacen('\n', "\ndamaged\n", 1);
+    fs::write(events, damaged).expect("a file");
+
+    let text = status(folder, "out");
+    assert!(text.contains("5 done; the complete shards have 3 samples"), "{text}");
+}
+
+#[test]
 fn status_shows_the_progress_of_a_stopped_run_and_knows_a_live_one() {
     for is_uploaded in [false, true] {
         let (scene, _) = scene();

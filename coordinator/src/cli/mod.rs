@@ -106,7 +106,8 @@ enum Command {
     Controls(controls::ControlsArgs),
 }
 
-/// The commands that serve metrics. The others must not open that port: under `kubectl exec`, it is already in use.
+/// The commands that take `--metrics-addr`. The others ignore its variable: `kubectl exec` runs them in a pod whose main
+/// process already listens on that port.
 const WITH_METRICS: [&str; 6] = ["eval", "retry", "run", "serve", "solve", "write-inputs"];
 
 /// The whole command line, with its help.

@@ -7,7 +7,7 @@
 //! abduction for arguments that give a certain result. The *true function* is the one from which a sample was made. A
 //! *fresh call* is a fresh input with the result of that function.
 //!
-//! 1. A [`Task`] holds an answer and its tests. [`Task::check`] turns it into a [`CheckedTask`].
+//! 1. A [`Task`] holds an answer and its tests. [`Task::check`] validates its fields, and returns a [`CheckedTask`].
 //! 2. The [`runner`] runs the answer's [`program`], in sandboxes of this process or on the workers of a fleet.
 //! 3. The results are compared with the [`expected`] ones. That gives a [`Judgement`] with the [`Reward`].
 //! 4. [`comparison`] also tests the answer on fresh calls, which the [`oracle`] makes.

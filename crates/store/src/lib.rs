@@ -2,7 +2,8 @@
 //!
 //! A run takes these steps:
 //!
-//! 1. [`restart`] decides which stored state the run may use. That depends on its [`identity`].
+//! 1. [`restart`] decides whether saved work can be continued. It compares the input and settings, which are the run's
+//!    [`identity`].
 //! 2. [`items`] finds the items that are left.
 //! 3. [`sink`] saves the outcomes of the items, and writes the samples.
 //! 4. [`destination`] moves the written files to object storage, where the parts of a run meet.

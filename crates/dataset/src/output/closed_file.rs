@@ -29,7 +29,7 @@ fn folder_of(path: &Path) -> &Path {
     path.parent().unwrap_or(path)
 }
 
-/// A complete file that has not got its name yet.
+/// A file that is completely written, but still has its temporary name.
 pub struct ClosedFile {
     path: PathBuf,
     file: Option<NewFile>,

@@ -1,4 +1,4 @@
-//! The share of right answers among some attempts.
+//! Computes the share of right answers, with its confidence interval.
 
 use std::fmt;
 

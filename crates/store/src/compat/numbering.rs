@@ -36,8 +36,9 @@ struct WrittenShard {
     ids: Vec<u64>,
 }
 
-/// Whether this part can go on beside the shards that all parts have written. This may collect most of the input, but
-/// does so only once for a work folder.
+/// Whether today's collector gives the items in the written shards the numbers that they have there.
+///
+/// The check may read most of the input, so the work folder remembers that it has passed.
 pub async fn has_same_numbers(run: &Identity, corpus: &Corpus, destination: &Destination) -> Result<bool, Failure> {
     let takes_turns = run.parts > 1 && !run.shared_index;
     let Some(remote) = destination.remote.as_ref().filter(|_| takes_turns && rules_of(run) < CURRENT_RULES) else {

@@ -3,21 +3,20 @@
 //! A sink named its work folder after its run on the broker, so `run` would not find the outcomes in it. And the sink of a
 //! part wrote a claim into the output, but no status. Its workers followed no plan, and had settings of their own.
 
-use std::{
-    fs::{self, File},
-    io::{BufRead as _, BufReader},
-    path::Path,
-};
+use std::{fs, path::Path};
 
 use runtime::{
     error::Failure,
     manifest::Identity,
-    output_folder::{RUN_EVENTS, compat::is_state_of_sink, saved_identity, state_file},
+    output_folder::{compat::is_state_of_sink, saved_identity, state_file},
 };
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::{part::Part, sink::state::StateEvent};
+use crate::{
+    part::Part,
+    sink::state::{StateEvent, read_events},
+};
 
 /// What a sink has stored about a worker.
 #[derive(Deserialize)]
@@ -37,8 +36,8 @@ pub fn identity_with_workers(folder: &Path) -> Result<Option<Identity>, Failure>
     let Some(identity) = saved.as_ref().filter(|_| is_folder_of_sink(folder)) else { return Ok(saved) };
 
     let mut added = Map::new();
-    for line in BufReader::new(File::open(state_file(folder, RUN_EVENTS))?).split(b'\n') {
-        let Ok(StateEvent::Worker(json)) = serde_json::from_slice(&line?) else { continue };
+    for event in read_events(folder)? {
+        let StateEvent::Worker(json) = event else { continue };
         let worker: StoredWorker = serde_json::from_str(&json)?;
 
         // A worker with one role has that role's model, which need not be the writer's.

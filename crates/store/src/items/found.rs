@@ -3,7 +3,7 @@
 /// What the collector has found for a run or its part, including the work of earlier processes.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CollectedCounts {
-    /// The items that the collector has accepted.
+    /// The number of functions that the collector has accepted.
     pub functions: u64,
     /// The number of all items: the functions, and what the collector has rejected.
     pub items: u64,

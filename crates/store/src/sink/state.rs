@@ -4,10 +4,16 @@
 //! other items after a restart, the shards so far are *sealed*: they take no more outcomes, and are written with those
 //! that they have. The remaining items are then numbered from a later shard.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+};
 
+use anyhow::Context as _;
 use dataset::shard::ShardSummary;
 use records::message::{RunClosed, RunOpen, ShardClosed};
+use runtime::output_folder::{RUN_EVENTS, state_file};
 use serde::{Deserialize, Serialize};
 
 use crate::{part::Part, sharding::Sharding};
@@ -33,6 +39,15 @@ pub enum StateEvent {
     },
     /// The samples of a shard are written.
     Done(Box<ShardSummary>),
+}
+
+/// Reads the events of the run in `folder` without changing the file, so the run may go on meanwhile.
+/// Like a resumed run, this skips lines that are damaged or half written.
+pub(crate) fn read_events(folder: &Path) -> anyhow::Result<Vec<StateEvent>> {
+    let path = state_file(folder, RUN_EVENTS);
+    let bytes = fs::read(&path).with_context(|| format!("reading {}", path.display()))?;
+
+    Ok(bytes.split(|&byte| byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect())
 }
 
 /// The result of all events so far.

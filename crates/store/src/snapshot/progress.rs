@@ -1,16 +1,11 @@
 //! Reads how far an unfinished run is from its state. That changes nothing, so the run may go on meanwhile.
 
 use std::{
-    fs::File,
-    io::{self, BufRead as _, BufReader, ErrorKind},
+    io::{self, ErrorKind},
     path::Path,
 };
 
-use anyhow::Context as _;
-use runtime::{
-    output_folder::{RUN_EVENTS, state_file},
-    saved_state,
-};
+use runtime::{output_folder::state_file, saved_state};
 use serde::Serialize;
 
 use super::INPUT_ITEMS_FILE;
@@ -18,7 +13,7 @@ use crate::{
     restart::is_locked,
     sink::{
         journal::{JournalFile, ShardJournal},
-        state::{RunState, StateEvent},
+        state::{RunState, StateEvent, read_events},
     },
 };
 
@@ -78,14 +73,9 @@ fn count_journaled(folder: &Path) -> io::Result<Vec<(u64, u64)>> {
 
 /// Returns the state of the run, and the number of the collector's rejections in shards that are closed but not written.
 fn replay(folder: &Path) -> anyhow::Result<(RunState, u64)> {
-    let path = state_file(folder, RUN_EVENTS);
-    let file = File::open(&path).with_context(|| format!("reading {}", path.display()))?;
-
     let mut state = RunState::default();
     let mut closed_shards = Vec::new();
-    for line in BufReader::new(file).split(b'\n') {
-        // The last line may be half written.
-        let Ok(event) = serde_json::from_slice(&line?) else { break };
+    for event in read_events(folder)? {
         if let StateEvent::ShardClosed(closed) = &event {
             closed_shards.push(closed.clone());
         }
