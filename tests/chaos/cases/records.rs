@@ -126,9 +126,9 @@ pub fn send_foreign_messages(context: &CaseContext, run_id: &str) -> usize {
     }
     // These are valid messages of another run. Only the sink knows which run it works for.
     messages.push(("functions", typed("function", headers(1, "another"))));
-    messages.push(("outcomes", typed("run_open", headers(1, "another"))));
+    messages.push(("outcomes", typed("run_closed", headers(1, "another"))));
     // These claim to belong to this run, but their content does not fit their type.
-    for kind in ["run_open", "run_closed", "shard_closed", "executed_function"] {
+    for kind in ["run_closed", "shard_closed", "executed_function"] {
         messages.push(("outcomes", typed(kind, headers(1, run_id))));
     }
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
