@@ -12,9 +12,21 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 TOKENS_PER_ANSWER = 1000
 INPUTS = ", ".join(f"dict(size={size})" for size in (0, 1, 2, 3, 5, 7, 8, 9, 12, 15, 20, 31))
-# The right answers in the test of `--review auto`.
-FAULTS = {"count_vowels": "buggy", "is_ascending": "buggy", "welcome": "trivial", "rate": "not_inferable"}
-DROPPED_CALLS = {"count_runs": "4", "split_evenly": "5"}
+# The right answers in the test of `--review auto`: the question to which the answer is yes, and the call to drop.
+OBJECTIONS = {
+    **dict.fromkeys(["count_vowels", "is_ascending", "average"], "buggy"),
+    **dict.fromkeys(["welcome", "get_port", "make_user"], "trivial"),
+    **dict.fromkeys(["rate", "digest", "risk"], "not_inferable"),
+    **dict.fromkeys(["fibonacci", "is_prime"], "mask"),
+}
+DROPPED_CALLS = {"count_runs": "4", "split_evenly": "5", "adjust": "2", "tidy": "3", "fibonacci": "5", "is_prime": "2"}
+
+
+def judged(objection: str = "", dropped: str = "none") -> str:
+    """A reviewer's answer that says yes only to the question with the label `objection`."""
+    labels = ["buggy", "trivial", "not_inferable", "mask"]
+    lines = [f"{label}: {'yes' if label == objection else 'no'}" for label in labels]
+    return "\n".join(["reason: As shown.", *lines, f"drop: {dropped}"])
 
 
 def source_of(number: int) -> str:
@@ -51,12 +63,12 @@ class MockModel(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def review(self, name: str) -> str:
-        verdict = FAULTS.get(name, "keep")
+        objection = OBJECTIONS.get(name, "")
         if name == "count_runs":
             self.tests += 1
             if self.tests == self.slips_in_test:
-                verdict = "trivial"
-        return f"verdict: {verdict}\nreason: As shown.\ndrop: {DROPPED_CALLS.get(name, 'none')}\ninvalid: none"
+                objection = "trivial"
+        return judged(objection, DROPPED_CALLS.get(name, "none"))
 
     def answer(self, prompt: str) -> tuple[str, int]:
         """Returns the text and its tokens."""
@@ -74,10 +86,10 @@ class MockModel(ThreadingHTTPServer):
             with self.free_slots:
                 time.sleep(self.latency_s)
             self.answers.append((int(function[1]), time.monotonic()))
-        if prompt.startswith("You review"):
+        if prompt.startswith("You judge"):
             text = self.review(re.findall(r"def (\w+)\(", prompt)[-1])
-        elif prompt.startswith("Calls of a Python"):
-            text = "drop: none"
+        elif prompt.startswith(("Rewrite", "Fix")):
+            text = "unchanged"
         elif function and "size * 3" not in prompt:
             text = f"```python\n{source_of(int(function[1]))}```"
         else:

@@ -17,11 +17,14 @@ import replay
 
 ANSWERS = replay.ROOT / "bench/common/answers.jsonl"
 OPENINGS = {path.stem: path.read_text()[:30] for path in (replay.ROOT / "prompts").glob("*.jinja")}
+IN_INSTRUCTIONS = {"generate", "generate_wide", "clip_words", "merge_stock"}
 
 
 def key_of(prompt: str) -> str:
     step = next((name for name, opening in sorted(OPENINGS.items()) if prompt.startswith(opening)), "attempt")
-    return " ".join([step, *sorted(set(re.findall(r"\bdef (\w+)\(", prompt)) - {"generate", "generate_wide"})])
+    if step == "judge" and "\ntrivial: " not in prompt:
+        step = "judge-calls"
+    return " ".join([step, *sorted(set(re.findall(r"\bdef (\w+)\(", prompt)) - IN_INSTRUCTIONS)])
 
 
 class Model:

@@ -55,7 +55,7 @@ class Options(unittest.TestCase):
             list(case2code.collect("corpsu"))
 
     def test_copied_prompts_keep_their_edits(self):
-        template = case2code.copy_prompts(self.folder) / "review.jinja"
+        template = case2code.copy_prompts(self.folder) / "judge.jinja"
         self.assertIn("{{ program }}", template.read_text())
         template.write_text("mine")
         case2code.copy_prompts(self.folder)

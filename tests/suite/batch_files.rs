@@ -40,14 +40,14 @@ fn the_test_of_the_model_costs_no_round() {
     // This model rejects every function of the test.
     let mut scene = scene();
     let usual = Arc::clone(&scene.complete);
-    scene.complete = Arc::new(move |body| match body.contains("You review") {
+    scene.complete = Arc::new(move |body| match body.contains("You judge") {
         true => json!({ "choices": [{ "message": { "content": "verdict: buggy\nreason: No." } }] }).to_string(),
         false => usual(body),
     });
     let model = Provider::start(&scene, |_, _| Fate::Answered);
-    assert_eq!(alternate(&scene, &model, "--writer openai"), (Some(0), 1));
-    assert_eq!(model.books().paid.len(), 2 * 6 + 2, "the test has two chances");
-    assert_same_as_direct(&scene, "--review off --writer openai");
+    let rounds = ["inputs and the test", "further calls", "generator", "rewrite", "blind attempt"];
+    assert_eq!(alternate(&scene, &model, "--writer openai"), (Some(0), rounds.len()));
+    assert_same_as_direct(&scene, "--writer openai");
 }
 
 #[test]

@@ -48,7 +48,7 @@ fn compare_shows_where_two_models_differ() {
     let counted = ["both_accept", "both_reject", "only_first_accepts", "only_second_accepts", "failed"];
     assert_eq!(json!(counted.map(|name| &compared["agreement"][name])), json!([2, 2, 1, 0, 1]));
     assert!((compared["agreement"]["kappa"].as_f64().expect("a number") - 8.0 / 13.0).abs() < 1e-9);
-    assert_eq!(compared["runs"][1]["unusable"][1], json!({ "step": "verdicts", "unusable": 1, "tried": 5 }));
+    assert_eq!(compared["runs"][1]["unusable"][1], json!({ "step": "verdicts", "unusable": 1, "tried": 6 }));
     assert!(compared["runs"][0]["cost_per_sample"].is_f64() && compared["runs"][1]["cost_per_sample"].is_null());
 
     let text = stdout(&scene, "compare trusted own");
@@ -68,17 +68,17 @@ fn all_commands_name_the_same_steps_and_count_the_same_reviews() {
     let said = expect_exit(0, scene.path(), &scene.line("out", "--writer openai --review on"));
     let steps =
         Vec::from_iter(said.lines().filter_map(|line| line.strip_prefix("   ")?.strip_suffix(')')?.rsplit('(').next()));
-    assert_eq!(steps, ["writing", "review", "collecting"], "{said}");
+    assert_eq!(steps, ["review", "review", "collecting"], "{said}");
 
     for (name, end) in [
-        ("declined_13", "rejected by writing"),
+        ("declined_13", "rejected by review"),
         ("buggy_14", "rejected by review"),
         ("unreviewed_15", "failed: unreviewed"),
     ] {
         assert!(stdout(&scene, &format!("show out {name}")).contains(end), "{name}");
     }
     let card = fs::read_to_string(scene.path().join("out/README.md")).expect("a card");
-    assert!(card.contains("reviewed: 4; rejected: 1") && card.contains("before any review: 1"), "{card}");
+    assert!(card.contains("reviewed: 5; rejected: 2"), "{card}");
 }
 
 #[test]

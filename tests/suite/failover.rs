@@ -1,6 +1,7 @@
 //! Servers and workers that half work, beside sound ones. They change no byte of the output.
 
 use std::{
+    collections::{BTreeMap, BTreeSet},
     fs,
     sync::{
         Arc,
@@ -11,7 +12,7 @@ use std::{
 
 use axum::{http::StatusCode, routing::get};
 use serde_json::{Value, json};
-use testing::script::{Course, step_of};
+use testing::script::{Course, Subject, step_of};
 
 use crate::{
     chat,
@@ -112,6 +113,38 @@ fn a_review_test_that_one_server_refuses_is_taken_on_another() {
     let _exec = fleet.worker("worker-exec", "");
     fleet.expect_exit(0, &format!("run corpus --fleet --out out {REVIEWED}"));
     assert_eq!(counts(&fleet.scene.path().join("out"))["review"]["reviewed"], 2);
+}
+
+#[test]
+fn a_review_test_without_answers_stops_the_run_and_leaves_no_grade() {
+    let scene = Scene::scripted(vec![Course::Kept.numbered(1).source()]);
+    let (refusing, _) = faulty(&scene, |step, _| (step == "test").then_some(Fault::TooLong));
+    let line = |url: &str| format!("run corpus --out out --model any --llm-url {url} {REVIEWED}");
+
+    let said = expect_exit(3, scene.path(), &line(&refusing));
+    assert!(said.contains("the review test has got no answer"), "{said}");
+    expect_exit(0, scene.path(), &line(&scene.url));
+    assert_eq!(counts(&scene.path().join("out"))["review"]["reviewed"], 1);
+}
+
+#[test]
+fn the_requests_of_a_function_stay_on_one_server() {
+    let scene = Scene::scripted((1..=6).map(|number| Course::Kept.numbered(number).source()).collect());
+    let servers_by_function = Arc::new(std::sync::Mutex::new(BTreeMap::<u32, BTreeSet<usize>>::new()));
+    let urls = [0, 1, 2].map(|server| {
+        let seen = Arc::clone(&servers_by_function);
+        let (url, _) = faulty(&scene, move |_, request| {
+            let subject = Subject::named_in(request["messages"][0]["content"].as_str()?)?;
+            seen.lock().expect("no panic").entry(subject.number).or_default().insert(server);
+            None
+        });
+        url
+    });
+
+    let line = format!("run corpus --out out --model any --llm-url {} --concurrency 30 --review on", urls.join(","));
+    expect_exit(0, scene.path(), &line);
+    let seen = servers_by_function.lock().expect("no panic");
+    assert!(seen.len() == 6 && seen.values().all(|servers| servers.len() == 1), "{seen:?}");
 }
 
 #[test]
@@ -228,26 +261,6 @@ fn a_server_that_lists_another_model_gets_no_work() {
     assert_eq!(run.wait(DEADLINE), Some(0));
     let usage = json(&scene.path().join("out/run.json"))["usage"].take();
     assert_eq!(usage["answered_by"], json!({ "coder": { "coder": 5 } }));
-}
-
-#[test]
-fn the_review_test_ends_once_its_result_is_certain() {
-    // The model keeps every function, and never answers about the last one.
-    let keeps_all = |step: &str, prompt: &str| match step {
-        "test" if !prompt.contains("`count_runs`") && !prompt.contains("`split_evenly`") => {
-            "verdict: keep\ndrop: none".into()
-        }
-        _ => testing::script::answer(prompt),
-    };
-    let scene = Scene::new(&Course::Kept.numbered(1).source(), keeps_all);
-    let (url, _) = faulty(&scene, |step, request| {
-        (step == "test" && request.to_string().contains("`rate`")).then_some(Fault::Hang)
-    });
-    let line = format!("run code.py --out out --model any --llm-url {url} --llm-timeout 540 {REVIEWED}");
-    let mut run = Running(command(scene.path(), &line).spawn().expect("it starts"));
-    assert_eq!(run.wait(Duration::from_secs(500)), Some(0));
-    let adaptations = json(&scene.path().join("out/run.json"))["usage"]["adaptations"].to_string();
-    assert!(adaptations.contains("--review auto is off") && adaptations.contains("2 of 5"), "{adaptations}");
 }
 
 #[test]

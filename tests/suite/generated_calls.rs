@@ -12,7 +12,7 @@ fn reviewed(code: &str, examples: &'static str, generators: &'static str) -> (Sc
     });
     let sample = scene.run("out", "--review on --writer openai").remove(0);
     assert!(sample.traits.generator.is_some());
-    assert_eq!(scene.asked("generator"), [""; 0]);
+    assert_eq!(scene.asked("better_generator"), [""; 0]);
     (scene, sample)
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 
 use dataset::output::read_rejections;
-use records::{Origin, Sample, reason::Reason};
+use records::{Origin, Sample};
 use serde_json::{Value, json};
 
 use crate::{
@@ -48,7 +48,7 @@ fn a_generator_gives_examples_and_decides_episodes() {
     assert_eq!(sample.traits.generator.as_deref(), Some(GENERATOR));
     assert!(origins(&sample, Origin::Generator) >= 10 && origins(&sample, Origin::Search) == 0, "{sample:?}");
     assert!(sample.prompt.contains("[-4, 3]") && origins(&sample, Origin::Question) == 2, "{sample:?}");
-    assert_eq!(["calls", "generator", "questions"].map(|step| scene.asked(step).len()), [0, 0, 1]);
+    assert_eq!(["calls", "better_generator", "questions"].map(|step| scene.asked(step).len()), [0, 0, 1]);
     let review = &counts(&scene.path().join("out"))["review"];
     assert_eq!(json!([review["generators"], review["questions"]]), json!([1, 1]));
     scene.run("again", "--review on --cache cache --slots 1");
@@ -109,9 +109,9 @@ fn a_bad_generator_is_named_to_the_model_and_loses_no_sample() {
         let sample = scene.run("out", "--review on").remove(0);
         assert!(sample.traits.reviewed && sample.traits.generator.is_none(), "{generator}");
         assert!(
-            matches!(&scene.asked("generator")[..], [asked] if asked.contains(problem)),
+            matches!(&scene.asked("better_generator")[..], [asked] if asked.contains(problem)),
             "{:?}",
-            scene.asked("generator")
+            scene.asked("better_generator")
         );
     }
 }
@@ -158,20 +158,4 @@ fn records_and_dates_work_in_inputs_generators_and_rewrites() {
         sample.examples.iter().any(|it| it.origin == Some(Origin::Generator) && it.input.contains("day=date(2024"))
     );
     assert_eq!(sample.traits.blind_attempt, records::review::Attempt::Passed);
-}
-
-#[test]
-fn a_model_that_reviews_may_decline_a_function() {
-    let scene = Scene::new(FEE, |_, prompt| match prompt.contains("skip:") {
-        true => "**Skip:** needs_objects\nReason: It takes a row of an ORM.".into(),
-        false => "No.".into(),
-    });
-    assert_eq!(scene.run("out", "--review on"), []);
-    let rejection = read_rejections(&scene.path().join("out")).expect("rejections").remove(0);
-    assert_eq!(
-        (rejection.reason, scene.asked("inputs").len(), scene.asked("review").len()),
-        (Reason::NeedsObjects, 1, 0)
-    );
-    expect_exit(0, scene.path(), &scene.line("wanted", "--review on --skip-filters needs_objects"));
-    assert!(scene.asked("inputs").iter().any(|prompt| !prompt.contains("skip:")));
 }

@@ -41,7 +41,7 @@ fn a_mended_function_is_reviewed_and_marked_and_its_original_stays() {
     assert!(sample.traits.mended && sample.traits.reviewed && sample.code == CLEAN, "{sample:?}");
     assert_eq!(sample.traits.original_code, Some(buggy()));
     assert!(sample.examples.iter().any(|call| call.input == "numbers=[10, 2]" && call.output.as_deref() == Some("8")));
-    assert_eq!(Vec::from_iter(scene.asked("review").iter().map(|prompt| prompt.contains("mended"))), [true, false]);
+    assert_eq!(["review", "fix"].map(|step| scene.asked(step).len()), [2, 1]);
     assert_eq!(counts(&scene.path().join("out"))["review"]["mended"], 1);
 
     expect_exit(0, scene.path(), "assemble out --out source --answer source");

@@ -53,7 +53,7 @@ fn thoughts_that_the_template_opens_get_room_and_their_drafts_do_not_count() {
     let line = format!("doctor --model any --price 1,4 --llm-url {}", scene.url);
     let report = command(scene.path(), &line).output().expect("it starts").stdout;
     let report = String::from_utf8_lossy(&report);
-    assert!(report.contains("thinks for about 30") && report.contains("which cost 29."), "{report}");
+    assert!(report.contains("thinks for about 30") && report.contains("which cost 52."), "{report}");
 }
 
 #[test]
@@ -88,7 +88,9 @@ fn only_a_model_that_needs_breakpoints_gets_them() {
                 return json!({ "error": { "message": "unknown field" } });
             }
             let prompt = [fixed, rest].map(|part| part["text"].as_str().expect("a text")).concat();
-            seen.lock().expect("no panic").extend(prompt.starts_with("You review").then(|| fixed.clone()));
+            seen.lock()
+                .expect("no panic")
+                .extend((testing::script::step_of(&prompt) == "review").then(|| fixed.clone()));
             request["messages"][0]["content"] = prompt.into();
         }
         model(&request)
@@ -109,7 +111,7 @@ fn only_a_model_that_needs_breakpoints_gets_them() {
         match (&std::mem::take(&mut *marked.lock().expect("no panic"))[..], mark) {
             ([], None) => {}
             ([one, other], Some(mark)) => {
-                assert!(one == other && one[mark].is_object() && one.to_string().len() > 4_500)
+                assert!(one == other && one[mark].is_object() && one.to_string().len() > 1_000)
             }
             other => panic!("{model}: {other:?}"),
         }

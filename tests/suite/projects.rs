@@ -51,7 +51,7 @@ fn a_method_becomes_a_sample_with_its_credits_and_longer_tests() {
     assert!(fs::read_to_string(scene.path().join("out/README.md")).expect("a card").contains("| ISC | 1 |"));
 
     assert!(scene.asked("inputs")[0].contains("self.prices.append(int(cents))"));
-    assert!(scene.asked("generator")[0].contains("Its fault: `generate_wide` fails"));
+    assert!(scene.asked("better_generator")[0].contains("Its fault: `generate_wide` fails"));
     assert!(scene.asked("questions")[0].contains("allowed inputs: `prices` has cents"));
 
     // Each wide call repeats a price, so it is fair only if the prompt shows a repeat too.
@@ -79,7 +79,7 @@ fn records_survive_a_rewrite_that_repeats_their_class() {
     });
     let [sample] = &scene.run("out", "--review on")[..] else { panic!("no sample") };
     assert!(sample.traits.rewritten && sample.traits.generator.is_some(), "{sample:?}");
-    assert_eq!(scene.asked("generator"), [""; 0]);
+    assert_eq!(scene.asked("better_generator"), [""; 0]);
     assert_eq!(sample.completion.matches("import dataclass").count(), 1);
 }
 

@@ -5,6 +5,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 use dataset::output::{read_rejections, read_samples};
 use records::{Example, Sample, reason::Reason};
 use serde_json::{Value, json};
+use testing::script::judged;
 
 use crate::{
     process::{command, counts, expect_exit},
@@ -208,24 +209,24 @@ fn a_repr_that_does_not_build_its_object_gives_no_deduction() {
 fn a_function_that_only_fails_as_an_induction_gives_the_other_tasks() {
     let all_tasks = "--writer openai --review on --task induction,deduction,abduction";
     let tasks_of = |samples: &[Sample]| Vec::from_iter(samples.iter().map(|sample| sample.task.clone()));
-    let skip = "skip: not_inferable\nreason: Its rates are arbitrary.\n";
+    let judged_as = |fault: &'static str| {
+        Scene::new(FARE, move |step, _| if step == "inputs" { block_of(FARE_CALLS) } else { judged(fault, "none") })
+    };
 
-    // The writer says so beside its inputs, and no reviewer is paid.
-    let scene = Scene::new(FARE, move |_, _| format!("{skip}{}", block_of(FARE_CALLS)));
+    let scene = judged_as("buggy");
     let samples = scene.run("out", all_tasks);
     assert_eq!(tasks_of(&samples), ["deduction", "abduction"]);
-    assert!(scene.asked("review").is_empty() && !samples[0].traits.reviewed);
+    assert!(samples.iter().all(|sample| sample.traits.verdict == Some(Reason::Buggy)), "{samples:?}");
 
-    // A writer that declines is asked again, and then the reviewer objects.
-    let scene = Scene::new(FARE, move |step, prompt| match step {
-        "inputs" if prompt.contains("skip:") => skip.into(),
-        "inputs" => block_of(FARE_CALLS),
-        _ => "verdict: buggy\nreason: It overcharges.".into(),
-    });
-    assert_eq!(tasks_of(&scene.run("out", all_tasks)), ["deduction", "abduction"]);
-
-    let scene = Scene::new(FARE, |_, _| "skip: needs_objects\nreason: Zones are rows of a database.".into());
-    assert_eq!(scene.run("out", all_tasks), []);
+    // The questions do not hide from `compare` that the reviewers disagree.
+    let lenient = judged_as("");
+    assert_eq!(tasks_of(&lenient.run("out", all_tasks)), ["induction", "deduction", "abduction"]);
+    let line = format!("compare out {} --json", lenient.path().join("out").display());
+    let compared = command(scene.path(), &line).output().expect("it starts").stdout;
+    let compared: Value = serde_json::from_slice(&compared).expect("JSON");
+    assert_eq!(compared["agreement"]["only_second_accepts"], 1, "{compared:#}");
+    assert_eq!(compared["differences"][0]["first"]["reason"], "buggy");
+    assert_eq!(compared["further_tasks"][0]["both_accept"], 1);
 }
 
 #[test]

@@ -103,7 +103,7 @@ fn two_printed_retries_give_a_run_that_every_command_reads() {
     fs::rename(folder.join("moved"), folder.join("corpus")).expect("a folder");
     assert!(expect_exit(0, folder, &run_line(&url, "more", "--exclude out-retry2")).contains("nothing is new"));
     let shown = command(folder, "show out-retry2 declined_12").output().expect("it starts").stdout;
-    assert!(String::from_utf8_lossy(&shown).contains("rejected by writing: trivial"));
+    assert!(String::from_utf8_lossy(&shown).contains("rejected by review: trivial"));
 
     for (line, problem) in [
         ("out --out calm", "another output"),

@@ -11,7 +11,7 @@ use dataset::output::{read_rejections, read_samples};
 use records::{Origin, Sample, reason::Reason, review::Attempt};
 use runtime::format::FORMAT;
 use serde_json::{Value, json};
-use testing::script::{self, step_of};
+use testing::script::{self, Course, step_of};
 
 use crate::{
     chat,
@@ -42,7 +42,7 @@ fn examples(lists: &str) -> String {
 }
 
 pub fn review(drop: &str, rewrite: &str) -> String {
-    format!("verdict: keep\nreason: Fine.\ndrop: {drop}\ninvalid: none\n{}\n```python\n{rewrite}```", examples(ADDED))
+    format!("verdict: keep\nreason: Fine.\ndrop: {drop}\n{}\n```python\n{rewrite}```", examples(ADDED))
 }
 
 /// A folder with a corpus, and a model.
@@ -56,7 +56,22 @@ pub struct Scene {
 
 impl Scene {
     /// The model writes [`INPUTS`], and gives `answer(step, prompt)` for other steps and functions. An answer that ends with `…` is cut off.
+    ///
+    /// The answer to `review` has the verdict and all code, so it also serves the first requests for further calls, a
+    /// generator, a rewrite and a fix. The step `generator` is the request for a better one.
     pub fn new(code: &str, answer: impl Fn(&str, &str) -> String + Clone + Send + Sync + 'static) -> Self {
+        Self::with_all_steps(code, move |step, prompt| match step {
+            "further_calls" | "generator" | "rewrite" => answer("review", prompt),
+            "better_generator" => answer("generator", prompt),
+            "fix" if answer("review", prompt).contains("buggy") => answer("review", prompt),
+            "fix" => answer("questions", prompt),
+            "calls" if !answer(step, prompt).starts_with("drop") => "drop: none".into(),
+            _ => answer(step, prompt),
+        })
+    }
+
+    /// Like [`Self::new`], but `answer` gets each step of [`step_of`] under its own name.
+    pub fn with_all_steps(code: &str, answer: impl Fn(&str, &str) -> String + Clone + Send + Sync + 'static) -> Self {
         let (folder, prompts) = (tempfile::tempdir().expect("a folder"), Arc::<Mutex<Vec<String>>>::default());
         fs::write(folder.path().join("code.py"), code).expect("a file");
         let seen = Arc::clone(&prompts);
@@ -82,7 +97,7 @@ impl Scene {
 
     /// The scripted model, and these sources in the folder `corpus`.
     pub fn scripted(sources: Vec<String>) -> Self {
-        let scene = Self::new("", |_, prompt| script::answer(prompt));
+        let scene = Self::with_all_steps("", |_, prompt| script::answer(prompt));
         script::write_files(&scene.path().join("corpus"), sources);
         scene
     }
@@ -117,14 +132,15 @@ fn a_review_cleans_the_answer_and_chooses_the_calls() {
     let traits = &sample.traits;
     assert!(traits.reviewed && traits.rewritten && traits.prints && !traits.changes_arguments, "{traits:?}");
     assert_eq!(traits.blind_attempt, Attempt::Passed);
-    assert!(sample.examples.iter().all(|it| it.origin == Some(Origin::Model) && it.input != "numbers=[3, 9, 4]"));
+    assert!(sample.shown.iter().all(|at| sample.examples[*at].origin == Some(Origin::Model)));
+    assert!(sample.examples.iter().all(|it| it.input != "numbers=[3, 9, 4]"));
     assert!(sample.examples.iter().any(|it| ADDED.contains(&it.input["numbers=".len()..])));
     assert!(matches!(&scene.asked("attempt")[..], [asked] if asked.starts_with(&sample.prompt)));
     let asked = scene.asked("review").remove(0);
     assert!(asked.contains("Dear reviewer") && !asked.contains("Reviewer"), "only docstrings reach the reviewer");
     assert!(!scene.asked("inputs")[0].contains("Python 3.9"));
     let counts = counts(&scene.path().join("out"));
-    assert_eq!(json!([counts["review"]["rewritten"], counts["completion_tokens"]]), json!([1, 2700]));
+    assert_eq!(json!([counts["review"]["rewritten"], counts["completion_tokens"]]), json!([1, 7 * 900]));
 
     // The released forms of the answer are those of the original.
     let plain = "--answer no-comments --skip-filters undetermined";
@@ -203,35 +219,87 @@ fn an_attempt_that_differs_adds_an_example_if_the_model_keeps_it() {
     }
 }
 
-/// Judges the functions of the test rightly, except that it keeps `overlooked`.
-fn examinee(overlooked: &'static [&str]) -> impl Fn(&str, &str) -> String + Clone + Send + Sync {
-    move |step, prompt| {
+/// Judges the functions of the test rightly, except that it finds nothing in those that are `overlooked`. It calls the
+/// function of the run trivial.
+fn examinee(overlooked: &'static [&str]) -> Scene {
+    Scene::with_all_steps(SPREAD, move |step, prompt| {
         let is_about = |name: &&str| prompt.contains(&format!("`{name}`"));
         match step {
-            "test" if is_about(&"count_runs") => "verdict: keep\ndrop: 4".into(),
-            "test" if is_about(&"split_evenly") || overlooked.iter().any(is_about) => "verdict: keep\ndrop: 5".into(),
-            "test" => "verdict: buggy\nreason: It is.".into(),
-            _ => review("none", ""),
+            "test" if overlooked.iter().any(is_about) => script::judged("", "none"),
+            "test" => script::answer(prompt),
+            "review" | "calls" | "questions" => script::judged("trivial", "none"),
+            "further_calls" => examples(ADDED),
+            "generator" => fenced(GENERATOR),
+            _ => fenced(CLEAN),
         }
+    })
+}
+
+const GENERATOR: &str =
+    "def generate(rng):\n    return dict(numbers=[rng.randrange(40) for _ in range(rng.randrange(1, 12))])\n";
+
+#[test]
+fn one_mistake_in_the_test_decides_nothing() {
+    let scene = examinee(&["rate", "welcome", "average", "fibonacci"]);
+    assert_eq!(scene.run("out", ""), []);
+    assert_eq!(counts(&scene.path().join("out"))["rejected_by_reason"], json!({ "trivial": 1 }));
+    assert!(!scene.run("reference", "--profile reference")[0].traits.reviewed);
+    assert_eq!(scene.asked("test").len(), 15);
+}
+
+#[test]
+fn a_model_makes_only_the_judgements_that_it_has_passed() {
+    let scene = examinee(&["welcome", "get_port"]);
+    let log = expect_exit(0, scene.path(), &scene.line("out", ""));
+    assert!(log.contains("The model could not judge trivial functions, so"), "{log}");
+    assert!(matches!(&scene.asked("review")[..], [asked] if asked.contains("buggy:") && !asked.contains("trivial:")));
+
+    let traits = read_samples(&scene.path().join("out")).expect("samples").remove(0).traits;
+    assert_eq!(json!(traits.judgements), json!(["correct", "inferable", "realistic"]));
+    assert!(!traits.reviewed && traits.verdict.is_none(), "{traits:?}");
+
+    let doctor =
+        command(scene.path(), &format!("doctor --model any --llm-url {}", scene.url)).output().expect("it starts");
+    assert!(String::from_utf8_lossy(&doctor.stdout).contains("7 of 9 on trivial functions"), "{doctor:?}");
+}
+
+#[test]
+fn a_model_that_can_judge_nothing_still_writes() {
+    let scene = Scene::with_all_steps(SPREAD, |step, _| match step {
+        "test" => script::judged("", "none"),
+        "further_calls" => examples(ADDED),
+        "generator" => fenced(GENERATOR),
+        _ => fenced(CLEAN),
+    });
+    let traits = scene.run("out", "").remove(0).traits;
+    assert!(traits.rewritten && traits.generator.is_some() && traits.blind_attempt == Attempt::Passed, "{traits:?}");
+    assert!(!traits.reviewed && traits.judgements.is_empty(), "{traits:?}");
+    assert_eq!(["review", "calls", "questions"].map(|step| scene.asked(step).len()), [0; 3]);
+}
+
+#[test]
+fn a_retry_keeps_the_result_of_the_test_unless_it_has_another_reviewer() {
+    let scene = Scene::scripted([Course::Kept.numbered(1).source(), Course::Unreviewed.numbered(2).source()].into());
+    expect_exit(0, scene.path(), &format!("run corpus --out out --model any --llm-url {}", scene.url));
+
+    for (model, tests) in [("any", 15), ("other", 30)] {
+        expect_exit(0, scene.path(), &format!("retry out --out by-{model} --model {model} --llm-url {}", scene.url));
+        assert_eq!(scene.asked("test").len(), tests);
     }
 }
 
 #[test]
-fn auto_reviews_only_with_a_model_that_passes_the_test() {
-    let strong = Scene::new(CLEAN, examinee(&["rate"]));
-    assert!(strong.run("out", "")[0].traits.reviewed);
-    assert!(!strong.run("reference", "--profile reference")[0].traits.reviewed);
-    assert_eq!(strong.asked("test").len(), 6);
+fn the_reviewer_sees_neither_prints_nor_crashes_on_misuse() {
+    let code = "def halves(values):\n    print('got', values)\n    return [values[1] // value for value in values]\n";
+    let calls = "[[4, 8], [9, 3, 1], [2, 6, 5], [7, 7], 5, ['a', 'b'], [6]]";
+    let scene = Scene::with_all_steps(code, move |step, _| match step {
+        "inputs" => fenced(&format!("examples = [dict(values=values) for values in {calls}]\n")),
+        _ => script::judged("trivial", "none"),
+    });
+    scene.run("out", "--review on --writer openai");
 
-    let weak = Scene::new(CLEAN, examinee(&["rate", "is_ascending"]));
-    let log = expect_exit(0, weak.path(), &weak.line("auto", ""));
-    assert!(log.contains("as with --review off") && log.contains("keeps the bad function `rate`"), "{log}");
-    weak.run("off", "--review off");
-    assert_eq!(parts(&weak.path().join("auto")), parts(&weak.path().join("off")));
-    assert_eq!((weak.asked("test").len(), weak.asked("review").len()), (2 * 6, 0), "it has two chances");
-    let doctor =
-        command(weak.path(), &format!("doctor --model any --llm-url {}", weak.url)).output().expect("it starts");
-    assert!(String::from_utf8_lossy(&doctor.stdout).contains("--review auto is off: it judges 4 of 6"), "{doctor:?}");
+    let asked = scene.asked("review").remove(0);
+    assert!(!asked.contains("print(") && !asked.contains("TypeError") && asked.contains("IndexError"), "{asked}");
 }
 
 #[test]
@@ -318,7 +386,7 @@ fn twins_share_their_behaviour() {
 #[test]
 fn an_unclear_review_is_followed_by_one_question_for_the_verdict_alone() {
     let scene = Scene::new(SPREAD, |step, prompt| match step {
-        "review" if prompt.contains("one JSON object") => r#"{"verdict": "keep", "drop": [1], "invalid": []}"#.into(),
+        "review" if prompt.contains("one JSON object") => r#"{"verdict": "keep", "drop": [1]}"#.into(),
         "review" => review("the first one", CLEAN),
         _ => fenced(CLEAN),
     });

@@ -78,8 +78,32 @@ fn only_the_reviewer_takes_the_test() {
     let (strong, weak) = (scene(), Scene::new("", |_, _| "?".into()));
     let mut run = command(strong.path(), &strong.line("out", ""));
     let output = run.arg(format!("--reviewer=--llm-url {} --model weak", weak.url)).output().expect("it starts");
-    assert!(String::from_utf8_lossy(&output.stderr).contains("has failed the review test"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("is not asked to judge bugs"));
     assert!(!weak.asked("test").is_empty() && strong.asked("test").is_empty() && weak.asked("inputs").is_empty());
+}
+
+#[test]
+fn the_reviewer_gets_only_the_judgements_and_the_blind_attempt() {
+    let [writer, reviewer] = [(); 2].map(|()| {
+        Scene::scripted(
+            [
+                testing::script::Course::Questioned.numbered(1).source(),
+                testing::script::Course::Mended.numbered(2).source(),
+            ]
+            .into(),
+        )
+    });
+    let mut run = command(writer.path(), &format!("run corpus --out out --model small --llm-url {}", writer.url));
+    assert!(
+        run.arg(format!("--reviewer=--llm-url {} --model large", reviewer.url)).status().expect("it starts").success()
+    );
+
+    for step in ["inputs", "further_calls", "generator", "rewrite", "fix"] {
+        assert!(!writer.asked(step).is_empty() && reviewer.asked(step).is_empty(), "{step}");
+    }
+    for step in ["test", "review", "attempt", "questions", "calls"] {
+        assert!(writer.asked(step).is_empty() && !reviewer.asked(step).is_empty(), "{step}");
+    }
 }
 
 #[test]

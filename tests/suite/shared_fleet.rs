@@ -235,7 +235,7 @@ fn the_review_test_stops_at_the_limit_and_is_counted() {
         "{tests}: {said}"
     );
     fleet.expect_exit(0, line);
-    assert_eq!(fleet.scene.asked("test").len(), 6);
+    assert_eq!(fleet.scene.asked("test").len(), 15);
 }
 
 #[test]
@@ -320,7 +320,7 @@ fn status_says_that_reviews_are_off_and_that_the_broker_is_blocked() {
     assert_eq!(fleet.stdout("status"), "no run has queues on this broker\n");
     let _workers = fleet.stop_run("run corpus --fleet --out out --writer openai --repair 0", libc::SIGINT);
     let listed = fleet.stdout("status");
-    assert!(listed.contains("--review auto is off") && !listed.contains("blocks"), "{listed}");
+    assert!(listed.contains("is not asked to judge bugs") && !listed.contains("blocks"), "{listed}");
     assert!(fleet.broker.control(&["set_vm_memory_high_watermark", "0.00001"]).expect("it starts").status.success());
     fleet.wait_for_status("", "the broker blocks all publishers");
 }

@@ -313,31 +313,13 @@ fn only_a_fix_saves_a_function_that_fails_its_doctest() {
 }
 
 #[test]
-fn a_repair_may_blame_a_function_that_always_crashes() {
-    let scene = Scene::new("def mean(values):\n    return sum(values) / values.length + 1\n", |_, prompt| {
-        let inputs = fenced("examples = [dict(values=[1, 2]), dict(values=[4])]\n");
-        if prompt.contains("the function itself is at fault") {
-            "skip: buggy\nreason: A list has no length.".into()
-        } else {
-            inputs
-        }
-    });
-    assert_eq!(scene.run("out", "--review on --writer openai"), []);
-
-    let rejection = read_rejections(&scene.path().join("out")).expect("rejections").remove(0);
-    assert_eq!((rejection.reason, &*rejection.detail), (Reason::Buggy, "review: A list has no length."));
-    assert_eq!(scene.asked("inputs").len(), 2);
-    assert_eq!(scene.run("wanted", "--review on --writer openai --skip-filters buggy"), []);
-}
-
-#[test]
 fn many_shown_refusals_are_also_tested() {
     let code =
         "def fee(n):\n    if n < 0:\n        raise ValueError('negative')\n    return n * 3 + 1 if n > 9 else n - 4\n";
     let calls = |numbers: Vec<i32>| fenced(&python::examples_code(numbers.iter().map(|n| format!("dict(n={n})"))));
     let scene = Scene::new(code, move |step, _| match step {
         "inputs" => calls((0..24).collect()),
-        "review" => format!("verdict: keep\nreason: Fine.\ndrop: none\ninvalid: none\n{}", calls(vec![-1, -5, -20])),
+        "review" => format!("verdict: keep\nreason: Fine.\ndrop: none\n{}", calls(vec![-1, -5, -20])),
         _ => "I do not know.".into(),
     });
 

@@ -138,11 +138,11 @@ fn a_run_can_finish_if_only_its_last_request_reaches_the_limit() {
     let folder = tempfile::tempdir().expect("a folder");
     let (input, (url, completions)) = (corpus(folder.path(), 40), server());
     let (unlimited, limited) = (folder.path().join("unlimited"), folder.path().join("limited"));
-    succeed(&flags(&input, &unlimited, &url, &[]));
+    succeed(&flags(&input, &unlimited, &url, &["--review", "off"]));
     let usage = usage(&unlimited);
     let tokens = |kind: &str| usage[kind].as_u64().expect("a number");
     let limit = (tokens("prompt_tokens") + tokens("completion_tokens")).to_string();
-    let limit: &[&str] = &["--max-tokens-total", &limit];
+    let limit: &[&str] = &["--review", "off", "--max-tokens-total", &limit];
     let first = case2code(&flags(&input, &limited, &url, limit));
     assert!(matches!(first.status.code(), Some(0 | 5)), "{}", String::from_utf8_lossy(&first.stderr));
     let before = completions.load(Ordering::SeqCst);

@@ -132,8 +132,9 @@ fn a_run_names_the_workers_that_it_lacks() {
 
 #[test]
 fn one_budget_and_one_review_test_hold_over_workers_parts_and_lost_folders() {
-    let fails_test =
-        |step: &str, prompt: &str| if step == "test" { "?".into() } else { testing::script::answer(prompt) };
+    let fails_test = |step: &str, prompt: &str| {
+        if step == "test" { testing::script::judged("", "none") } else { testing::script::answer(prompt) }
+    };
     let fleet = Fleet::new(Scene::new("", fails_test));
     let folder = fleet.scene.path();
     histories::write_corpus(&folder.join("corpus"), &Vec::from_iter(1..=24));
@@ -143,20 +144,21 @@ fn one_budget_and_one_review_test_hold_over_workers_parts_and_lost_folders() {
             "run corpus --fleet --out out --writer openai --repair 0 --mutants 0 --shard-size 2 --parts 2 --part {part} --llm-url http://user:secret@127.0.0.1:1/v1"
         )
     };
+    let count = |steps: &[&str]| steps.iter().map(|step| fleet.scene.asked(step).len()).sum::<usize>();
     let tokens = || {
-        1000 * (fleet.scene.asked("inputs").len() + fleet.scene.asked("test").len())
-            + 100 * (fleet.scene.asked("check").len() + fleet.scene.asked("probe").len())
+        1000 * count(&["test", "inputs", "further_calls", "generator", "better_generator", "rewrite", "attempt"])
+            + 100 * count(&["check", "probe"])
     };
     for _restart in 0..2 {
         let _workers = [fleet.llm_worker(""), fleet.llm_worker("")];
         for part in 0..2 {
-            fleet.expect_exit(5, &format!("{} --max-tokens-total 14000", line(part)));
+            fleet.expect_exit(5, &format!("{} --max-tokens-total 40000", line(part)));
         }
-        assert!((14_000..16_400).contains(&tokens()), "{}", tokens());
+        assert!((40_000..44_400).contains(&tokens()), "{}", tokens());
         fs::remove_dir_all(folder.join(".case2code-sink")).expect("the work folders");
     }
     let plan = json(&folder.join("out/parts/plan.json"));
-    assert!(plan["writing"]["grade"]["has_passed"] == false && !plan.to_string().contains("127.0.0.1"), "{plan}");
+    assert!(plan["writing"]["grade"]["untrusted"][0] == "correct" && !plan.to_string().contains("127.0.0.1"), "{plan}");
 
     let tests = fleet.scene.asked("test").len();
     let _worker = fleet.llm_worker("");

@@ -16,16 +16,19 @@ const MIXED: &str = "def fee(size):\n    return size * 3 if size > 7 else size +
 
 #[test]
 fn the_summary_begins_with_samples_and_cost_and_explains_five_reasons() {
-    let scene = Scene::new(MIXED, |_, _| "skip: trivial\nreason: It only adds.".into());
+    let scene = Scene::new(MIXED, |step, _| match step {
+        "inputs" => "```python\nexamples = [dict(size=1), dict(size=5), dict(size=12), dict(size=30)]\n```".into(),
+        _ => testing::script::judged("trivial", "none"),
+    });
     let said = expect_exit(0, scene.path(), &scene.line("out", "--review on --price 1,4"));
     let summary: Vec<_> =
         said.lines().skip_while(|line| !line.starts_with("0 samples from 1 functions, cost 0.")).collect();
     assert_eq!(summary.len(), 9, "{said}");
     assert!(summary[1].starts_with("7 items = 0 accepted (0 samples) + 7 rejected, in "), "{said}");
-    assert_eq!(summary[2].trim(), "1  trivial: There is nothing to infer (writing)");
+    assert_eq!(summary[2].trim(), "1  trivial: There is nothing to infer (review)");
     assert_eq!(summary[3].trim(), "1  async: The function is `async` (collecting)");
     assert_eq!(summary[7].trim(), "2  for other reasons, which the report lists");
-    assert_eq!(counts(&scene.path().join("out"))["without_model"], 0, "the model has declined the function");
+    assert_eq!(counts(&scene.path().join("out"))["without_model"], 0, "the model has rejected the function");
 }
 
 #[test]

@@ -110,8 +110,8 @@ fn each_function_is_counted_with_its_tokens_at_the_step_that_ended_it() {
     let steps = run["counts"]["by_step"].as_object().expect("steps");
     let reasons = Value::from_iter(steps.iter().map(|(name, step)| (name, step["reasons"].clone())));
     let expected = json!({
-        "writing": {"trivial": 1, "unparsable_completion": 1},
-        "review": {"buggy": 3},
+        "writing": {"unparsable_completion": 1},
+        "review": {"buggy": 3, "trivial": 1},
         "filters": {"duplicate": 1},
         "failed": {"unreviewed": 1},
         "accepted": null,

@@ -68,7 +68,9 @@ fn collected(first: String, repaired: String) -> Scene {
 fn a_narrow_generator_gets_one_repair_and_the_episode_says_which_inputs_count() {
     let scene = collected(NARROW.into(), [NARROW, WIDE].concat());
     let sample = scene.run("out", "--review on").remove(0);
-    assert!(matches!(&scene.asked("generator")[..], [asked] if asked.contains("`limit` has only 2 different numbers")));
+    assert!(
+        matches!(&scene.asked("better_generator")[..], [asked] if asked.contains("`limit` has only 2 different numbers"))
+    );
     assert!(!sample.prompt.contains("dora") && json!(sample.examples).to_string().contains("dora"), "{sample:?}");
     assert_eq!(rewards(&sample), only_the_true_answer_wins());
 
@@ -90,7 +92,7 @@ fn a_narrow_generator_gets_one_repair_and_the_episode_says_which_inputs_count() 
 fn a_narrow_generator_is_stretched_if_its_repair_fails() {
     let scene = collected(NARROW.into(), "def generate(rng):\n    return 1 / 0\n".into());
     let sample = scene.run("out", "--review on").remove(0);
-    assert_eq!(scene.asked("generator").len(), 1);
+    assert_eq!(scene.asked("better_generator").len(), 1);
     assert_eq!(rewards(&sample), only_the_true_answer_wins());
 }
 
@@ -117,5 +119,33 @@ fn variants_have_wide_tests_also_if_the_model_writes_none() {
         assert_eq!(scene.asked("switches").len(), requests);
         assert!(sample.prompt.contains("Valid inputs: ") && !sample.prompt.contains("limit=4"), "{}", sample.prompt);
         assert_eq!(rewards(&sample), only_the_true_answer_wins(), "{wide}");
+    }
+}
+
+/// Runs one function without a model. Returns its sample and the longest or largest argument that the prompt shows.
+fn without_model(code: &str) -> (Sample, usize) {
+    let scene = Scene::new(code, |_, _| String::new());
+    expect_exit(0, scene.path(), "run code.py --out out --writer builtin");
+    let sample = dataset::output::read_samples(&scene.path().join("out")).expect("samples").remove(0);
+
+    let top = sample.shown.iter().map(|&at| size_of_argument(&sample.examples[at].input)).max().expect("examples");
+    (sample, top)
+}
+
+/// The only argument of a call if that is a number, and otherwise the number of its entries.
+fn size_of_argument(input: &str) -> usize {
+    let (_, argument) = input.split_once('=').expect("a keyword");
+    if argument.starts_with('[') { argument.split(',').count() } else { argument.parse().unwrap_or(0) }
+}
+
+#[test]
+fn without_a_model_tests_go_beyond_the_shown_values() {
+    for code in [
+        "def digit_sum(n: int):\n    return sum(int(d) for d in str(abs(n)))\n",
+        "def is_sorted(values: list[int]):\n    return all(a <= b for a, b in zip(values, values[1:]))\n",
+    ] {
+        let (sample, top) = without_model(code);
+        let beyond = sample.examples.iter().filter(|call| size_of_argument(&call.input) > top);
+        assert!(beyond.count() >= 2, "{sample:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Serves only the filter command `case2code execute`, which runs each function once on its example inputs.
+//! Serves only the filter command `case2code execute`, which runs each function on its example inputs, and adds wide tests.
 //!
 //! There are no repairs and no review here. Runs and fleets use the stage in [`crate::fleet_stage`] instead.
 
@@ -6,10 +6,17 @@ use std::sync::Arc;
 
 use queue::stage::{Stage, StageDecision, StageError};
 use records::{ExecutedFunction, GeneratedInputs, reason::StageName};
+use review::Widening;
+use runtime::profile::Profile;
 use sandbox::Executor;
 
-/// The stage of the filter command. It executes functions in the sandboxes of this executor.
-pub struct ExecuteFilter(pub Arc<Executor>);
+/// The stage of the filter command.
+pub struct ExecuteFilter {
+    /// Has the sandboxes.
+    pub executor: Arc<Executor>,
+    /// The reference profile adds no wide tests.
+    pub profile: Profile,
+}
 
 impl Stage for ExecuteFilter {
     type Input = GeneratedInputs;
@@ -18,7 +25,17 @@ impl Stage for ExecuteFilter {
     const NAME: StageName = StageName::Execute;
 
     async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<StageDecision<ExecutedFunction>, StageError> {
-        let Self(executor) = self;
-        executor.execute(&input, review::extent_for(&input)).await
+        let mut executed = match self.executor.execute(&input, review::extent_for(&input)).await? {
+            StageDecision::Pass(executed) if self.profile == Profile::Strict => executed,
+            decision => return Ok(decision),
+        };
+
+        let mut widening = Widening::begin(&executed);
+        while let Some(step) = widening {
+            let (inputs, extent) = step.job(&executed);
+            let measured = self.executor.execute(&inputs, extent).await?.into_result().ok();
+            widening = step.next(&mut executed, measured);
+        }
+        Ok(StageDecision::Pass(executed))
     }
 }

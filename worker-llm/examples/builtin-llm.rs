@@ -88,8 +88,9 @@ async fn answer(State((arguments, first)): State<(Arguments, FirstFunctions)>, b
     let text = match (prompt.unwrap_or_default(), program) {
         (prompt, _) if Subject::named_in(prompt).is_some() => Some(script::answer(prompt)),
         (prompt, Some(program)) if prompt.starts_with("You write a Python function") => Some(derive(program)),
-        (prompt, Some(program)) if prompt.starts_with("You review") => Some(review(program)),
-        (prompt, _) if prompt.starts_with("Calls of a Python") => Some("drop: 1".to_owned()),
+        (prompt, _) if script::step_of(prompt) == "calls" => Some("drop: 1".to_owned()),
+        (prompt, Some(program)) if prompt.starts_with("You judge") => Some(review(program)),
+        (prompt, Some(program)) if script::step_of(prompt) == "rewrite" => Some(rewrite(program)),
         (prompt, program) => attempt(prompt).or_else(|| write_inputs(program?)),
     };
     let text = text.unwrap_or_else(|| "I see no function.".into());
@@ -110,10 +111,15 @@ fn derive((_, name): (&str, &str)) -> String {
     format!("intent: It subtracts.\n```python\n{program}\n```\n{inputs}")
 }
 
-/// Drops a call, and renames the variable `total`.
+/// Keeps the function, and drops a call.
 fn review((program, name): (&str, &str)) -> String {
     REVIEWED.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), program.to_owned());
-    format!("verdict: keep\ndrop: 2\n\n```python\n{}\n```", program.replace("total", "result"))
+    script::judged("", "2")
+}
+
+/// Renames the variable `total`.
+fn rewrite((program, _): (&str, &str)) -> String {
+    format!("```python\n{}\n```", program.replace("total", "result"))
 }
 
 /// Answers the prompt of a sample with its function, but skips the number 1 in loops over `items`.

@@ -10,7 +10,7 @@ use records::{
 };
 
 use crate::{
-    model::ModelWriter,
+    model::{ModelWriter, affinity_of},
     prompt::{PromptTemplate, PromptVariables},
     questions::{LIMIT_FACTOR, has_code},
 };
@@ -36,7 +36,9 @@ pub async fn derive(
 
     let random_seed = request_seed(run_seed, &seed.function.id);
     let fixed_bytes = Some(fixed_start(template, &seed.function, &prompt).len());
-    let request = Request { step: Some("derive"), fixed_bytes, ..model.client().request(&prompt, random_seed) };
+    let affinity = Some(affinity_of(&seed.function.id));
+    let request =
+        Request { step: Some("derive"), fixed_bytes, affinity, ..model.client().request(&prompt, random_seed) };
     let reply = model.ask_at_length(&request, None, LIMIT_FACTOR, &has_code).await?;
 
     // If this is the second try, the tokens of the failed answer count too.

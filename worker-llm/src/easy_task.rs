@@ -6,8 +6,6 @@ use markup::without_reasoning;
 use replies::follow_up_examples_block;
 use serde_json::{Value, json};
 
-use crate::opinion;
-
 const PROMPT: &str = include_str!("../../prompts/easy-task.txt");
 
 /// A model without a chat template only continues a text, so its prompt ends with this start of the answer.
@@ -38,12 +36,12 @@ fn schema() -> Value {
     })
 }
 
-/// Inputs in any form make sense, and so does declining the function.
+/// Inputs in any form make sense.
 fn is_solved(api: Api, reply: &Reply) -> bool {
     let text = without_reasoning(&reply.text);
     let has_examples = |text: &str| follow_up_examples_block(text).is_ok();
     let has_json_examples = serde_json::from_str::<Value>(&text).is_ok_and(|json| json["examples"][0].is_object());
-    if has_examples(&text) || has_json_examples || opinion::declined(&text).is_some() {
+    if has_examples(&text) || has_json_examples {
         return true;
     }
 
@@ -56,12 +54,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_inputs_or_a_decline_solve_the_task() {
+    fn only_inputs_solve_the_task() {
         let cases = [
             (Api::Chat, "```python\nexamples = [dict(x=7)]\n```", true),
             (Api::Completion, "dict(x=7), dict(x=9)]\n```\nThat is all.", true),
             (Api::Chat, r#"{"examples": [{"x": 7}]}"#, true),
-            (Api::Chat, "skip: trivial\nreason: It only adds.", true),
             (Api::Chat, r#"{"examples": []}"#, false),
             (Api::Chat, "!!!!!!!!", false),
             (Api::Completion, "!!!!!!!!", false),

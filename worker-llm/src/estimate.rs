@@ -4,7 +4,11 @@ use std::collections::BTreeSet;
 
 use assemble::{Task, review::is_hopeless};
 use llm::{budget::estimated_tokens, price::Tokens};
-use records::{Function, review::Listing};
+use records::{
+    Function,
+    review::{Judgement, Judgements, Listing},
+};
+use review::writing::Heuristics;
 use runtime::error::Failure;
 
 use crate::{
@@ -17,8 +21,11 @@ use crate::{
     structured::InputsSchema,
 };
 
-/// The approximate number of tokens in the function calls shown to the reviewer, and also in the blind reader's prompt.
-const CALL_TOKENS: u64 = 600;
+/// The approximate number of tokens in the calls that a request shows, and in the blind reader's prompt.
+const CALL_TOKENS: u64 = 400;
+
+/// With `--frugal`, the heuristics turn out too weak for about this share of the functions, which then go to the model.
+const SHARE_WITH_FRUGAL: f64 = 0.35;
 
 /// A function with switches adds about this many tokens to each question of its review, because all of them show the
 /// sentences that describe the switches.
@@ -33,15 +40,22 @@ struct StepExperience {
     answer_tokens: u64,
 }
 
+/// A step that no function reaches.
+const SKIPPED: StepExperience = StepExperience { share: 0.0, answer_tokens: 0 };
+
 /// What runs with a strong model have shown about one kind of function.
 struct Experience {
     /// The writer gives inputs, or derives the function.
     writing: StepExperience,
     /// The reviewer judges the function.
     review: StepExperience,
+    /// The writer adds calls, a generator and a rewrite. A function with switches has none of these steps.
+    further_calls: StepExperience,
+    generator: StepExperience,
+    rewrite: StepExperience,
     /// The blind reader, which sees only the prompt, tries to write the function.
     attempt: StepExperience,
-    /// The reviewer looks at the reader's questions.
+    /// The reviewer looks at the new calls of the prompt, and at the reader's questions.
     questions: StepExperience,
     /// The share of the functions that give a sample.
     accepted: f64,
@@ -50,9 +64,12 @@ struct Experience {
 /// Functions from scripts and small applications. Many of them are rejected on the way.
 const COLLECTED: Experience = Experience {
     writing: StepExperience { share: 1.0, answer_tokens: 200 },
-    review: StepExperience { share: 0.7, answer_tokens: 350 },
+    review: StepExperience { share: 0.85, answer_tokens: 45 },
+    further_calls: StepExperience { share: 0.5, answer_tokens: 120 },
+    generator: StepExperience { share: 0.55, answer_tokens: 300 },
+    rewrite: StepExperience { share: 0.5, answer_tokens: 80 },
     attempt: StepExperience { share: 0.5, answer_tokens: 150 },
-    questions: StepExperience { share: 0.25, answer_tokens: 40 },
+    questions: StepExperience { share: 0.45, answer_tokens: 20 },
     accepted: 0.35,
 };
 
@@ -63,9 +80,12 @@ const ACCEPTED_BY_REFERENCE: f64 = 0.95;
 /// Functions of `--derive`.
 const DERIVED: Experience = Experience {
     writing: StepExperience { share: 1.0, answer_tokens: 450 },
-    review: StepExperience { share: 1.0, answer_tokens: 400 },
+    review: StepExperience { share: 1.0, answer_tokens: 45 },
+    further_calls: StepExperience { share: 0.95, answer_tokens: 200 },
+    generator: StepExperience { share: 1.0, answer_tokens: 350 },
+    rewrite: SKIPPED,
     attempt: StepExperience { share: 0.95, answer_tokens: 250 },
-    questions: StepExperience { share: 0.6, answer_tokens: 40 },
+    questions: StepExperience { share: 0.95, answer_tokens: 30 },
     accepted: 0.9,
 };
 
@@ -73,6 +93,9 @@ const DERIVED: Experience = Experience {
 const SWITCHED: Experience = Experience {
     writing: StepExperience { share: 1.0, answer_tokens: 900 },
     review: StepExperience { share: 1.0, answer_tokens: 50 },
+    further_calls: SKIPPED,
+    generator: SKIPPED,
+    rewrite: SKIPPED,
     attempt: StepExperience { share: 1.0, answer_tokens: 350 },
     questions: StepExperience { share: 0.3, answer_tokens: 100 },
     accepted: 0.95,
@@ -90,8 +113,8 @@ const MIN_CACHED_TOKENS: u64 = 1_024;
 
 /// The likely number of answers for a collected function.
 pub(crate) fn answers_per_function() -> f64 {
-    let Experience { writing, review, attempt, questions, .. } = COLLECTED;
-    writing.share + (review.share + attempt.share + questions.share)
+    let Experience { writing, review, further_calls, generator, rewrite, attempt, questions, .. } = COLLECTED;
+    [writing, review, further_calls, generator, rewrite, attempt, questions].iter().map(|step| step.share).sum()
 }
 
 /// The samples that a run makes of each function.
@@ -152,6 +175,8 @@ struct ExpectedStep {
     role: Role,
     /// The number of requests to the model if the function reaches the step.
     calls: u32,
+    /// Only a request for inputs has several answers. All other requests have a higher token limit.
+    asks_for_inputs: bool,
     prompt: PromptTokens,
     experience: StepExperience,
 }
@@ -249,11 +274,14 @@ impl Estimate {
         };
         if let Some(prompt) = &first_prompt {
             let calls = if is_seed { 1 } else { self.settings.output.rounds };
+            let is_frugal = !is_seed && self.settings.heuristics() == Heuristics::First;
+            let share = if is_frugal { SHARE_WITH_FRUGAL } else { experience.writing.share };
             steps.push(ExpectedStep {
                 role: Role::Writer,
                 calls,
+                asks_for_inputs: !is_seed,
                 prompt: prompt.tokens,
-                experience: experience.writing,
+                experience: StepExperience { share, ..experience.writing },
             });
         }
         if self.settings.output.review != ReviewMode::Off
@@ -263,7 +291,7 @@ impl Estimate {
         }
 
         for step in steps {
-            self.add_step(&step, is_seed);
+            self.add_step(&step);
         }
         self.likely_samples += self.wanted.likely_count(&function, experience.accepted);
         Ok(first_prompt.map(|prompt| prompt.text))
@@ -295,7 +323,7 @@ impl Estimate {
     /// Returns the prompt that asks for the function's inputs, or `None` if the heuristics write them.
     fn prompt_for_inputs(&self, prompts: &Prompts, function: &Function) -> Result<Option<FirstPrompt>, Failure> {
         let output = &self.settings.output;
-        // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
+        // With `--frugal`, only the sandbox can tell which functions need the model, so each gets a prompt.
         if self.settings.heuristics().go_first(function) && !output.frugal {
             return Ok(None);
         }
@@ -305,8 +333,6 @@ impl Estimate {
         let variables = PromptVariables {
             structured,
             is_for_reference: output.is_for_reference,
-            may_decline: output.review != ReviewMode::Off,
-            may_mend: true,
             packages: &output.packages,
             ..PromptVariables::default()
         };
@@ -318,42 +344,59 @@ impl Estimate {
         Ok(Some(FirstPrompt::new(text, fixed_tokens)))
     }
 
-    /// Returns the three steps of a review: the review itself, the blind attempt, and the look at the reader's
-    /// questions.
+    /// Returns the steps of a review that some functions reach.
     fn steps_of_review(
         &self,
         prompts: &Prompts,
         function: &Function,
         experience: &Experience,
-    ) -> Result<[ExpectedStep; 3], Failure> {
+    ) -> Result<Vec<ExpectedStep>, Failure> {
         // The function has no calls yet, so the prompts are rendered without them, and their usual length is added.
         let listing = Listing { program: function.program(), ..Listing::default() };
         let added_tokens = if self.wanted.variants > 0 { CALL_TOKENS + SWITCH_TOKENS } else { CALL_TOKENS };
-        let tokens_of = |template: &PromptTemplate| -> Result<PromptTokens, Failure> {
-            let prompt = questions::prompt(template, &function.name, &listing, PromptVariables::default())
+        let tokens_of = |template: &PromptTemplate, asked, added_tokens| -> Result<PromptTokens, Failure> {
+            let variables = PromptVariables { asked, ..PromptVariables::default() };
+            let prompt = questions::prompt(template, &function.name, &listing, variables)
                 .map_err(|error| Failure::Usage(error.to_string()))?;
-            let fixed_start = template.fixed_start(&prompt, PromptVariables::default());
+            let fixed_start = template.fixed_start(&prompt, variables);
             Ok(PromptTokens { total: estimated_tokens(&prompt) + added_tokens, fixed: estimated_tokens(fixed_start) })
         };
+        let of_writer = |template, added_tokens| tokens_of(template, Judgements::default(), added_tokens);
 
-        let review = tokens_of(if self.wanted.variants > 0 { &prompts.review_switches } else { &prompts.review })?;
+        let (first_opinion, second_opinion) = match self.wanted.variants {
+            0 => (&prompts.judge, &prompts.judge),
+            _ => (&prompts.review_switches, &prompts.clarify_switches),
+        };
+        let of_calls = Judgements::only(Judgement::Realistic);
         let attempt = PromptTokens { total: added_tokens + estimated_tokens(questions::QUESTIONS), fixed: 0 };
-        let questions =
-            tokens_of(if self.wanted.variants > 0 { &prompts.clarify_switches } else { &prompts.review_questions })?;
-        Ok([
-            ExpectedStep { role: Role::Reviewer, calls: 1, prompt: review, experience: experience.review },
-            ExpectedStep { role: Role::Reader, calls: 1, prompt: attempt, experience: experience.attempt },
-            ExpectedStep { role: Role::Reviewer, calls: 1, prompt: questions, experience: experience.questions },
-        ])
+        let steps = [
+            (Role::Reviewer, tokens_of(first_opinion, Judgements::ALL, added_tokens)?, experience.review),
+            // The writer sees only some of the calls.
+            (Role::Writer, of_writer(&prompts.further_calls, CALL_TOKENS / 2)?, experience.further_calls),
+            (Role::Writer, of_writer(&prompts.generator, CALL_TOKENS / 2)?, experience.generator),
+            (Role::Writer, of_writer(&prompts.rewrite, 0)?, experience.rewrite),
+            (Role::Reader, attempt, experience.attempt),
+            (Role::Reviewer, tokens_of(second_opinion, of_calls, added_tokens)?, experience.questions),
+        ];
+
+        let reached = steps.into_iter().filter(|(_, _, experience)| experience.share > 0.0);
+        Ok(reached
+            .map(|(role, prompt, experience)| ExpectedStep {
+                role,
+                calls: 1,
+                prompt,
+                experience,
+                asks_for_inputs: false,
+            })
+            .collect())
     }
 
     /// Adds one step to the likely totals, and to the highest possible ones.
-    fn add_step(&mut self, step: &ExpectedStep, is_seed: bool) {
+    fn add_step(&mut self, step: &ExpectedStep) {
         let llm = self.settings.llm_of(step.role);
         let max_tokens = u64::from(llm.sampling.max_tokens);
 
-        // Only a request for inputs has several answers. All other requests have a higher token limit.
-        let asks_for_inputs = step.role == Role::Writer && !is_seed;
+        let asks_for_inputs = step.asks_for_inputs;
         let answers = if asks_for_inputs { u64::from(llm.n) } else { 1 };
         let token_limit = if asks_for_inputs { max_tokens } else { questions::LIMIT_FACTOR * max_tokens };
 

@@ -1,4 +1,4 @@
-//! The steps that ask a model: it writes example inputs for functions, and reviews the functions once they have run.
+//! The steps that ask a model: it writes example inputs for functions, and takes part in their reviews.
 //!
 //! Modules, in the order in which a function passes through them:
 //!
@@ -10,8 +10,9 @@
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
 //! - `known_calls`: adds the calls that people wrote
 //! - `fill`: adds changed copies of inputs, up to `--inputs`
-//! - `questions`: asks the questions of a review, and tests whether the model is fit for them
-//! - `opinion`: reads the reviewer's verdict, with the calls and the code that come with it
+//! - `questions`: asks the questions of a review, and tests which judgements the reviewer can make
+//! - `grade`: the result of that test
+//! - `opinion`: reads the reviewer's judgements
 //!
 //! Settings and programs:
 //!
@@ -23,6 +24,7 @@
 //!
 //! Beside the way of a function:
 //!
+//! - `compat`: reads the grades of older formats
 //! - `easy_task`: the question that tests a server
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
 //! - `fitness`: stops a run whose model gives no usable inputs at all
@@ -33,16 +35,17 @@
 //! `docs/glossary.md` defines the words that users know. These comments also use the following words:
 //!
 //! - *Inputs* are example arguments for a function. A *round* is one question for them (`--rounds`).
-//! - To *decline* a function is to answer that it is of no use, in place of giving inputs.
 //! - A *repair* asks the model again after its answer or its inputs failed.
 //! - To *derive* is to let the model write a new function from existing code.
 //! - The *reference profile* reproduces how the published data was made.
 
+mod compat;
 mod derive;
 mod easy_task;
 pub mod estimate;
 mod fill;
 mod fitness;
+mod grade;
 mod known_calls;
 pub mod metrics;
 pub mod model;
@@ -64,6 +67,6 @@ pub mod task;
 pub mod trial;
 pub mod writer;
 
-pub use questions::exam::Grade;
+pub use grade::Grade;
 pub use review::builtin;
 pub use writer::{WriteTask, Writer};

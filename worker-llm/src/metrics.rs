@@ -55,15 +55,15 @@ impl Metrics {
             )?,
             review_answers: counter(
                 "case2code_review_answers_total",
-                "Answers in reviews, by step (`review`, `generator`, `attempt`, `questions`, `calls`) and outcome: `usable`, `unusable`, `cut_off`, \
+                "Answers in reviews, by step (`review`, `fix`, `further_calls`, `generator`, `rewrite`, `attempt`, `calls`) and outcome: `usable`, `unusable`, `cut_off`, \
                  or the fault that a review has found. If many are cut off, raise --max-tokens.",
                 &["step", "outcome"],
             )?,
             review_enabled: IntGaugeVec::new(
                 Opts::new(
                     "case2code_review_enabled",
-                    "1 if this worker's model reviews functions, and 0 if --review is off or the model has failed its \
-                     test. It appears with the first function. All workers of a run should agree.",
+                    "1 if this worker's model makes all judgements of a review, and 0 if --review is off or the model has \
+                     failed a part of its test. It appears with the first judgement. All workers of a run should agree.",
                 ),
                 &["model"],
             )?,

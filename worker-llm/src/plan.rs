@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
+    grade::Grade,
     prompts::Prompts,
-    questions::exam::Grade,
     role::Role,
     settings::{ReviewMode, WriterKind, WriterOutput, WriterSettings},
 };
@@ -30,6 +30,9 @@ pub struct WritingPlan {
     models: BTreeMap<Role, ModelPlan>,
     /// The result of the test of `--review auto`.
     pub grade: Option<Grade>,
+    /// See [`WriterSettings::earlier_grade`]. It is used up once the reviewer has its name.
+    #[serde(skip)]
+    earlier_grade: Option<Grade>,
 }
 
 /// Everything that changes a model's answers.
@@ -93,7 +96,7 @@ impl WritingPlan {
             output.templates = Prompts::load(settings)?.own_texts;
         }
 
-        Ok(Self { output, models, grade: None })
+        Ok(Self { output, models, grade: None, earlier_grade: settings.earlier_grade.clone() })
     }
 
     /// The name of a role's model, once it is known. A role without its own model has that of the role before it.
@@ -109,6 +112,12 @@ impl WritingPlan {
                 model.name = name_of(*role);
             }
         }
+
+        if self.needs_test()
+            && let Some(reviewer) = self.model_of(Role::Reviewer).map(str::to_owned)
+        {
+            self.grade = self.earlier_grade.take().filter(|grade| grade.is_of(&reviewer));
+        }
     }
 
     /// Whether all models have their names.
@@ -123,8 +132,7 @@ impl WritingPlan {
 
     /// The roles that some worker must serve.
     pub fn roles(&self) -> &'static [Role] {
-        let has_failed_test = self.grade.as_ref().is_some_and(|grade| !grade.has_passed);
-        let has_reviews = !self.models.is_empty() && self.output.review != ReviewMode::Off && !has_failed_test;
+        let has_reviews = !self.models.is_empty() && self.output.review != ReviewMode::Off;
         if has_reviews { &Role::ALL } else { &[Role::Writer] }
     }
 
@@ -159,6 +167,12 @@ impl WritingPlan {
             }
         }
 
-        WriterSettings { output: self.output.clone(), llm, own_models, only_role: worker.only_role }
+        WriterSettings {
+            output: self.output.clone(),
+            llm,
+            own_models,
+            only_role: worker.only_role,
+            earlier_grade: None,
+        }
     }
 }

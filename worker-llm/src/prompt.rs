@@ -4,22 +4,23 @@ use std::{fmt::Display, path::Path};
 
 use minijinja::{AutoEscape, Environment, UndefinedBehavior, context};
 use python::ALLOWED_MODULES;
-use records::Function;
+use records::{Function, review::Judgements};
 use runtime::error::Failure;
 use sha2::{Digest, Sha256};
 
 use crate::known_calls;
 
 /// Name and text of the built-in templates.
-const BUILTIN_TEMPLATES: [(&str, &str); 13] = [
+const BUILTIN_TEMPLATES: [(&str, &str); 14] = [
     ("switches", include_str!("../../prompts/switches.jinja")),
     ("review-switches", include_str!("../../prompts/review-switches.jinja")),
     ("clarify-switches", include_str!("../../prompts/clarify-switches.jinja")),
     ("derive", include_str!("../../prompts/derive.jinja")),
-    ("review-questions", include_str!("../../prompts/review-questions.jinja")),
-    ("repair-generator", include_str!("../../prompts/repair-generator.jinja")),
-    ("review", include_str!("../../prompts/review.jinja")),
-    ("review-calls", include_str!("../../prompts/review-calls.jinja")),
+    ("judge", include_str!("../../prompts/judge.jinja")),
+    ("further-calls", include_str!("../../prompts/further-calls.jinja")),
+    ("generator", include_str!("../../prompts/generator.jinja")),
+    ("rewrite", include_str!("../../prompts/rewrite.jinja")),
+    ("fix", include_str!("../../prompts/fix.jinja")),
     ("repair", include_str!("../../prompts/repair.jinja")),
     ("write-inputs", include_str!("../../prompts/write-inputs.jinja")),
     ("write-inputs-json", include_str!("../../prompts/write-inputs-json.jinja")),
@@ -38,9 +39,6 @@ const REFERENCE_TEXT: &str = "reference/";
 
 /// Number of inputs that a question asks for: the variable `count` of the templates.
 const INPUTS_PER_QUESTION: u32 = 10;
-
-/// Fewer inputs are enough if a review follows, because the reviewer adds calls and a generator.
-const INPUTS_BEFORE_REVIEW: u32 = 6;
 
 /// The oldest Python version that a sandbox runs. Prompts for inputs name this version, because inputs are written
 /// before it is known which sandbox gets them.
@@ -66,13 +64,10 @@ pub struct PromptVariables<'a> {
     pub answer: Option<&'a str>,
     /// For a repair: what was wrong with that answer or those inputs.
     pub problem: Option<&'a str>,
-    /// For a repair: whether all inputs have failed, so that the model may blame the function.
-    pub has_crashed: bool,
     /// Whether the model has to answer in JSON.
     pub structured: bool,
-    /// Whether the model may say that the function is of no use. Only a model that reviews may do so. Such a model is
-    /// strong, so its prompt has no worked examples.
-    pub may_decline: bool,
+    /// The judgements that the reviewer is asked for.
+    pub asked: Judgements,
     /// Whether the question has the wording of the reference profile, which lists no allowed modules.
     pub is_for_reference: bool,
     /// The version of Python, if it is known.
@@ -83,7 +78,7 @@ pub struct PromptVariables<'a> {
     pub level: u32,
     /// What the model that derived the function meant it to do.
     pub intent: &'a str,
-    /// Whether the reviewer may mend the function.
+    /// Whether a bug of the function may be fixed.
     pub may_mend: bool,
     /// For `--derive`: the kind of computation that the new function should do.
     pub hint: Option<&'a str>,
@@ -160,6 +155,7 @@ impl PromptTemplate {
             answer: Some("[]"),
             problem: Some("none"),
             structured: true,
+            asked: Judgements::ALL,
             ..PromptVariables::default()
         })?;
 
@@ -185,7 +181,7 @@ impl PromptTemplate {
             _ => self.environment.get_template(&self.name)?,
         };
         template.render(context! {
-            count => variables.input_count(),
+            count => INPUTS_PER_QUESTION,
             name => &function.name,
             parameters => &function.parameters,
             context,
@@ -194,13 +190,12 @@ impl PromptTemplate {
             so_far => variables.so_far,
             answer => variables.answer,
             problem => variables.problem,
-            has_crashed => variables.has_crashed,
             structured => variables.structured,
             calls => known_calls::entries(function),
             modules => variables.listed_modules(),
             python => variables.python.unwrap_or(OLDEST_PYTHON),
             numbered_calls => variables.numbered_calls,
-            may_decline => variables.may_decline,
+            asked => minijinja::value::Serde(variables.asked),
             level => variables.level,
             intent => variables.intent,
             may_mend => variables.may_mend,
@@ -229,11 +224,6 @@ impl PromptTemplate {
 }
 
 impl PromptVariables<'_> {
-    /// How many inputs the question asks for.
-    fn input_count(&self) -> u32 {
-        if self.may_decline { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION }
-    }
-
     /// The modules that the prompt lists as allowed.
     fn listed_modules(&self) -> Vec<&'static str> {
         if self.is_for_reference {
@@ -244,19 +234,8 @@ impl PromptVariables<'_> {
 
     /// Keeps only the variables that many functions have in common.
     fn without_texts_of_function(self) -> Self {
-        let Self { structured, has_crashed, may_decline, is_for_reference, python, level, may_mend, packages, .. } =
-            self;
-        Self {
-            structured,
-            has_crashed,
-            may_decline,
-            is_for_reference,
-            python,
-            level,
-            may_mend,
-            packages,
-            ..Self::default()
-        }
+        let Self { structured, asked, is_for_reference, python, level, may_mend, packages, .. } = self;
+        Self { structured, asked, is_for_reference, python, level, may_mend, packages, ..Self::default() }
     }
 }
 
@@ -276,7 +255,8 @@ fn compile(name: &str, text: String) -> Result<Environment<'static>, minijinja::
 
     let mut environment = Environment::new();
     environment.set_auto_escape_callback(|_| AutoEscape::None);
-    environment.set_undefined_behavior(UndefinedBehavior::Strict);
+    // An unknown variable counts as false in a condition, and is an error anywhere else.
+    environment.set_undefined_behavior(UndefinedBehavior::SemiStrict);
     environment.add_template_owned(name.to_owned(), text)?;
 
     let of_reference = REFERENCE_TEMPLATES.iter().find(|(reference_name, _)| *reference_name == name);

@@ -16,15 +16,16 @@ pub struct Prompts {
     pub json: PromptTemplate,
     /// Shows what was wrong with an answer. It can ask for Python code or for JSON.
     pub repair: PromptTemplate,
-    /// Asks for a review of a function.
-    pub review: PromptTemplate,
-    /// Asks which further calls to keep.
-    pub review_calls: PromptTemplate,
-    /// Asks which calls of the blind reader to keep, and whether they show a bug. The blind reader is a model that sees
-    /// the finished prompt, but not the function.
-    pub review_questions: PromptTemplate,
-    /// Shows what was wrong with a generator.
-    pub repair_generator: PromptTemplate,
+    /// Asks the reviewer for its judgements of a function and its calls.
+    pub judge: PromptTemplate,
+    /// Asks for calls that show the decisions of the code.
+    pub further_calls: PromptTemplate,
+    /// Asks for a generator, or shows what was wrong with one.
+    pub generator: PromptTemplate,
+    /// Asks for a cleaner version of a function.
+    pub rewrite: PromptTemplate,
+    /// Asks for the fix of a bug.
+    pub fix: PromptTemplate,
     /// Asks for a new function that grows out of existing code (`--derive`).
     pub derive: PromptTemplate,
     /// Asks for a new function with switches, each of which turns a rule on or off (`--variants`).
@@ -65,10 +66,11 @@ impl Prompts {
             python,
             json: load(&settings.output.structured_prompt)?,
             repair: load(&settings.output.repair_prompt)?,
-            review: load("review")?,
-            review_calls: load("review-calls")?,
-            review_questions: load("review-questions")?,
-            repair_generator: load("repair-generator")?,
+            judge: load("judge")?,
+            further_calls: load("further-calls")?,
+            generator: load("generator")?,
+            rewrite: load("rewrite")?,
+            fix: load("fix")?,
             derive: load("derive")?,
             switches: load("switches")?,
             review_switches: load("review-switches")?,
@@ -83,8 +85,8 @@ impl Prompts {
             "prompt_sha256": self.python.sha256,
             "structured_prompt_sha256": self.json.sha256,
             "repair_prompt_sha256": self.repair.sha256,
-            "review_prompt_sha256": [&self.review.sha256, &self.review_calls.sha256],
-            "further_prompt_sha256": [&self.review_questions.sha256, &self.repair_generator.sha256],
+            "review_prompt_sha256": [&self.judge.sha256],
+            "further_prompt_sha256": [&self.further_calls.sha256, &self.generator.sha256, &self.rewrite.sha256, &self.fix.sha256],
             "derive_prompt_sha256": self.derive.sha256,
             "switches_prompt_sha256": [&self.switches.sha256, &self.review_switches.sha256, &self.clarify_switches.sha256],
             "model": model,

@@ -75,7 +75,7 @@ fn read_published_row(columns: &Map<String, Value>, position: &str) -> Result<Ge
         ..Generation::default()
     };
     let examples = inputs.examples;
-    Ok(GeneratedInputs { function, examples, generation, repairs_left: 0, wants_review: false, declined: None })
+    Ok(GeneratedInputs { function, examples, generation, repairs_left: 0, wants_review: false })
 }
 
 fn id_as_text(id: Option<Value>) -> Option<String> {

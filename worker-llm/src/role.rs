@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Writes and repairs inputs, and derives functions.
+    /// Writes all that the sandbox checks: inputs, generators, rewrites, fixes and derived functions.
     Writer,
-    /// Reviews functions, their calls and their generators.
+    /// Judges functions and their calls.
     Reviewer,
     /// Answers the finished prompt, without having seen the function.
     Reader,

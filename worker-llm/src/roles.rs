@@ -21,7 +21,7 @@ use crate::settings::{ReviewMode, WriterKind, WriterSettings};
 #[derive(Clone, Default, Args)]
 #[command(next_help_heading = "Roles")]
 pub struct RoleArgs {
-    /// The flags of another model for reviews, as one quoted string, e.g. '--model NAME --price 2,8'. Other flags are
+    /// The flags of another model that judges functions, as one quoted string, e.g. '--model NAME --price 2,8'. Other flags are
     /// those of
     /// the main model, or their defaults if the string has --llm-url. The key is in CASE2CODE_REVIEWER_API_KEY
     #[arg(long, value_name = "FLAGS", allow_hyphen_values = true)]

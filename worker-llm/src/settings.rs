@@ -17,6 +17,7 @@ use runtime::{error::Failure, profile::Profile, settings::defaults};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::grade::Grade;
 use crate::role::Role;
 
 /// Number of functions that the builtin writer receives at once. It still uses only one core.
@@ -38,11 +39,11 @@ pub enum WriterKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum ReviewMode {
-    /// If the model passes the review test, which has a few functions with known faults.
+    /// The model makes the judgements that it gets right in the review test, which has functions with known faults.
     Auto,
-    /// Always.
+    /// It makes all judgements, without a test.
     On,
-    /// Never.
+    /// No review, and so no generator, rewrite or blind attempt.
     Off,
 }
 
@@ -74,6 +75,9 @@ pub struct WriterSettings {
     /// Set in a worker that serves only one role.
     #[arg(skip)]
     pub only_role: Option<Role>,
+    /// The grade of the run that is retried. It holds if the reviewer is the same model.
+    #[arg(skip)]
+    pub earlier_grade: Option<Grade>,
 }
 
 /// The settings that change the results. Each field is part of a run's identity and of its plan.
@@ -89,7 +93,7 @@ pub struct WriterOutput {
     /// natural
     #[arg(long)]
     pub frugal: bool,
-    /// Let the model review each function and its calls, clean up the answer, and attempt the finished prompt. This
+    /// Let a model judge each function and its calls, write a generator, clean up the answer, and attempt the prompt. This
     /// works in `run` and in a fleet. It is `off` for the reference profile, and without the task `induction`
     #[arg(long, value_enum, default_value_t = ReviewMode::Auto)]
     pub review: ReviewMode,

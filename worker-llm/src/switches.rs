@@ -9,7 +9,7 @@ use llm::request_seed;
 use queue::stage::StageError;
 use records::{
     Function, Generation,
-    review::{Listing, Opinion},
+    review::{Judgement, Judgements, Listing, Opinion},
     variants::{SwitchQuestion, SwitchReply, SwitchRequest},
 };
 
@@ -50,7 +50,7 @@ pub async fn answer(
         .map_err(|error| StageError::Failed(format!("a prompt template for switches: {error:#}")))?;
 
     let random_seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
-    let mut conversation = Conversation::new(model, step, random_seed);
+    let mut conversation = Conversation::new(model, step, &request.function.id, random_seed);
     conversation.fixed_bytes = fixed_bytes(model.prompts(), &request.function, &prompt);
 
     let (opinion, answer) = match request.question {
@@ -101,9 +101,11 @@ fn fixed_bytes(prompts: &Prompts, seed: &Function, prompt: &str) -> usize {
     lengths.into_iter().max().unwrap_or_default()
 }
 
-/// Reads the verdict of a review. This review has no calls to drop, but [`opinion::read`] demands a list of them.
+/// Reads the verdict of a review, which has no calls to drop.
 fn read_verdict(text: &str) -> Option<Opinion> {
-    opinion::read(&format!("{text}\n\ndrop: none"), &Listing::default())
+    let no_calls = Listing::default();
+    let faults = Judgements::OF_REVIEW.without(Judgements::only(Judgement::Realistic));
+    opinion::read(text, &no_calls).opinion(faults, &no_calls)
 }
 
 /// Notes in the request's [`Generation`] that `model` has written, reviewed or attempted the function.

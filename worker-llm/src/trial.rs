@@ -103,7 +103,7 @@ fn settings_for_trial(settings: &WriterSettings, llm: &LlmSettings, url: &str) -
 async fn try_inputs(writer: &ModelWriter, budget: &Budget) -> Result<TrialFinding, Failure> {
     let restricted = |explanation: &str| TrialFinding::restricted("inputs", explanation);
 
-    Ok(match retry_while_answers_come(budget, || writer.write(easy_function(), 1, false)).await {
+    Ok(match retry_while_answers_come(budget, || writer.write(easy_function(), 1)).await {
         Ok(StageDecision::Pass(inputs)) => match inputs.generation.method.write {
             WriteMethod::Structured => TrialFinding::fine("inputs", "written under a JSON schema"),
             WriteMethod::Salvaged => restricted("cut short: raise --max-tokens"),
@@ -120,9 +120,10 @@ async fn try_review(writer: &ModelWriter, budget: &Budget) -> Result<TrialFindin
     let result = retry_while_answers_come(budget, || exam::take(writer)).await;
     let grade = result.map_err(|error| Failure::Unavailable(error.to_string()))?;
 
-    let on_or_off = if grade.has_passed { "on" } else { "off" };
-    let explanation = format!("--review auto is {on_or_off}: {}", grade.explanation);
-    Ok(TrialFinding { subject: "review", is_fine: grade.has_passed, explanation })
+    Ok(match grade.failure() {
+        None => TrialFinding::fine("review", format!("the model makes all judgements: {}", grade.explanation)),
+        Some(failure) => TrialFinding::restricted("review", failure),
+    })
 }
 
 /// Says which fields of the requests had to be changed for the server.

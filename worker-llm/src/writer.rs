@@ -15,10 +15,11 @@ use serde_json::{Value, json};
 
 use crate::{
     fill::fill,
+    grade::Grade,
     known_calls,
     metrics::Metrics,
     model::ModelWriter,
-    questions::exam::{self, Grade},
+    questions::exam,
     roles::Role,
     servers::SharedServers,
     settings::{ReviewMode, WriterKind, WriterSettings},
@@ -61,7 +62,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// Writes or repairs the inputs of one function. If the function `is_reviewed`, the model may decline it, once.
+    /// Writes or repairs the inputs of one function.
     ///
     /// # Errors
     /// A server fails. An unusable answer is no error.
@@ -69,7 +70,6 @@ impl Writer {
         &self,
         task: WriteTask,
         run_seed: u64,
-        is_reviewed: bool,
     ) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let function_seed = request_seed(run_seed, &task.function().id);
         let step = self.choose_step(task, run_seed);
@@ -81,17 +81,12 @@ impl Writer {
         let decision = match step {
             WriteStep::Written(decision) => *decision,
             WriteStep::Repair(request) => self.writing_model().repair(*request, function_seed).await?,
-            WriteStep::Ask { function, may_decline, fallback } => {
-                let answer = self.writing_model().write(*function, function_seed, is_reviewed && may_decline).await?;
-                writing::take_answer(answer, fallback, run_seed)
+            WriteStep::Ask { function, fallback } => {
+                let answer = self.writing_model().write(*function, function_seed).await?;
+                writing::take_answer(answer, fallback)
             }
         };
-        let mut written = match decision {
-            StageDecision::Pass(written) if written.declined.is_none() || self.has_inputs_for_questions(&written) => {
-                written
-            }
-            rejected_or_declined => return Ok(rejected_or_declined),
-        };
+        let StageDecision::Pass(mut written) = decision else { return Ok(decision) };
 
         // The reference profile leaves the inputs as they were written.
         if !self.settings.output.is_for_reference {
@@ -104,10 +99,6 @@ impl Writer {
 
         self.metrics.written.with_label_values(&[&written.generation.method.to_string()]).inc();
         Ok(StageDecision::Pass(written))
-    }
-
-    fn has_inputs_for_questions(&self, written: &GeneratedInputs) -> bool {
-        self.settings.output.asks_questions && written.generation.method.write != WriteMethod::Builtin
     }
 
     /// Lets [`review::writing`] decide what the task needs. If the heuristics write the inputs, the step already has
@@ -204,7 +195,7 @@ impl Writer {
             return None;
         }
         let reviewer = self.model(Role::Reviewer)?;
-        let identity = json!({ "model": reviewer.model(), "prompt": reviewer.prompts().review.sha256 });
+        let identity = json!({ "model": reviewer.model(), "prompt": reviewer.prompts().judge.sha256 });
         Some(self.settings.llm_of(Role::Reviewer).with_sampling(identity))
     }
 
@@ -251,8 +242,7 @@ impl Stage for Writer {
     const NAME: StageName = StageName::WriteInputs;
 
     async fn process(&self, task: WriteTask, seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
-        let is_reviewed = false;
-        self.write(task, seed, is_reviewed).await
+        self.write(task, seed).await
     }
 
     fn capacity(&self) -> usize {

@@ -173,7 +173,7 @@ impl ExecuteArgs {
 
         let concurrency = executor.concurrency();
         let read = worker_llm::published::read_inputs;
-        let stage = Arc::new(ExecuteFilter(Arc::clone(&executor)));
+        let stage = Arc::new(ExecuteFilter { executor: Arc::clone(&executor), profile: self.profile.profile });
         let seed = 0; // `execute` has no `--seed`
         let result = run_stage_filter(stage, &self.files, seed, read, concurrency, context.stop.clone()).await;
         executor.shutdown().await;

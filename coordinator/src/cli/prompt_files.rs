@@ -26,15 +26,16 @@ const BUILT_IN: &[(&str, &str)] = with_texts![
     "easy-task.txt",
     "episode-tools.json",
     "episode.jinja",
+    "fix.jinja",
+    "further-calls.jinja",
+    "generator.jinja",
+    "judge.jinja",
     "open-points.txt",
     "questions.txt",
-    "repair-generator.jinja",
     "repair.jinja",
-    "review-calls.jinja",
-    "review-questions.jinja",
     "review-switches.jinja",
-    "review.jinja",
     "revise.txt",
+    "rewrite.jinja",
     "samples-reference.toml",
     "samples-terse.toml",
     "samples-test-set.toml",
@@ -48,7 +49,7 @@ const BUILT_IN: &[(&str, &str)] = with_texts![
     "write-inputs.jinja",
 ];
 /// The templates with which a model reviews functions.
-const REVIEW_TEMPLATES: [&str; 4] = ["review", "review-calls", "review-questions", "repair-generator"];
+const REVIEW_TEMPLATES: [&str; 5] = ["judge", "further-calls", "generator", "rewrite", "fix"];
 /// The templates that `--variants` uses.
 const VARIANT_TEMPLATES: [&str; 3] = ["switches", "review-switches", "clarify-switches"];
 

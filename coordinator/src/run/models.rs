@@ -1,6 +1,6 @@
 //! The models of a run that works without a fleet, with their budget and their batches.
 //!
-//! Before a model reviews or derives functions, it takes the review test. The result of that test is its grade.
+//! Before a model judges or derives functions, it takes the review test. The result of that test is its grade.
 
 use std::{
     path::{Path, PathBuf},
@@ -120,8 +120,9 @@ impl RunModels {
 
     /// The field `usage` of `run.json`. `accepted` is the number of functions that became samples.
     pub fn usage(&self, model: String, accepted: u64) -> RunUsage {
-        let adaptations = self.writer.adaptations().into_iter().chain(self.worker.failed_test()).collect();
-        RunUsage::new(&self.budget, model, accepted, adaptations)
+        let mut usage = RunUsage::new(&self.budget, model, accepted, self.writer.adaptations());
+        usage.review_test = serde_json::json!(self.worker.grade());
+        usage
     }
 }
 

@@ -75,7 +75,9 @@ impl<'a> LocalPipeline<'a> {
 
     /// Brings the run's status up to date, and returns a receiver that also sees its later changes.
     pub fn progress(&self, shards: &Shards) -> watch::Receiver<RunStatus> {
-        self.monitor.status.send_modify(|status| status.reviews_off = self.models.worker.failed_test());
+        self.monitor
+            .status
+            .send_modify(|status| status.reviews_off = self.models.worker.grade().and_then(worker_llm::Grade::failure));
         self.monitor.update(shards);
         self.monitor.show_usage(&self.models.budget);
         self.monitor.status.subscribe()

@@ -54,7 +54,7 @@ impl<'a> BatchRounds<'a> {
     pub async fn prepare(&self) -> Result<(), Failure> {
         self.wait_for_batches().await?;
 
-        while self.has_batches() && !self.worker.asks_ahead() && !self.worker.is_tested().await {
+        while self.has_batches() && !self.worker.is_tested().await && !self.worker.asks_ahead() {
             self.get_answers().await?;
         }
         Ok(())

@@ -4,9 +4,10 @@
 
 use std::collections::BTreeSet;
 
+use inputs::wide::{Direction, Ranges};
 use presentation::Given;
 use python::literals::Value;
-use records::Mutant;
+use records::{Call, Mutant};
 
 use super::{
     candidate::SampleCandidate, executed_example::ExecutedExample, facts::RevealedFacts, select::ExampleSelection,
@@ -104,6 +105,33 @@ impl DesignDraft<'_> {
             .or_else(|| self.returning_an_argument_passes())
     }
 
+    /// Fails if an answer could pass that is right only for values like the shown ones.
+    pub fn narrow_tests(&self) -> Option<String> {
+        if !self.candidate.executed.needs_wide_tests {
+            return None;
+        }
+        let shown = ranges_of(self.shown());
+        let tests = ranges_of(self.tests());
+        if shown.are_open() && tests.beyond(&shown).is_empty() && !tests.has_new_digits(&shown) {
+            return Some("no fair test goes beyond the shown values".into());
+        }
+
+        // Each pushed call proves that its direction matters, so a fair one has to test that direction.
+        let examples = || self.candidate.examples.iter();
+        let ordinary = ranges_of(examples().filter(|example| !example.is_wide()));
+        let pushed = ranges_of(examples().filter(|example| example.is_pushed())).beyond(&ordinary);
+        let tested = ranges_of(self.tests().filter(|test| test.is_pushed())).beyond(&shown);
+
+        let ((parameter, _), direction) = pushed.difference(&tested).next()?;
+        let lack = match direction {
+            Direction::Larger => "a larger number",
+            Direction::Smaller => "a smaller number",
+            Direction::Longer => "a greater length",
+            Direction::NewWord => "a new word",
+        };
+        Some(format!("{lack} in `{parameter}` changes the result, but the prompt does not show how"))
+    }
+
     fn too_few_examples(&self) -> Option<String> {
         let shown = self.selection.shown.len();
         let tests = self.selection.tests.len();
@@ -165,6 +193,11 @@ impl DesignDraft<'_> {
     fn fails_too_few_tests(&self, passed_tests: usize) -> bool {
         self.selection.tests.len() - passed_tests < MIN_FAILED_TESTS
     }
+}
+
+fn ranges_of<'a>(examples: impl Iterator<Item = &'a ExecutedExample<'a>>) -> Ranges {
+    let calls: Vec<Call> = examples.map(|example| example.arguments.to_vec()).collect();
+    Ranges::of(&calls)
 }
 
 /// Whether the example returns the value that it got for this parameter.

@@ -129,9 +129,8 @@ impl<'a> ExampleFilter<'a> {
     /// Whether the example kills no mutant although there are some. That is taken as a sign that the mutants were not
     /// run on this call, so it is unknown which parts of the code it depends on. A call without an `origin` is exempt.
     fn is_unmeasured(&self, example: &ExecutedExample) -> bool {
-        // A wide call is only used as a test, and its `killed` is always empty. It counts as measured if its lines were
-        // recorded.
-        let is_measured_wide_call = example.is_wide() && example.lines.is_some();
+        // The `killed` of a generator's wide call is always empty. It counts as measured if its lines were recorded.
+        let is_measured_wide_call = example.is_wide() && !example.is_pushed() && example.lines.is_some();
         self.has_mutants && example.killed.is_empty() && example.origin.is_some() && !is_measured_wide_call
     }
 

@@ -69,7 +69,7 @@ impl<'a> ExecutedExample<'a> {
             has_literal_output: execution.literal,
             outcome_key,
             lines: execution.lines.as_deref(),
-            killed: if execution.mark == Some(Mark::Wide) { &[] } else { &execution.killed },
+            killed: if execution.is_wide_call_of_generator() { &[] } else { &execution.killed },
             origin: execution.origin,
             mark: execution.mark,
             context_lines: &execution.context_lines,
@@ -80,6 +80,12 @@ impl<'a> ExecutedExample<'a> {
     /// Whether the call is wide, so that it can only be a test.
     pub fn is_wide(&self) -> bool {
         self.mark == Some(Mark::Wide)
+    }
+
+    /// Whether heuristics have made this wide call. It is known to fail an answer that cuts its arguments back to the
+    /// values of the other calls.
+    pub fn is_pushed(&self) -> bool {
+        self.is_wide() && self.origin == Some(Origin::Search)
     }
 
     /// Whether the call passes arguments by position, because the function has `*args`.

@@ -2,8 +2,8 @@
 //! kills.
 //!
 //! A prompt should show all facts about the code. A test is *fair* if the shown examples reveal all facts that the test
-//! reveals. The exception is a wide call, which goes beyond the other examples on purpose. It is allowed to kill
-//! further mutants and to have longer values.
+//! reveals. The exception is a wide call, which goes beyond the other examples on purpose. It may have longer
+//! values, and if a generator has made it, it may kill further mutants.
 //!
 //! An answer has to contain all code that the prompt does not give.
 

@@ -6,6 +6,9 @@
 /// The form of a value with more than [`MAX_WORDS_OF_SHORT_VALUE`] words or numbers in it.
 pub(crate) const LONG: &str = "long";
 
+/// The form of a value without content, and of zero.
+pub(crate) const EMPTY: &str = "empty";
+
 const MAX_WORDS_OF_SHORT_VALUE: usize = 8;
 
 /// Only this many words of a value are searched for a repeated one.
@@ -57,7 +60,7 @@ fn cases_of_any_value(source: &str, type_name: &str) -> [SpecialCase; 11] {
     [
         ("repeated element", has_repeated_element),
         (LONG, words.len() > MAX_WORDS_OF_SHORT_VALUE),
-        ("empty", matches!(source, "''" | "b''" | "[]" | "()" | "{}" | "set()" | "0" | "0.0")),
+        (EMPTY, matches!(source, "''" | "b''" | "[]" | "()" | "{}" | "set()" | "0" | "0.0")),
         ("empty element", has_empty_element),
         ("negative", source.starts_with('-')),
         ("exponent", is_float && source.contains('e')),

@@ -106,7 +106,7 @@ fn check(draft: &DesignDraft, min_score: f64, skipped: &[Reason]) -> Result<(), 
         run(Reason::GuessedInputs, &|| undetermined_by_guesses(draft, min_score))?;
     }
     run(Reason::NotInferable, &|| not_inferable(draft))?;
-    run(Reason::WeakTests, &|| draft.weak_tests())
+    run(Reason::WeakTests, &|| draft.weak_tests().or_else(|| draft.narrow_tests()))
 }
 
 /// Fails if no person or model has written any of the inputs, and the mutation score is below the higher minimum for

@@ -2,11 +2,16 @@
 //!
 //! A call is useful if a sample may contain it.
 
+use inputs::generator::Types;
 use presentation::for_reviewer;
-use records::{ExecutedFunction, Execution, Origin, review::Listing};
+use records::{Call, ExecutedFunction, Execution, Origin, review::Listing};
 
 use super::{
-    assembler::Assembler, examples::useful_examples, executed_example::ExecutedExample, own_tests::unmet_expectation,
+    assembler::Assembler,
+    examples::useful_examples,
+    executed_example::ExecutedExample,
+    forms::{EMPTY, forms},
+    own_tests::unmet_expectation,
     readable::make_readable,
 };
 
@@ -36,13 +41,20 @@ const SHORTENED_CHARS: usize = 100;
 /// Lists the calls that a sample may contain, and some that crash. `is_wanted` selects calls by the indices of their
 /// executions.
 ///
-/// The program of the listing has no comments. It keeps its docstrings, which say what the author meant.
+/// The listing leaves out what the sandbox has settled, because a small model takes it for a bug: crashes on a wrong
+/// type or an empty value, and prints. Its program has no comments. It keeps its docstrings, which say what the author
+/// meant.
 pub fn listing(executed: &ExecutedFunction, is_wanted: impl Fn(usize) -> bool, assembler: &Assembler) -> Listing {
     let max_output_chars = assembler.settings.max_output_chars;
     let indices_in_record = executed.used_indices();
     let mut in_use = executed.clone().in_use();
     let imports = make_readable(&mut in_use);
     let (useful, _) = useful_examples(&in_use, &imports, max_output_chars);
+
+    let program = in_use.function.program();
+    let returning = useful.iter().filter(|example| example.returns());
+    let valid_calls: Vec<&Call> = returning.map(|example| &in_use.executions[example.index].arguments).collect();
+    let valid_types = Types::new(&program, &in_use.function.name, valid_calls.iter().copied());
 
     let mut groups = CallGroups::default();
     for (position, execution) in in_use.executions.iter().enumerate() {
@@ -59,13 +71,23 @@ pub fn listing(executed: &ExecutedFunction, is_wanted: impl Fn(usize) -> bool, a
             let mut line = line(&in_use.function.name, &example);
             if let Some(expected) = unmet_expectation(&in_use.function, execution) {
                 line += &format!(", but a test of its project expects {expected}");
+            } else if !is_useful && is_misuse(&execution.arguments, &valid_calls, &valid_types) {
+                continue;
             }
             let call = ListedCall { index, execution, line };
             groups.add(call, &example, is_useful);
         }
     }
 
-    groups.into_listing(for_reviewer(&in_use.function.program()))
+    groups.into_listing(for_reviewer(&program))
+}
+
+/// Whether a call passes a type or an empty value on which the function has never returned.
+fn is_misuse(call: &Call, valid_calls: &[&Call], valid_types: &Types) -> bool {
+    let is_new_and_empty = |argument: &(String, String)| {
+        forms(&argument.1).any(|form| form == EMPTY) && !valid_calls.iter().any(|valid| valid.contains(argument))
+    };
+    call.iter().any(is_new_and_empty) || valid_types.mismatch(call).is_some()
 }
 
 struct ListedCall<'a> {

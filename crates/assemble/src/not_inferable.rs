@@ -10,6 +10,8 @@ use presentation::scrambling_module;
 use python::literals::Literal;
 use records::MutantKind;
 
+use records::review::Judgement;
+
 use super::{candidate::SampleCandidate, draft::DesignDraft, executed_example::ExecutedExample, facts::as_written};
 
 /// Nobody infers a function with more statements from a dozen examples.
@@ -186,8 +188,9 @@ fn hidden_constants(draft: &DesignDraft) -> Option<String> {
     let visible = visible_text(draft);
     // In code that uses pandas or numpy, strings are mostly options and names of temporary columns. A reviewer can
     // distinguish those from constants that nobody could guess, so after a review this filter ignores strings.
-    let ignores_strings =
-        draft.candidate.is_reviewed() && python::imports_package(&draft.candidate.program.source, &["pandas", "numpy"]);
+    let review = draft.candidate.executed.review.as_ref();
+    let ignores_strings = review.is_some_and(|review| review.has_judged(Judgement::Inferable))
+        && python::imports_package(&draft.candidate.program.source, &["pandas", "numpy"]);
 
     let mut hidden = Vec::new();
     for constant in &draft.facts.constants {

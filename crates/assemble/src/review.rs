@@ -107,6 +107,11 @@ pub fn special_cases(call: &Execution) -> impl Iterator<Item = (String, &'static
     cases.filter(|(_, form)| *form != LONG)
 }
 
+/// Returns the type and the special cases of a result, which count for a fair test as those of an argument do.
+pub fn special_cases_of_result(source: &str) -> impl Iterator<Item = &'static str> {
+    forms(source).filter(|form| *form != LONG)
+}
+
 /// Returns advice for the model that wrote the inputs, if none of the calls that return a value is usable in a sample.
 /// Returns `None` if the inputs are usable, or if other inputs would not help.
 pub fn remedy_for_inputs(executed: &ExecutedFunction, assembler: &Assembler) -> Option<&'static str> {

@@ -208,7 +208,9 @@ fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
         behaviour: executed.behaviour.clone(),
         prints: executed.executions.iter().any(|call| call.effects.prints),
         changes_arguments: executed.executions.iter().any(|call| !call.effects.changes.is_empty()),
-        reviewed: review.is_some_and(|review| !review.is_by_writer),
+        reviewed: review.is_some_and(|review| review.is_whole()),
+        judgements: review.map(|review| review.passed()).unwrap_or_default(),
+        verdict: review.and_then(|review| Some(review.fault.as_ref()?.reason)),
         rewritten: is_rewritten,
         mended: lineage.is_some_and(|lineage| lineage.is_mended),
         blind_attempt: review.map(|review| review.attempt).unwrap_or_default(),
@@ -218,12 +220,13 @@ fn traits_of(executed: &ExecutedFunction, is_rewritten: bool) -> Traits {
 }
 
 /// Takes the review out of the record. A stub stays behind with all that the filters need to know: that there was a
-/// review, and whether the reviewer wants the function's name masked.
+/// review, what it has not judged, and whether the reviewer wants the function's name masked.
 ///
 /// Returns an empty review if there is none, or if the profile is `reference`, which ignores the reviewer's verdict.
 fn take_review(executed: &mut ExecutedFunction, assembler: &Assembler) -> Review {
     let Some(review) = executed.review.take() else { return Review::default() };
-    executed.review = Some(Box::new(Review { masks_name: review.masks_name, ..Review::default() }));
+    let stub = Review { untrusted: review.untrusted, masks_name: review.masks_name, ..Review::default() };
+    executed.review = Some(Box::new(stub));
 
     if assembler.is_strict() { *review } else { Review::default() }
 }

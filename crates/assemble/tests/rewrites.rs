@@ -77,6 +77,7 @@ fn rewrites_with_the_same_meaning_have_the_same_facts() -> Result {
                 behaviour: String::new(),
                 review: None,
                 lacks_verdict: false,
+                needs_wide_tests: false,
                 mismatch: None,
                 variants: None,
                 original: None,

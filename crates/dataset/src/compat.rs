@@ -57,6 +57,11 @@ pub(crate) fn counts_by_benchmark(run: &Identity) -> bool {
     rules_version.is_some_and(|version| version > 2)
 }
 
+/// Whether all shards of a run have counted their functions by task.
+pub(crate) fn counts_by_task(run: &Identity) -> bool {
+    run.first_format >= 13
+}
+
 /// Whether a row comes from a release that did not have this column yet. The column's default then says what that release
 /// did. The row is that old if it has no column that was added at the same time or later.
 pub(crate) fn predates_column(row: &Map<String, Value>, column: &Column) -> bool {

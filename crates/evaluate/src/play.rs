@@ -124,6 +124,7 @@ impl<'a> Game<'a> {
 
     fn first_turn(&self, model: &Model, attempt: u32) -> Result<PlayedTurns, Failure> {
         let mut request = model.request(self.sample, &format!("episode/{attempt}"))?;
+        request.begin_conversation();
         request.set_tools(&self.tools);
         let question = json!({ "role": "user", "content": model.question(self.sample)?.trim_end() });
         Ok(PlayedTurns { with_thoughts: request.clone(), request, messages: vec![question] })

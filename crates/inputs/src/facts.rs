@@ -56,6 +56,11 @@ impl ProgramFacts {
         facts
     }
 
+    /// Whether the program may be meant for digits. Such a program usually has a number near 10 in its code.
+    pub fn may_need_digits(&self) -> bool {
+        self.numbers.iter().any(|number| (9.0..=11.0).contains(number))
+    }
+
     /// Notes whether a comparison checks a length or a sign.
     fn note_comparison(&mut self, compare: &ExprCompare) {
         if compare.operands.iter().any(|operand| called_name(operand) == "len") {

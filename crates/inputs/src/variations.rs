@@ -113,9 +113,7 @@ impl Variations {
 
     /// Makes up to `count` new inputs with larger numbers and longer lists.
     pub(crate) fn take_widened(&mut self, count: usize) -> Vec<Input> {
-        // A function that is meant for digits usually has a number near 10 in its code.
-        let may_need_digits = self.facts.numbers.iter().any(|number| (9.0..=11.0).contains(number));
-        if !may_need_digits {
+        if !self.facts.may_need_digits() {
             self.domain.allow_larger_numbers();
         }
 

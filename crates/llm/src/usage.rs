@@ -123,6 +123,9 @@ pub struct RunUsage {
     /// How the requests were changed to suit the server.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     adaptations: Vec<String>,
+    /// The result of the review test, which `retry` keeps. It is null if the run took none.
+    #[serde(default, skip_serializing_if = "serde_json::Value::is_null")]
+    pub review_test: serde_json::Value,
 }
 
 impl RunUsage {
@@ -140,12 +143,21 @@ impl RunUsage {
         self.adaptations.sort();
         self.adaptations.dedup();
 
-        Self::from_total(self.total, cost, self.model, accepted, self.adaptations)
+        let review_test = if self.review_test.is_null() { other.review_test } else { self.review_test };
+        Self { review_test, ..Self::from_total(self.total, cost, self.model, accepted, self.adaptations) }
     }
 
     fn from_total(total: Usage, cost: Option<f64>, model: String, accepted: u64, adaptations: Vec<String>) -> Self {
         let seconds_waiting = total.waiting_ms as f64 / 1000.0;
         let tokens_per_accepted = total.tokens().checked_div(accepted);
-        Self { total, model, seconds_waiting, cost, tokens_per_accepted, adaptations }
+        Self {
+            total,
+            model,
+            seconds_waiting,
+            cost,
+            tokens_per_accepted,
+            adaptations,
+            review_test: serde_json::Value::Null,
+        }
     }
 }

@@ -29,7 +29,7 @@ pub fn printing_work(program: &str) -> usize {
 }
 
 /// Whether the expression calls `print` or a method of `stdout`.
-fn is_print(expression: &Expr) -> bool {
+pub(crate) fn is_print(expression: &Expr) -> bool {
     let Expr::Call(call) = expression else { return false };
     match &*call.func {
         Expr::Attribute(method) => last_name(&method.value) == "stdout",

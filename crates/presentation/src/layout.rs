@@ -7,11 +7,11 @@ use python::{
     syntax::{Names, Nodes, mentioned},
     with_module,
 };
-use ruff_python_ast::{Stmt, comparable::ComparableStmt, token::TokenKind};
+use ruff_python_ast::{Expr, Stmt, comparable::ComparableStmt, token::TokenKind};
 use ruff_source_file::LineRanges as _;
 use ruff_text_size::Ranged;
 
-use super::{annotations, blank_lines::with_usual_blank_lines, imported::GlobalNames, imports};
+use super::{annotations, blank_lines::with_usual_blank_lines, effects::is_print, imported::GlobalNames, imports};
 
 /// Returns the program as people write it: with the imports that it uses at the top, no annotations with undefined
 /// names, and the blank lines of PEP 8.
@@ -46,20 +46,12 @@ pub fn without_statements_of(source: &str, other: &str) -> String {
     with_module(other, without_copies).unwrap_or_else(|_| source.to_owned())
 }
 
-/// Removes the statements of `source` that define a name of `program` a second time, if they are classes or were copied
-/// from `rewrite`.
-///
-/// One answer of a model may contain both `source` and `rewrite`, a new version of the program. When code is extracted
-/// from an answer, the definitions that it needs are copied from all code blocks of the answer. So `source` can contain
-/// parts of the rewrite.
-pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> String {
+/// Removes the classes of `source` that `program` defines too. An instance of such a copy would not be one of the original.
+pub fn without_redefinitions(source: &str, program: &str) -> String {
     let names_of_program = GlobalNames::of(program).defined;
-    let names_not_from_rewrite = GlobalNames::of(&without_statements_of(source, rewrite)).defined;
 
     let is_redefinition = |statement: &&Statement| {
-        let [name] = statement.bound_names(source)[..] else { return false };
-        let is_from_rewrite = !names_not_from_rewrite.contains(name);
-        names_of_program.contains(name) && (statement.node.is_class_def_stmt() || is_from_rewrite)
+        statement.node.as_class_def_stmt().is_some_and(|class| names_of_program.contains(class.name.as_str()))
     };
     rewritten(source, |module| {
         let redefinitions = module.statements.iter().filter(is_redefinition);
@@ -67,13 +59,36 @@ pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> Stri
     })
 }
 
-/// Returns the program as the reviewing model sees it: tidied, without comments, and without strings that are
+/// Returns the program as the model that rewrites it sees it: tidied, without comments, and without strings that are
 /// statements of their own. Docstrings stay.
-pub fn for_reviewer(program: &str) -> String {
+pub fn for_rewriting(program: &str) -> String {
     let keeps_docstrings = true;
     let removed = Removals { comments: true, docstrings: false, annotations: false };
     let program = with_module(program, |module| module.without(removed)).unwrap_or_default();
     tidy(&without_needless_pass(&without_loose_texts(&program, keeps_docstrings)))
+}
+
+/// Like [`for_rewriting`], but also without prints, which a small model takes for bugs.
+pub fn for_reviewer(program: &str) -> String {
+    for_rewriting(&without_prints(program))
+}
+
+/// Puts `pass` in place of each statement that only prints. One whose arguments call a method stays, because that may
+/// change a value, as `pop` does.
+fn without_prints(program: &str) -> String {
+    let calls_method = |part: &&Expr| part.as_call_expr().is_some_and(|call| is_changing_method(&call.func));
+
+    rewritten(program, |module| {
+        let statements = Nodes::of_module(module).statements.into_iter().filter_map(Stmt::as_expr_stmt);
+        let prints = statements.filter(|statement| is_print(&statement.value));
+        let removable = prints.filter(|print| !Nodes::of_expression(&print.value).expressions.iter().any(calls_method));
+        edited(module.source, removable.map(|print| (print.range(), "pass".to_owned())).collect())
+    })
+}
+
+/// Whether a callee may change a value. These are all methods, except for those that write or format a text.
+fn is_changing_method(callee: &Expr) -> bool {
+    callee.as_attribute_expr().is_some_and(|method| !["format", "join", "write"].contains(&method.attr.as_str()))
 }
 
 /// Puts `pass` in place of each string that is a statement of its own.

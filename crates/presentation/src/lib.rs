@@ -33,7 +33,9 @@ pub use given::{Given, given};
 pub use hoist::hoisted;
 pub use input_imports::{imports_of_inputs, imports_of_results, without_clashing_imports};
 pub use layout::without_loose_texts;
-pub use layout::{for_reviewer, tidy, without_redefinitions, without_statements_of, without_unused_imports};
+pub use layout::{
+    for_reviewer, for_rewriting, tidy, without_redefinitions, without_statements_of, without_unused_imports,
+};
 pub use names::unshadowed;
 pub use parameters::{Renames, with_masked_parameters};
 pub use readable::{readable_imports, with_imports};

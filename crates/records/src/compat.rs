@@ -1,6 +1,7 @@
 //! Converts records that older releases have stored.
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de::Error as _};
+use serde_json::{Value, json};
 
 use crate::{Execution, Mark};
 
@@ -26,4 +27,38 @@ impl Format4Marks {
             }
         }
     }
+}
+
+/// Reads the question of a review. A message of format 12 may still wait in a queue, and asks the reviewer in one of three
+/// ways.
+pub(crate) fn question<'de, D: Deserializer<'de>, Q: Deserialize<'de>>(deserializer: D) -> Result<Q, D::Error> {
+    let judge =
+        |listing: &Value, judgements: &[&str]| json!({ "judge": { "listing": listing, "judgements": judgements } });
+
+    let stored = Value::deserialize(deserializer)?;
+    let current = match only_field(&stored) {
+        Some(("review", listing)) => judge(listing, &["correct", "nontrivial", "inferable", "realistic", "name"]),
+        Some(("questions", listing)) => judge(listing, &["correct", "realistic"]),
+        Some(("calls", listing)) => judge(listing, &["realistic"]),
+        _ => stored,
+    };
+    Q::deserialize(current).map_err(D::Error::custom)
+}
+
+/// Reads the answer to the question of a review, like [`question`].
+pub(crate) fn answer<'de, D: Deserializer<'de>, A: Deserialize<'de>>(deserializer: D) -> Result<A, D::Error> {
+    let stored = Value::deserialize(deserializer)?;
+    let current = match only_field(&stored) {
+        Some(("review" | "questions", opinion)) => json!({ "judge": opinion }),
+        Some(("calls", Value::Null)) => json!({ "judge": null }),
+        Some(("calls", kept)) => json!({ "judge": { "kept": kept } }),
+        _ => stored,
+    };
+    A::deserialize(current).map_err(D::Error::custom)
+}
+
+/// The name and the content of an enum's variant in JSON.
+fn only_field(variant: &Value) -> Option<(&str, &Value)> {
+    let (name, content) = variant.as_object()?.iter().next()?;
+    Some((name, content))
 }

@@ -40,6 +40,10 @@ pub struct ExecutedFunction {
     /// Whether a reviewer was asked, but has given no usable verdict.
     #[serde(default, skip_serializing_if = "crate::is_false")]
     pub lacks_verdict: bool,
+    /// Whether an induction of the function must have a test beyond its shown values. This is false in records before
+    /// format 13, which got such tests only from a generator.
+    #[serde(default, skip_serializing_if = "crate::is_false")]
+    pub needs_wide_tests: bool,
     /// Set if the finished sample's own answer fails the sample's examples. The text says where.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mismatch: Option<String>,
@@ -64,6 +68,7 @@ impl ExecutedFunction {
             behaviour: String::new(),
             review: None,
             lacks_verdict: false,
+            needs_wide_tests: false,
             mismatch: None,
             variants: None,
             original: None,

@@ -53,6 +53,11 @@ impl Execution {
         serde_json::to_vec(self).map_or(usize::MAX, |json| json.len())
     }
 
+    /// Whether this is a wide call that a generator has made. No mutant is run on such a call.
+    pub fn is_wide_call_of_generator(&self) -> bool {
+        self.mark == Some(Mark::Wide) && self.origin != Some(Origin::Search)
+    }
+
     /// Whether a sample may contain the call.
     pub fn is_in_use(&self) -> bool {
         self.mark != Some(Mark::Dropped)

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::IntoDeserializer};
 
-use crate::{Function, is_false, review::judgement::Fault};
+use crate::{Function, is_false};
 
 /// A function and its example inputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -23,10 +23,6 @@ pub struct GeneratedInputs {
     /// too.
     #[serde(default, skip_serializing_if = "is_false")]
     pub wants_review: bool,
-    /// Why the model has declined the function. `examples` then comes from the builtin writer, unless the model has written
-    /// inputs for the run's deductions and abductions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub declined: Option<Fault>,
 }
 
 fn is_zero(number: &u32) -> bool {
@@ -44,11 +40,6 @@ pub struct RepairRequest {
     /// Whether to keep these inputs and add new ones to them. True if some of them returned a value.
     #[serde(default, skip_serializing_if = "is_false")]
     pub keep: bool,
-}
-
-impl RepairRequest {
-    /// The `problem` starts with this if the function has run on all inputs, and has returned for none.
-    pub const ALL_FAILED: &str = "Every input failed:";
 }
 
 /// How example inputs were written: the request with its main settings, and the number of tokens.

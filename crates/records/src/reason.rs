@@ -197,6 +197,7 @@ reasons! {
     /// A model has found a bug in the function, and the bug was not fixed.
     Assemble Buggy "buggy",
     /// A model has found that callers pass objects that no example can show, such as images or rows of a database.
+    /// Only older runs have this reason.
     Assemble NeedsObjects "needs_objects",
     /// The built-in heuristics could only guess the inputs, for example with stand-ins for objects. A model can write
     /// real ones.
@@ -204,7 +205,7 @@ reasons! {
     /// The function's mutants could not be run, usually because it takes too many steps.
     Assemble Unmeasured "unmeasured",
     /// Too few fair held-out tests are left. They must check each kind of result, and fail an answer that memorises the
-    /// prompt.
+    /// prompt or is right only for values like the shown ones.
     Assemble WeakTests "weak_tests",
     /// The shown examples do not determine the function: too many mutants, which are copies with one small change, have
     /// the same results (`--min-mutation-score`).

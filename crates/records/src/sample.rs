@@ -6,7 +6,11 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};
 
-use super::{Meta, Origin, review::judgement::Attempt};
+use super::{
+    Meta, Origin,
+    reason::Reason,
+    review::{Attempt, Judgements},
+};
 
 /// One row of training data. Usually the prompt shows examples of a function and the answer is the function.
 ///
@@ -227,6 +231,11 @@ pub struct Traits {
     pub original_code: Option<String>,
     /// Whether the function has a name without meaning in place of its own.
     pub masked: bool,
+    /// The judgements of a trusted model that the function has passed.
+    pub judgements: Judgements,
+    /// The fault that the reviewer has found in the function. Only a deduction, an abduction or a sample of
+    /// `--skip-filters` can have one.
+    pub verdict: Option<Reason>,
 }
 
 /// One input and its result. Exactly one of `output` and `error` is set.

@@ -156,14 +156,23 @@ pub fn is_listed(executed: &ExecutedFunction, index: usize, first_new: usize) ->
         return true;
     }
 
-    // The reviewer also sees those calls of its generator that matter most for the sample.
+    let is_failed_generated_test = call.mark == Some(Mark::FailedTest) && call.origin == Some(Origin::Generator);
+    is_failed_generated_test || is_failed_guess(call) || is_new_in_prompt(executed, call)
+}
+
+/// Whether the attempt has failed a test that heuristics have made. Such a call may be invalid, and would now join the prompt.
+pub fn is_failed_guess(call: &Execution) -> bool {
+    call.mark == Some(Mark::FailedTest) && call.origin == Some(Origin::Search)
+}
+
+/// Whether the first prompt shows a call that the writer has added since the reviewer's first opinion.
+pub fn is_new_in_prompt(executed: &ExecutedFunction, call: &Execution) -> bool {
     let is_first_attempt = executed.review.as_ref().is_some_and(|review| review.attempts <= 1);
-    let matters_for_sample = match call.mark {
-        Some(Mark::FailedTest) => true,
-        Some(Mark::Shown) => is_first_attempt,
-        _ => false,
-    };
-    call.origin == Some(Origin::Generator) && matters_for_sample
+    let is_added = matches!(
+        (call.origin, call.mark),
+        (Some(Origin::Generator), Some(Mark::Shown)) | (Some(Origin::Model), Some(Mark::Needed))
+    );
+    is_first_attempt && is_added
 }
 
 /// Whether the reviewer has dropped most of the generator's calls among the `listed` ones.
@@ -225,7 +234,7 @@ pub fn wants_another_attempt(executed: &ExecutedFunction) -> bool {
 /// A first attempt that has differed counts as passed if the reviewer has dropped all calls on which it differs.
 fn revise_first_attempt(review: &mut Review, is_judged: bool) {
     let is_first_attempt = review.attempts <= 1;
-    if !is_first_attempt || !matches!(review.attempt, Attempt::Differed | Attempt::None) {
+    if !is_first_attempt || review.attempt != Attempt::Differed {
         return;
     }
 

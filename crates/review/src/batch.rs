@@ -52,7 +52,6 @@ impl CallBatch {
             generation: Generation::default(),
             repairs_left: 0,
             wants_review: false,
-            declined: None,
         })
     }
 

@@ -39,7 +39,6 @@ pub fn write(function: &Function, run_seed: u64) -> StageDecision<GeneratedInput
         generation,
         repairs_left: 0,
         wants_review: false,
-        declined: None,
     })
 }
 

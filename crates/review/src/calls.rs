@@ -13,14 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use presentation::without_clashing_imports;
 use python::{entries, keyword_arguments};
-use records::{
-    Call, Example, ExecutedFunction, Execution, Mark, Origin, Outcome,
-    review::{Additions, Opinion},
-};
+use records::{Call, Example, ExecutedFunction, Execution, Mark, Origin, Outcome, review::Additions};
 
 use crate::batch::NewCall;
 
-/// The reviewer may add this many calls.
+/// The writer may add this many calls.
 const MAX_ADDED: usize = 40;
 
 /// The prompt must show this many of the first added calls, because each of them shows a decision of the code.
@@ -32,8 +29,8 @@ const MAX_ADDED_BYTES: usize = 4_000;
 /// All fresh calls together may have this many bytes, so that the record fits into a message.
 const MAX_FRESH_BYTES: usize = 200_000;
 
-/// A call is invalid if it raises an exception, or if the reviewer says so. The first invalid call on each code path
-/// stays. Beyond those, this many more stay for each result: a prompt may need a second invalid call to show a limit,
+/// A call is invalid if it raises an exception. The first invalid call on each code path
+/// stays. Beyond those, this many more stay for each class of exception: a prompt may need a second invalid call to show a limit,
 /// and a test needs a third.
 const MAX_FURTHER_INVALID: usize = 2;
 
@@ -107,24 +104,17 @@ pub fn append_finds(executed: &mut ExecutedFunction, finds: Vec<Execution>) {
     append(executed, finds);
 }
 
-/// Drops the calls that crash or that the reviewer has not kept. Returns the calls that the reviewer wants to add.
-pub fn apply_opinion(executed: &mut ExecutedFunction, opinion: &Opinion) -> Additions {
-    drop_where(executed, |index, call| !opinion.kept.contains(&index) || !has_intended_outcome(call));
-
-    let added_code =
-        without_clashing_imports(opinion.examples.as_deref().unwrap_or_default(), &executed.function.program());
-    // The imports for all inputs are read from `completion`, so the reviewer's code must be there too.
+/// Reads the further calls in the code of the writer.
+pub fn read_additions(executed: &mut ExecutedFunction, examples: &str) -> Additions {
+    let added_code = without_clashing_imports(examples, &executed.function.program());
+    // The imports for all inputs are read from `completion`, so this code must be there too.
     executed.generation.completion += &format!("\n{added_code}");
 
     let readable_entries = entries(&added_code).unwrap_or_default().into_iter().flatten();
-    Additions {
-        calls: readable_entries.take(MAX_ADDED).collect(),
-        invalid: opinion.invalid.clone(),
-        narrow_generator: None,
-    }
+    Additions { calls: readable_entries.take(MAX_ADDED).collect(), narrow_generator: None }
 }
 
-/// Returns the calls that the reviewer has added. The first ones are marked, so that the prompt shows them.
+/// Returns the calls that the writer has added. The first ones are marked, so that the prompt shows them.
 pub fn added_calls(additions: &Additions) -> Vec<NewCall> {
     let to_new_call = |(position, arguments): (usize, &Call)| NewCall {
         arguments: arguments.clone(),
@@ -134,12 +124,11 @@ pub fn added_calls(additions: &Additions) -> Vec<NewCall> {
     additions.calls.iter().enumerate().map(to_new_call).collect()
 }
 
-/// Adds the results of the reviewer's calls to the record, drops the calls that are not needed, and counts the changes.
-/// `invalid` has the indices of the calls whose inputs the reviewer has called invalid.
-pub fn add_reviewed(executed: &mut ExecutedFunction, added: Vec<Execution>, invalid: &[usize]) {
+/// Adds the results of the further calls to the record, drops the calls that are not needed, and counts the changes.
+pub fn add_reviewed(executed: &mut ExecutedFunction, added: Vec<Execution>) {
     let first_added = executed.executions.len();
     append(executed, added);
-    drop_surplus_calls(executed, invalid);
+    drop_surplus_calls(executed);
 
     let (earlier_calls, added_calls) = executed.executions.split_at(first_added);
     let review = executed.review.get_or_insert_default();
@@ -148,13 +137,13 @@ pub fn add_reviewed(executed: &mut ExecutedFunction, added: Vec<Execution>, inva
 }
 
 /// Drops repeated calls, crashes, and all invalid calls beyond a few.
-fn drop_surplus_calls(executed: &mut ExecutedFunction, invalid: &[usize]) {
+fn drop_surplus_calls(executed: &mut ExecutedFunction) {
     let needed_calls = executed.executions.iter().filter(|call| call.mark == Some(Mark::Needed));
     let needed_inputs: BTreeSet<String> = needed_calls.map(|call| call.input.clone()).collect();
     let mut kept_inputs = BTreeSet::new();
     let mut quota = InvalidCallQuota::default();
 
-    for (index, call) in executed.executions.iter_mut().enumerate() {
+    for call in &mut executed.executions {
         if !call.is_in_use() {
             continue;
         }
@@ -162,8 +151,9 @@ fn drop_surplus_calls(executed: &mut ExecutedFunction, invalid: &[usize]) {
             call.mark = Some(Mark::Dropped);
             continue;
         }
-        let is_invalid = matches!(call.outcome, Outcome::Error(_)) || invalid.contains(&index);
-        if is_invalid && !quota.try_admit(call) {
+        if let Outcome::Error(error) = &call.outcome
+            && !quota.try_admit(call, &error.class)
+        {
             call.mark = Some(Mark::Dropped);
             continue;
         }
@@ -176,33 +166,29 @@ fn drop_surplus_calls(executed: &mut ExecutedFunction, invalid: &[usize]) {
     }
 }
 
-/// Keeps invalid calls few: one for each path through the function, and some more for each result.
+/// Keeps invalid calls few: one for each path through the function, and some more for each class of exception.
 #[derive(Default)]
 struct InvalidCallQuota {
     known_paths: BTreeSet<CodePath>,
-    /// For each result, how many calls have had it on a known path.
-    repeats_by_result: BTreeMap<String, usize>,
+    /// For each class, how many calls have raised it on a known path.
+    repeats_by_class: BTreeMap<String, usize>,
 }
 
 impl InvalidCallQuota {
     /// Counts an invalid call, and returns whether it may stay.
-    fn try_admit(&mut self, call: &Execution) -> bool {
+    fn try_admit(&mut self, call: &Execution, class: &str) -> bool {
         let has_new_path = self.known_paths.insert(CodePath::of(call));
         if has_new_path {
             return true;
         }
 
-        let result = match &call.outcome {
-            Outcome::Error(error) => error.class.clone(),
-            other => format!("{other:?}"),
-        };
-        let repeats = self.repeats_by_result.entry(result).or_default();
+        let repeats = self.repeats_by_class.entry(class.to_owned()).or_default();
         *repeats += 1;
         *repeats <= MAX_FURTHER_INVALID
     }
 }
 
-/// If no generator has given ordinary calls, lets the reviewer's added calls become tests. If the prompt had to show
+/// If no generator has given ordinary calls, lets the further calls become tests. If the prompt had to show
 /// them all, too few tests might be left. The calls that the blind reader, a model that sees only the prompt, has
 /// asked about must still be shown.
 pub fn free_added_calls_for_tests(executed: &mut ExecutedFunction) {

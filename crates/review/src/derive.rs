@@ -49,7 +49,6 @@ pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedI
         generation: generation.clone(),
         repairs_left: *repairs_left,
         wants_review: *wants_review,
-        declined: None,
     })
 }
 

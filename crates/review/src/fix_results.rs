@@ -15,7 +15,7 @@ use records::{Call, ExecutedFunction, Execution, Function, Origin, Outcome};
 
 use crate::calls::{has_intended_outcome, returned_value};
 
-/// `prompts/review.jinja` asks the reviewer to use these words if a fix must change the kind of result.
+/// `prompts/judge.jinja` asks the reviewer to use these words if a fix must change the kind of result.
 const WRONG_TYPE: &str = "wrong type";
 
 /// Tests often round the floats that they expect, or compare them with `approx`.

@@ -48,7 +48,7 @@ pub struct DrawnCalls {
 }
 
 /// Returns the calls to run, if the generator is varied and keeps to the types of the function and of the reviewed
-/// calls. `added` has the reviewer's calls that are not in the record yet.
+/// calls. `added` has the further calls that are not in the record yet.
 pub fn calls_to_try(draws: Draws, executed: &ExecutedFunction, added: &[Call]) -> Result<DrawnCalls, String> {
     let function = &executed.function;
     let reviewed_calls = || calls::in_use(executed).map(|call| &call.arguments).chain(added);

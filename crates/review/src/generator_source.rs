@@ -8,16 +8,14 @@ use crate::rewrite::{allowed_imports, forbidden_imports};
 
 const MAX_SOURCE_BYTES: usize = 6_000;
 
-/// Returns the source of a generator without its copies of the program's constants and helpers. `rewrite` is the
-/// reviewer's rewrite of the program, or empty.
+/// Returns the source of a generator without its copies of the program's constants and helpers.
 ///
 /// # Errors
 /// The error tells the model what is wrong: the generator is too long, is no valid Python, uses the function itself, or
 /// has a forbidden import.
-pub fn checked(source: &str, function: &Function, rewrite: &str) -> Result<String, String> {
+pub fn checked(source: &str, function: &Function) -> Result<String, String> {
     let program = function.program();
-    let without_copies = without_statements_of(source, &program);
-    let source = without_redefinitions(&without_copies, &program, rewrite);
+    let source = without_redefinitions(&without_statements_of(source, &program), &program);
 
     if source.len() > MAX_SOURCE_BYTES {
         return Err("it is far too long".into());
@@ -51,23 +49,19 @@ mod tests {
         let (context, code) = ("TABLE = {'a': 1}\n".into(), "def f(x):\n    return TABLE[x]\n".into());
         let function = Function { name: "f".into(), context, code, ..Function::default() };
         let own = "def generate(rng):\n    f = rng.choice(list(TABLE))\n    return dict(x=f)\n";
-        assert_eq!(checked(&format!("TABLE = {{\"a\": 1}}\n{own}"), &function, "").as_deref(), Ok(own));
-        assert!(
-            checked(&format!("TABLE = {{'b': 1}}\n{own}"), &function, "").is_ok_and(|source| source.contains("'b'"))
-        );
-        let refused = |source| checked(source, &function, "").expect_err("a fault");
+        assert_eq!(checked(&format!("TABLE = {{\"a\": 1}}\n{own}"), &function).as_deref(), Ok(own));
+        assert!(checked(&format!("TABLE = {{'b': 1}}\n{own}"), &function).is_ok_and(|source| source.contains("'b'")));
+        let refused = |source| checked(source, &function).expect_err("a fault");
         assert_eq!(refused("def generate(rng):\n    return dict(x=f('a'))\n"), "it uses `f` itself");
         assert!(refused("def generate(rng):\n    return dict(x=1").starts_with("it is not valid Python"));
     }
 
     #[test]
-    fn the_classes_and_tables_of_a_rewrite_give_way_to_those_of_the_program() {
-        let context = "class Box:\n    'A box.'\n    size = 1\nSIZES = [1, 2]\n".into();
+    fn a_class_gives_way_to_that_of_the_program() {
+        let context = "class Box:\n    'A box.'\n    size = 1\n".into();
         let function =
             Function { name: "f".into(), context, code: "def f(x):\n    return x\n".into(), ..Function::default() };
-        let rewrite = "SIZES = (1, 2)\nSTEP = 2\n";
-        let own = "def generate(rng):\n    return dict(x=Box(rng.choice(SIZES) * STEP))\n";
-        let source = format!("class Box:\n    size = 1\n{rewrite}{own}");
-        assert_eq!(checked(&source, &function, rewrite), Ok(format!("STEP = 2\n\n\n{own}")));
+        let own = "def generate(rng):\n    return dict(x=Box())\n";
+        assert_eq!(checked(&format!("class Box:\n    size = 1\n{own}"), &function).as_deref(), Ok(own));
     }
 }

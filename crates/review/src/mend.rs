@@ -1,13 +1,13 @@
-//! Prepares the reviewer's fix of a bug for its trial, and decides in the end between the mended function and its
+//! Prepares the writer's fix of a bug for its trial, and decides in the end between the mended function and its
 //! original.
 //!
-//! A *witness* is a call that shows the bug. Before the fix runs, the witnesses are the calls that the reviewer has
+//! A *witness* is a call that shows the bug. Before the fix runs, the witnesses are the calls that the writer has
 //! named. Afterwards, they are the calls whose results the fix has changed.
 
 use assemble::{Assembler, Task, assemble};
 use extraction::CanonicalFunction;
 use python::AllowedImports;
-use records::{Call, ExecutedFunction, Function, GeneratedInputs, Origin, reason::Reason, review::Opinion};
+use records::{ExecutedFunction, Function, GeneratedInputs, Origin, review::Fix};
 
 use crate::{
     batch::{CallBatch, NewCall},
@@ -16,34 +16,18 @@ use crate::{
     rewrite,
 };
 
-/// The reviewer may name this many calls that show a bug.
+/// The writer may name this many calls that show a bug.
 const MAX_NAMED: usize = 6;
 
-/// Stores the reviewer's fix, if there is one and the function may be mended. The fix runs after the original's last
-/// step.
-pub fn store_proposed_fix(executed: &mut ExecutedFunction, opinion: &Opinion) {
-    let is_buggy = opinion.fault.as_ref().is_some_and(|fault| fault.reason == Reason::Buggy);
-    // For a buggy function, the field `rewrite` of an opinion holds the fix.
-    if !is_buggy || opinion.rewrite.is_none() || !executed.function.may_be_mended() {
-        return;
-    }
-
-    let witnesses = possible_witnesses(executed, opinion);
+/// Stores a fix, which runs after the original's last step. Its witnesses are the calls that the writer has named, and
+/// those that the reviewer was just asked to judge.
+pub fn store_proposed_fix(executed: &mut ExecutedFunction, fix: Fix) {
     let review = executed.review.get_or_insert_default();
-    review.proposed_mending.clone_from(&opinion.rewrite);
-    review.witnesses = witnesses;
-}
+    let named = fix.examples.as_deref().and_then(python::entries).unwrap_or_default();
+    let listed = review.listed.iter().map(|&index| executed.executions[index].arguments.clone());
 
-/// Returns the calls that the reviewer has given as evidence of the bug, and the calls that it was just asked to
-/// judge.
-fn possible_witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
-    let entries = opinion.examples.as_deref().and_then(python::entries).unwrap_or_default();
-    let mut witnesses: Vec<Call> = entries.into_iter().flatten().take(MAX_NAMED).collect();
-
-    if let Some(review) = &executed.review {
-        witnesses.extend(review.listed.iter().map(|&index| executed.executions[index].arguments.clone()));
-    }
-    witnesses
+    review.witnesses = named.into_iter().flatten().take(MAX_NAMED).chain(listed).collect();
+    review.proposed_mending = Some(fix.program);
 }
 
 /// Returns the mended function with the calls on which it is tried, or why the fix cannot be used.
@@ -71,7 +55,7 @@ fn mended_function(executed: &ExecutedFunction, proposed_fix: &str, collect: Col
     let original = &executed.function;
     let mut mended = match rewrite::function_of(proposed_fix, executed) {
         Ok(function) => function,
-        // The reviewer may have left out the helpers that it has not changed.
+        // The writer may have left out the helpers that it has not changed.
         Err(_) => rewrite::function_of(&format!("{}\n{proposed_fix}", original.context), executed)?,
     };
 

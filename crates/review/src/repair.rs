@@ -55,7 +55,7 @@ pub fn request_for(
         return Some(request_to_replace(format!("No sample can show these inputs. {remedy}")));
     }
 
-    // A reviewer adds inputs itself, and only an induction needs inputs that kill the mutants.
+    // A review adds further inputs, and only an induction needs inputs that kill the mutants.
     let needs_kills = !inputs.wants_review && assembler.asks_for_functions();
     let problem = problem_of(executed, needs_kills)?;
     let some_input_works = executed.executions.iter().any(|call| returned_value(call).is_some());
@@ -99,7 +99,7 @@ fn describe_total_failure(calls: &[Execution]) -> Option<String> {
         return None;
     }
 
-    Some(format!("{}\n{}", RepairRequest::ALL_FAILED, describe_failures(calls)))
+    Some(format!("Every input failed:\n{}", describe_failures(calls)))
 }
 
 /// Returns `None` if enough different inputs return, or raise an exception on purpose.

@@ -1,4 +1,4 @@
-//! Checks the reviewer's rewrite of a function.
+//! Checks the writer's rewrite of a function.
 //!
 //! A rewrite must agree with the original on the calls in use and on fresh calls. On other inputs it may differ. Each
 //! error says why a rewrite is refused.

@@ -13,7 +13,10 @@ use records::{
 };
 use strum::{AsRefStr, VariantNames};
 
-use crate::batch::{CallBatch, NewCall};
+use crate::{
+    batch::{CallBatch, NewCall},
+    widening::Widening,
+};
 
 /// All that is known about a function.
 #[derive(Clone, Debug)]
@@ -48,6 +51,7 @@ impl Record {
             Phase::ComparingProgram(ModelProgram::Rewrite(_))
             | Phase::RunningRewrite(_)
             | Phase::RunningRewriteOnReaderCalls(_) => "rewrite",
+            Phase::Widening(..) => "wide",
             Phase::RunningReaderCalls(_) => "questions",
             Phase::CheckingQuestions(_) | Phase::ScoringOwnAnswers => "proof",
         }
@@ -65,12 +69,14 @@ pub enum Phase {
     /// The mutants run on these calls. This happens if the review was unusable, or has found a fault in the function.
     #[strum(serialize = "Measuring")]
     RunningFinalMutants(CallBatch),
-    /// This generator makes its calls. The reviewer's additions wait, so that they can run together with those calls.
+    /// This generator makes its calls. The further calls wait, so that they can run together with those calls.
     #[strum(serialize = "Drawing")]
     RunningGenerator(Additions, CandidateGenerator),
     /// The calls that the review has added run, together with the written ones.
     #[strum(serialize = "Filling")]
     RunningNewCalls(Box<NewCallsJob>),
+    /// The function has no generator, so heuristics give it wide tests.
+    Widening(Box<Widening>, AfterWidening),
     /// The sandbox makes fresh calls on which this program can be compared, because the record has none.
     #[strum(serialize = "Refreshing")]
     MakingFreshCalls(ModelProgram),
@@ -130,6 +136,15 @@ impl Phase {
     }
 }
 
+/// How a function goes on once it has its wide tests.
+#[derive(Clone, Copy, Debug)]
+pub enum AfterWidening {
+    /// Its review goes on with the rewrite.
+    Rewrite,
+    /// No model is asked about it any more.
+    End,
+}
+
 /// A generator that has not passed its checks yet, and the tries that are left to improve it.
 #[derive(Clone, Debug)]
 pub struct CandidateGenerator {
@@ -141,7 +156,7 @@ pub struct CandidateGenerator {
 }
 
 impl CandidateGenerator {
-    /// Returns the generator of the reviewer's first answer.
+    /// Returns the generator of the writer's first answer.
     pub(crate) fn first(source: String) -> Self {
         Self { source, may_be_repaired: true, may_be_stretched: true }
     }
@@ -170,7 +185,7 @@ pub struct NewCallsJob {
 /// A program that a model has written, and that is compared with the function.
 #[derive(Clone, Debug, AsRefStr, VariantNames)]
 pub enum ModelProgram {
-    /// The reviewer's cleaner version of the function.
+    /// The writer's cleaner version of the function.
     Rewrite(Box<Function>),
     /// The blind reader's answer to the prompt.
     Attempt {

@@ -3,7 +3,7 @@
 //! `worker-llm` carries these steps out. The [`Machine`](crate::Machine) then goes on with the written inputs.
 
 use assemble::review::is_hopeless;
-use records::{Function, GeneratedInputs, Generation, RepairRequest, StageDecision, WriteMethod};
+use records::{Function, GeneratedInputs, RepairRequest, StageDecision, WriteMethod};
 
 use crate::builtin;
 
@@ -44,9 +44,6 @@ pub enum WriteStep {
     Ask {
         /// The function that needs inputs.
         function: Box<Function>,
-        /// Whether the model may decline the function, which means to say that it is of no use instead of writing
-        /// inputs. This happens only in runs in which the model also reviews functions.
-        may_decline: bool,
         /// The inputs that the heuristics have written, if they are worth keeping in case the model gives none.
         fallback: Option<Box<GeneratedInputs>>,
     },
@@ -70,7 +67,7 @@ pub fn begin(function: Function, rules: Heuristics, asks_questions: bool, seed: 
         return WriteStep::Written(Box::new(StageDecision::Pass(GeneratedInputs { repairs_left: 1, ..inputs })));
     }
 
-    WriteStep::Ask { function: Box::new(function), may_decline: true, fallback: None }
+    WriteStep::Ask { function: Box::new(function), fallback: None }
 }
 
 /// Returns the step for inputs that the machine has sent back. The model repairs only its own inputs. If the heuristics
@@ -83,8 +80,7 @@ pub fn repair(request: Box<RepairRequest>, rules: Heuristics) -> WriteStep {
     }
 
     let RepairRequest { inputs, keep: are_worth_keeping, .. } = *request;
-    let was_declined = inputs.declined.is_some();
-    let final_inputs = GeneratedInputs { repairs_left: 0, declined: None, ..inputs };
+    let final_inputs = GeneratedInputs { repairs_left: 0, ..inputs };
     if !has_model {
         // The heuristics would write the same inputs again.
         return WriteStep::Written(Box::new(StageDecision::Pass(final_inputs)));
@@ -92,20 +88,15 @@ pub fn repair(request: Box<RepairRequest>, rules: Heuristics) -> WriteStep {
 
     let function = Box::new(final_inputs.function.clone());
     let fallback = if are_worth_keeping { Some(Box::new(final_inputs)) } else { None };
-    // A declined function comes back here only if the run wants it anyway, so the model must not decline it again.
-    WriteStep::Ask { function, may_decline: !was_declined, fallback }
+    WriteStep::Ask { function, fallback }
 }
 
 /// Returns the inputs that follow from the model's answer to [`WriteStep::Ask`].
 pub fn take_answer(
     answer: StageDecision<GeneratedInputs>,
     fallback: Option<Box<GeneratedInputs>>,
-    seed: u64,
 ) -> StageDecision<GeneratedInputs> {
     match answer {
-        StageDecision::Pass(inputs) if inputs.declined.is_some() && inputs.examples.is_empty() => {
-            inputs_for_declined_function(inputs, seed)
-        }
         StageDecision::Reject(rejection) if let Some(mut fallback) = fallback => {
             let [prompt_tokens, completion_tokens] = rejection.tokens;
             fallback.generation.prompt_tokens += prompt_tokens;
@@ -116,24 +107,9 @@ pub fn take_answer(
     }
 }
 
-/// Lets the heuristics write inputs for a function that the model has declined, so that `assemble --skip-filters` can
-/// still make a sample of it. The result keeps the model's verdict, and the tokens that it has cost.
-fn inputs_for_declined_function(answer: GeneratedInputs, seed: u64) -> StageDecision<GeneratedInputs> {
-    let Generation { prompt_tokens, completion_tokens, .. } = answer.generation;
-
-    match builtin::write(&answer.function, seed) {
-        StageDecision::Pass(inputs) => StageDecision::Pass(GeneratedInputs {
-            generation: Generation { prompt_tokens, completion_tokens, ..inputs.generation },
-            declined: answer.declined,
-            ..inputs
-        }),
-        StageDecision::Reject(rejection) => rejection.with_tokens_of(&answer.generation).into(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use records::{Rejection, reason::Reason, review::Fault};
+    use records::{Rejection, reason::Reason};
 
     use super::*;
 
@@ -160,19 +136,6 @@ mod tests {
         let unusable = Rejection::of(&fallback.function, Reason::UnparsableCompletion, "");
         let answer = Rejection { tokens: [100, 5], ..unusable }.into();
 
-        assert_eq!(tokens_of(take_answer(answer, Some(Box::new(fallback)), 0)), [800, 35]);
-    }
-
-    #[test]
-    fn a_declined_function_keeps_its_tokens() {
-        let fault = Fault { reason: Reason::Trivial, sentence: "It only multiplies.".into() };
-        let mut declined = GeneratedInputs { declined: Some(fault), examples: String::new(), ..paid_inputs() };
-        assert_eq!(tokens_of(take_answer(StageDecision::Pass(declined.clone()), None, 0)), [700, 30]);
-
-        // The heuristics cannot write inputs for a function without parameters.
-        declined.function.code = "def f():\n    return 3\n".into();
-        let rejected = take_answer(StageDecision::Pass(declined), None, 0);
-        assert!(matches!(rejected, StageDecision::Reject(_)));
-        assert_eq!(tokens_of(rejected), [700, 30]);
+        assert_eq!(tokens_of(take_answer(answer, Some(Box::new(fallback)))), [800, 35]);
     }
 }

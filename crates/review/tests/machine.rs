@@ -7,7 +7,7 @@ use records::{
     Call, Comparison, Difference, Example, ExecutedFunction, Function, GeneratedInputs, Generation, ItemOutcome, Mark,
     Origin, Sample, StageDecision, Unknown,
     reason::Reason,
-    review::{Attempt, Fault, Opinion, Question, ReviewAnswer, ReviewReply},
+    review::{Attempt, Fault, Fix, Judgement, Judgements, Listing, Opinion, Question, ReviewAnswer, ReviewReply},
 };
 use review::{Event, Machine, ModelStep, Phase, Record, SandboxStep, Step};
 use serde_json::json;
@@ -29,6 +29,9 @@ type Generate = fn(u64) -> Result<String, String>;
 struct Script {
     settings: AssembleSettings,
     opinion: Opinion,
+    further_calls: Option<String>,
+    /// The writer's rewrite, which is also its fix.
+    rewrite: Option<String>,
     /// The comparisons of the rewrite and of the attempt, in the order of their jobs.
     comparisons: Vec<Comparison>,
     keeps_further_calls: Option<bool>,
@@ -55,6 +58,8 @@ impl Default for Script {
         Self {
             settings: AssembleSettings::default(),
             opinion: Opinion { kept: (1..16).collect(), ..Opinion::default() },
+            further_calls: None,
+            rewrite: None,
             comparisons: vec![EQUAL; 4],
             keeps_further_calls: Some(true),
             questions: "",
@@ -72,12 +77,12 @@ impl Default for Script {
 
 impl Script {
     fn with_rewrite(mut self) -> Self {
-        self.opinion.rewrite = Some(REWRITE.into());
+        self.rewrite = Some(REWRITE.into());
         self
     }
 
     fn with_generators(mut self, generators: &[Generate]) -> Self {
-        (self.opinion.generator, self.generators) = (Some(GENERATOR.into()), generators.to_vec());
+        self.generators = generators.to_vec();
         self
     }
 
@@ -101,25 +106,39 @@ impl Script {
         serde_json::from_value(record).expect("a record")
     }
 
-    fn answer(&self, question: &Question) -> ReviewAnswer {
+    /// Returns the name of a question's step, and the answer.
+    fn answer(&self, question: &Question) -> (&'static str, ReviewAnswer) {
         match question {
-            Question::Review(listing) if listing.program.contains("3 * x") => {
-                ReviewAnswer::Review(Some(Self::default().opinion))
+            Question::Judge { listing, judgements } => {
+                let (name, opinion) = self.judge(listing, *judgements);
+                (name, ReviewAnswer::Judge(opinion))
             }
-            Question::Review(_) => ReviewAnswer::Review(Some(self.opinion.clone())),
-            Question::Generator { .. } => ReviewAnswer::Generator(Some(GENERATOR.into())),
+            Question::Fix { .. } => {
+                ("FIX", ReviewAnswer::Fix(self.rewrite.clone().map(|program| Fix { program, examples: None })))
+            }
+            Question::FurtherCalls(_) => ("FURTHER", ReviewAnswer::FurtherCalls(self.further_calls.clone())),
+            Question::Generator { .. } => {
+                ("GENERATOR", ReviewAnswer::Generator((!self.generators.is_empty()).then(|| GENERATOR.into())))
+            }
+            Question::Rewrite(_) => ("REWRITE", ReviewAnswer::Rewrite(self.rewrite.clone())),
             Question::Attempt(prompt) => {
                 self.prompts.borrow_mut().push(prompt.clone());
-                ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions)))
+                ("ATTEMPT", ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions))))
             }
-            Question::Questions(listing) => {
-                let kept = listing.calls.iter().filter(|(_, call)| !call.contains(self.unwanted)).map(|it| it.0);
-                ReviewAnswer::Questions(Some(Opinion { kept: kept.collect(), ..Opinion::default() }))
-            }
-            Question::Calls(listing) => {
-                let all = listing.calls.iter().map(|(index, _)| *index);
-                ReviewAnswer::Calls(self.keeps_further_calls.map(|keeps| all.filter(|_| keeps).collect()))
-            }
+        }
+    }
+
+    fn judge(&self, listing: &Listing, judgements: Judgements) -> (&'static str, Option<Opinion>) {
+        let keeping = |kept| Opinion { kept, ..Opinion::default() };
+
+        if judgements.contains(Judgement::Nontrivial) {
+            let is_fixed = listing.program.contains("3 * x");
+            ("REVIEW", Some(if is_fixed { Self::default().opinion } else { self.opinion.clone() }))
+        } else if judgements.contains(Judgement::Correct) {
+            let kept = listing.calls.iter().filter(|(_, call)| !call.contains(self.unwanted));
+            ("QUESTIONS", Some(keeping(kept.map(|(index, _)| *index).collect())))
+        } else {
+            ("CALLS", self.keeps_further_calls.map(|keeps| keeping(if keeps { listing.indices() } else { Vec::new() })))
         }
     }
 
@@ -140,7 +159,6 @@ impl Script {
             generation: Generation::default(),
             repairs_left: 1,
             wants_review: true,
-            declined: None,
         };
         let (mut step, mut names) = (machine.next(Record::Written(Box::new(inputs)), Event::Written), Vec::new());
         loop {
@@ -149,10 +167,15 @@ impl Script {
                 step @ (Step::Done(_) | Step::Ask(ModelStep::Derive(_) | ModelStep::Switches(_))) => panic!("{step:?}"),
                 Step::Run(record, SandboxStep::Execute(inputs, _)) => {
                     let executed = self.execute(&inputs.function, &inputs.examples);
+                    let is_widening = matches!(record, Record::InReview(_, Phase::Widening(..)));
                     self.jobs
                         .borrow_mut()
                         .push(executed.executions.iter().map(|it| it.arguments[0].1.clone()).collect());
-                    ("execute", record, Event::Executed(StageDecision::Pass(executed)))
+                    (
+                        if is_widening { "widen" } else { "execute" },
+                        record,
+                        Event::Executed(StageDecision::Pass(executed)),
+                    )
                 }
                 Step::Run(record, SandboxStep::Fresh(_)) => {
                     ("fresh", record, Event::Fresh((100..120).map(example).collect()))
@@ -180,15 +203,8 @@ impl Script {
                     ("REPAIR", Record::Written(Box::new(inputs)), Event::Written)
                 }
                 Step::Ask(ModelStep::Review(request)) => {
-                    let name = match request.question {
-                        Question::Review(_) => "REVIEW",
-                        Question::Attempt(_) => "ATTEMPT",
-                        Question::Generator { .. } => "GENERATOR",
-                        Question::Questions(_) => "QUESTIONS",
-                        Question::Calls(_) => "CALLS",
-                    };
                     // As in a fleet, the record goes through a message.
-                    let answer = self.answer(&request.question);
+                    let (name, answer) = self.answer(&request.question);
                     let reply = json!(ReviewReply { answer, executed: request.executed, phase: request.phase });
                     let ReviewReply { executed, answer, phase } = serde_json::from_value(reply).expect("a reply");
                     (name, Record::InReview(Box::new(executed), Phase::Asked(phase)), Event::Answered(answer))
@@ -231,21 +247,25 @@ fn review_of(executed: &ExecutedFunction) -> &records::review::Review {
 #[test]
 fn the_steps_have_this_order() {
     let mut script = Script { comparisons: vec![EQUAL, differs_for(&[50, 60]), EQUAL], ..Script::default() };
-    script.opinion.examples = Some("examples = [dict(x=20), dict(x=2)]".into());
+    script.further_calls = Some("examples = [dict(x=20), dict(x=2)]".into());
     let (executed, steps) = script.with_rewrite().run();
     assert_eq!(
         steps,
-        "execute REVIEW execute fresh compare execute ATTEMPT compare execute execute CALLS ATTEMPT compare"
+        "execute REVIEW FURTHER GENERATOR execute CALLS widen widen REWRITE fresh compare execute ATTEMPT compare execute \
+         execute CALLS ATTEMPT compare"
     );
     let review = review_of(&executed);
     assert_eq!((review.attempt, review.dropped_calls, review.added_calls), (Attempt::Differed, 1, 1));
-    assert_eq!(Script::default().play(1..3).1, "execute REPAIR execute REVIEW execute");
+    assert_eq!(
+        Script::default().play(1..3).1,
+        "execute REPAIR execute REVIEW FURTHER GENERATOR execute widen widen REWRITE"
+    );
 }
 
 #[test]
 fn dropped_calls_stay_in_the_record_and_out_of_the_sample() {
     let (executed, _) = Script::default().with_rewrite().run();
-    assert_eq!((executed.executions.len(), executed.executions[0].mark), (16, Some(Mark::Dropped)));
+    assert_eq!(executed.executions[0].mark, Some(Mark::Dropped));
     let sample = sample_of(executed);
     assert!(sample.traits.rewritten && sample.examples.iter().all(|it| it.input != "x=1"), "{sample:?}");
 }
@@ -260,6 +280,26 @@ fn a_stored_record_of_format_4_gets_marks() {
     let executed: ExecutedFunction = serde_json::from_value(record).expect("a record");
     let marks: Vec<_> = executed.executions.iter().map(|call| call.mark).collect();
     assert_eq!(marks, [None, Some(Mark::FailedTest), Some(Mark::Counterexample), Some(Mark::Counterexample)]);
+}
+
+#[test]
+fn the_queued_questions_and_answers_of_format_12_are_read() {
+    let function = Function { name: "f".into(), code: CODE.into(), ..Function::default() };
+    let mut message = json!(Script::default().execute(&function, "examples = [dict(x=1)]"));
+    message["phase"] = json!("evidence");
+    message["question"] = json!({ "calls": { "program": CODE, "calls": [[0, "f(x=1) -> 3"]] } });
+    message["answer"] = json!({ "calls": [0] });
+
+    let request: records::review::ReviewRequest = serde_json::from_value(message.clone()).expect("a request");
+    let of_calls = Judgements::only(Judgement::Realistic);
+    assert!(matches!(request.question, Question::Judge { judgements, .. } if judgements == of_calls));
+
+    let keeping_first = ReviewAnswer::Judge(Some(Opinion { kept: vec![0], ..Opinion::default() }));
+    for answer in [json!({ "calls": [0] }), json!({ "review": { "kept": [0], "invalid": [], "rewrite": null } })] {
+        message["answer"] = answer;
+        let reply: ReviewReply = serde_json::from_value(message.clone()).expect("a reply");
+        assert_eq!(reply.answer, keeping_first);
+    }
 }
 
 #[test]
@@ -346,7 +386,18 @@ fn a_run_without_inductions_pays_for_no_attempt() {
     let mut identity = AssembleSettings::default().identity();
     identity["task"] = json!(["deduction"]);
     let settings = AssembleSettings::from_identity(identity.as_object().expect("a table")).expect("valid settings");
-    assert_eq!(Script { settings, ..Script::default() }.run().1, "execute REVIEW execute");
+    assert_eq!(Script { settings, ..Script::default() }.run().1, "execute REVIEW FURTHER GENERATOR execute REWRITE");
+}
+
+#[test]
+fn without_a_trusted_judge_of_calls_nobody_is_asked_about_them() {
+    let mut script = Script::default().with_generators(&[varied]);
+    script.opinion.untrusted = Judgements::only(Judgement::Realistic);
+    let (executed, steps) = script.run();
+
+    assert_eq!(steps, "execute REVIEW FURTHER GENERATOR draw execute REWRITE ATTEMPT compare");
+    let traits = sample_of(executed).traits;
+    assert_eq!((traits.reviewed, json!(traits.judgements)), (false, json!(["correct", "nontrivial", "inferable"])));
 }
 
 fn varied(seed: u64) -> Result<String, String> {
@@ -356,7 +407,7 @@ fn varied(seed: u64) -> Result<String, String> {
 #[test]
 fn a_generator_replaces_the_search_and_gives_tests() {
     let (executed, steps) = Script::default().with_generators(&[varied]).run();
-    assert_eq!(steps, "execute REVIEW draw execute ATTEMPT compare");
+    assert_eq!(steps, "execute REVIEW FURTHER GENERATOR draw execute REWRITE ATTEMPT compare");
     let sample = sample_of(executed);
     assert_eq!(sample.traits.generator.as_deref(), Some(GENERATOR));
     assert!(sample.examples.iter().any(|it| it.origin == Some(Origin::Generator)));
@@ -372,7 +423,10 @@ fn a_bad_generator_is_repaired_once_or_left_out() {
     ];
     for (bad, problem) in faults {
         let (executed, steps) = Script::default().with_generators(&[bad, bad]).run();
-        assert_eq!(steps, "execute REVIEW draw GENERATOR draw execute ATTEMPT fresh compare");
+        assert_eq!(
+            steps,
+            "execute REVIEW FURTHER GENERATOR draw GENERATOR draw execute widen widen REWRITE ATTEMPT fresh compare"
+        );
         assert!(review_of(&executed).refused_generator.as_ref().is_some_and(|it| it.contains(problem)), "{problem}");
         assert_eq!(sample_of(executed).traits.generator, None);
         assert!(review_of(&Script::default().with_generators(&[bad, varied]).run().0).generator.is_some());
@@ -383,7 +437,7 @@ fn a_bad_generator_is_repaired_once_or_left_out() {
 fn a_kept_question_is_shown_and_its_twin_is_a_test() {
     let questions = "questions = [(dict(x=200), dict(x=300)), (dict(x=-5), dict(x=-6)), (f(400), f(400))]";
     let (executed, steps) = Script { questions, ..Script::default() }.with_generators(&[varied]).run();
-    assert_eq!(steps, "execute REVIEW draw execute ATTEMPT compare execute QUESTIONS");
+    assert_eq!(steps, "execute REVIEW FURTHER GENERATOR draw execute REWRITE ATTEMPT compare execute QUESTIONS");
     let sample = sample_of(executed);
     assert_eq!([200, 300, -5, -6, 400].map(|x| shows(&sample, x)), [Some(true), Some(false), None, None, Some(true)]);
     assert!(sample.shown.len() <= 12, "examples that repeat each other make room: {sample:?}");
@@ -407,17 +461,17 @@ fn a_test_that_a_fitting_attempt_fails_is_shown_or_goes() {
     assert_eq!(left(&improved).len(), 3);
     let second = Script { comparisons: vec![fails(&tests), fails(&left(&improved))], ..Script::default() };
     let (executed, steps) = second.with_generators(&[varied]).run();
-    assert_eq!(steps, "execute REVIEW draw execute ATTEMPT compare ATTEMPT compare");
+    assert_eq!(steps, "execute REVIEW FURTHER GENERATOR draw execute REWRITE ATTEMPT compare ATTEMPT compare");
     assert_eq!(left(&sample_of(executed)), [0; 0]);
 }
 
 #[test]
 fn the_calls_run_together_once_and_answers_are_compared_with_them() {
     let mut script = Script::default().with_rewrite().with_generators(&[varied]);
-    script.opinion.examples = Some("examples = [dict(x=200)]".into());
+    script.further_calls = Some("examples = [dict(x=200)]".into());
     let jobs = Rc::clone(&script.jobs);
     let (executed, steps) = script.run();
-    assert_eq!(steps, "execute REVIEW draw execute compare execute ATTEMPT compare");
+    assert_eq!(steps, "execute REVIEW FURTHER GENERATOR draw execute REWRITE compare execute ATTEMPT compare CALLS");
     let [_, all_calls, for_rewrite, _, for_attempt] = &jobs.borrow()[..] else { panic!("{jobs:?}") };
     assert_eq!((all_calls.len(), &*all_calls[0], &*all_calls[15]), (15 + 1 + 80, "2", "200"));
     assert!(for_rewrite == for_attempt && for_rewrite.iter().all(|it| all_calls.contains(it)));
@@ -434,7 +488,7 @@ fn a_refused_generator_leaves_no_call_behind() {
     script.comparisons[1] =
         Comparison::Differs(Difference { fits_prompt: true, failed: (24..31).collect(), ..Difference::default() });
     let (executed, steps) = script.run();
-    assert!(steps.contains("QUESTIONS execute fresh compare execute ATTEMPT"), "{steps}");
+    assert!(steps.contains("QUESTIONS execute widen widen fresh compare execute ATTEMPT"), "{steps}");
     let sample = sample_of(executed);
     assert!(sample.traits.generator.is_none() && sample.traits.rewritten, "{sample:?}");
     assert!(sample.examples.iter().all(|it| it.origin != Some(Origin::Generator)), "{sample:?}");
@@ -474,7 +528,7 @@ fn added_calls_must_be_shown_only_if_a_generator_gives_tests() {
     let (known, broken): (Generate, Generate) = (|seed| Ok((2 + seed % 15).to_string()), |_| Err("it fails".into()));
     for (generators, expected) in [(&[varied as Generate][..], 2), (&[known], 0), (&[broken, broken], 0)] {
         let mut script = Script::default().with_generators(generators);
-        script.opinion.examples = Some("examples = [dict(x=200), dict(x=9)]".into());
+        script.further_calls = Some("examples = [dict(x=200), dict(x=9)]".into());
         let needed = script.run().0.executions.iter().filter(|it| it.mark == Some(Mark::Needed)).count();
         assert_eq!(needed, expected);
     }

@@ -5,10 +5,10 @@ use std::fmt::Display;
 use crate::error::Failure;
 
 /// The format that this program writes. It also reads all older ones.
-pub const FORMAT: u64 = 12;
+pub const FORMAT: u64 = 13;
 
 /// The last format that has changed the columns of samples.
-pub const COLUMN_FORMAT: u64 = 12;
+pub const COLUMN_FORMAT: u64 = 13;
 
 /// The key under which a run's identity stores the version of the rules that turn raw code into
 /// numbered items. A run without the key has version 1.

@@ -165,7 +165,6 @@ impl Executor {
             generation: Default::default(),
             repairs_left: 0,
             wants_review: false,
-            declined: None,
         };
 
         let decision = self.execute(&inputs, Extent::Measure).await?;

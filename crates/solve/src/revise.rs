@@ -31,6 +31,7 @@ impl Conversation<'_> {
     /// Asks until an answer is right, at most `max_turns` times. Returns all further answers.
     pub async fn revise(&self, answer: &Answer, finding: &Finding, max_turns: u32) -> Result<Vec<Revision>, Failure> {
         let mut request = self.model.request(self.sample, &format!("revise/{}", self.attempt))?;
+        request.begin_conversation();
 
         let mut turns = Vec::new();
         let mut revisions = Vec::<Revision>::new();

@@ -54,6 +54,7 @@ pub(crate) fn shared_columns(executed: &ExecutedFunction, variants: &Variants, s
         level: lineage.map_or(0, |lineage| lineage.level),
         family: lineage.map(|lineage| lineage.family.clone()),
         reviewed: executed.review.is_some(),
+        judgements: executed.review.as_ref().map(|review| review.passed()).unwrap_or_default(),
         blind_attempt: executed.review.as_ref().map(|review| review.attempt).unwrap_or_default(),
         generator: Some(variants.generator.clone()),
         switched_code: Some(variants.switched_code.clone()),

@@ -50,6 +50,9 @@ fn source(name: &'static str, text: &'static [u8], split: Split, size: Size) -> 
         let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
         let Function { mut shared, switched } = Function::read(&file).expect("a test reads all files");
         shared.traits.reviewed = size == Size::Normal;
+        if shared.traits.reviewed {
+            shared.traits.judgements = records::review::Judgements::OF_REVIEW;
+        }
         shared.traits.level = 1;
         shared.traits.family = Some(family);
         shared.meta.insert("license".into(), json!("Apache-2.0"));

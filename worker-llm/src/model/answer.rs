@@ -4,12 +4,11 @@
 
 use llm::Reply;
 use markup::without_reasoning;
-use records::{GeneratedInputs, Generation, WriteMethod, reason::Reason, review::Fault};
+use records::{GeneratedInputs, Generation, WriteMethod, reason::Reason};
 use replies::{follow_up_examples_block, merged};
 use serde_json::Value;
 
 use crate::{
-    opinion,
     prompt::PromptTemplate,
     structured::{ExtractedInputs, InputsSchema},
 };
@@ -69,24 +68,6 @@ pub(super) struct InputsAnswer<'t> {
 }
 
 impl InputsAnswer<'_> {
-    /// Returns why the function is of no use, if the model says so in place of inputs.
-    pub fn declined(&self) -> Option<Fault> {
-        self.verdict().filter(|_| self.inputs.is_err())
-    }
-
-    /// Returns why the function is of no use, if the model says so. It may have written inputs all the same.
-    pub fn verdict(&self) -> Option<Fault> {
-        if !self.reply.is_complete() {
-            return None;
-        }
-        opinion::declined(&without_reasoning(&self.reply.text))
-    }
-
-    /// Whether the answer has inputs, or declines the function.
-    pub fn is_usable(&self) -> bool {
-        self.inputs.is_ok() || self.declined().is_some()
-    }
-
     /// Whether the answer has inputs, and was not cut short.
     pub fn has_complete_inputs(&self) -> bool {
         self.inputs.as_ref().is_ok_and(|inputs| inputs.method != WriteMethod::Salvaged)

@@ -7,12 +7,11 @@ use queue::stage::StageError;
 use records::Function;
 
 use super::{
-    ModelWriter, SEED_MASK, SEEDS_PER_ANSWER,
+    ModelWriter, SEED_MASK, SEEDS_PER_ANSWER, affinity_of,
     answer::{AnswerFormat, BLOCK_END, BLOCK_START, InputsAnswer, ReplyQuality, with_tokens_of},
 };
 use crate::{
     prompt::{PromptTemplate, PromptVariables},
-    settings::ReviewMode,
     structured::InputsSchema,
 };
 
@@ -60,9 +59,7 @@ impl ModelWriter {
         for attempt in 0..question.max_attempts {
             let answers = self.ask_once(question, format, question.seed + attempt).await?;
 
-            let may_decline = question.variables.may_decline;
-            let has_declined = may_decline && answers.iter().any(|answer| answer.declined().is_some());
-            if has_declined || answers.iter().any(InputsAnswer::has_complete_inputs) {
+            if answers.iter().any(InputsAnswer::has_complete_inputs) {
                 return Ok(with_tokens_of(&best_answers, answers));
             }
 
@@ -95,37 +92,18 @@ impl ModelWriter {
         format: AnswerFormat<'t, '_>,
         attempt_seed: u64,
     ) -> Result<Vec<InputsAnswer<'t>>, CallError> {
-        let has_usable_answer = |reply: &Reply| reply.clone().split().any(|single| format.read(single).is_usable());
+        let has_usable_answer = |reply: &Reply| reply.clone().split().any(|single| format.read(single).inputs.is_ok());
 
         let mut answers = Vec::new();
         while answers.len() < question.answer_count {
             let missing = question.answer_count - answers.len();
             let seed = attempt_seed + SEEDS_PER_ANSWER * answers.len() as u64;
-            let request_with = |variables| self.build_request(question.function, variables, format, seed, missing);
-            let request = self.choose_request(question.variables, request_with).await?;
+            let request = self.build_request(question.function, question.variables, format, seed, missing)?;
 
             let reply = self.client.ask(&request, Some(&has_usable_answer), question.deadline).await?;
             answers.extend(reply.split().take(missing).map(|single| format.read(single)));
         }
         Ok(answers)
-    }
-
-    /// Builds the request for these variables, or the one for which a batch has paid already.
-    async fn choose_request<'a>(
-        &self,
-        variables: PromptVariables<'a>,
-        request_with: impl Fn(PromptVariables<'a>) -> Result<Request, CallError>,
-    ) -> Result<Request, CallError> {
-        // With batches, the first questions are sent together with the test of `--review auto`, and are worded as if
-        // the model had passed that test of its reviewing skill. Their answers can be used even if the model failed.
-        if self.settings.output.review == ReviewMode::Auto && !variables.may_decline {
-            let asked_ahead = request_with(PromptVariables { may_decline: true, ..variables })?;
-            if self.client.is_answered_in_batch(&asked_ahead).await {
-                return Ok(asked_ahead);
-            }
-        }
-
-        request_with(variables)
     }
 
     fn build_request(
@@ -149,6 +127,7 @@ impl ModelWriter {
         let mut request = self.client.request(&prompt, seed & SEED_MASK);
         request.step = Some(if variables.problem.is_some() { "repair" } else { "inputs" });
         request.fixed_bytes = Some(template.fixed_start(&prompt, variables).len());
+        request.affinity = Some(affinity_of(&function.id));
         request.set_answer_count(answer_count);
         if let Some(schema) = format.schema {
             request.set_schema(&schema.to_json());

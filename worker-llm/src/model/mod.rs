@@ -51,6 +51,11 @@ const SANDBOX_REPAIR_SEED_OFFSET: u64 = 1_000_000;
 /// Keeps the lower 31 bits of a seed, because servers read it as a signed 32-bit number.
 pub(crate) const SEED_MASK: u64 = 0x7fff_ffff;
 
+/// The [affinity](llm::Request::affinity) of all requests about the function with this id.
+pub(crate) fn affinity_of(function_id: &str) -> u64 {
+    llm::request_seed(0, function_id)
+}
+
 /// Writes inputs with a model.
 #[derive(Debug)]
 pub struct ModelWriter {
@@ -146,7 +151,6 @@ impl ModelWriter {
             generation: self.empty_generation(seed),
             repairs_left: 0,
             wants_review: false,
-            declined: None,
         }
     }
 

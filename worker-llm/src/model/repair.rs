@@ -5,7 +5,7 @@ use std::{borrow::Cow, time::Instant};
 use llm::CallError;
 use python::{entries, literals::Literal};
 use queue::stage::{StageDecision, StageError};
-use records::{GeneratedInputs, RepairRequest, WriteMethod, review::Fault};
+use records::{GeneratedInputs, RepairRequest, WriteMethod};
 
 use super::{
     ModelWriter, SANDBOX_REPAIR_SEED_OFFSET,
@@ -23,8 +23,6 @@ pub(super) struct FailedInputs<'a> {
     pub text: &'a str,
     /// What is wrong with the text. The model reads this.
     pub problem: &'a str,
-    /// Whether none of the inputs has worked, so that the function may be at fault.
-    pub has_crashed: bool,
     /// The label `cause` in the metric of repairs: `answer` or `sandbox`.
     pub cause_label: &'static str,
 }
@@ -45,21 +43,14 @@ impl ModelWriter {
         let mut repaired = if keep { old.clone() } else { self.without_inputs(&old, seed) };
 
         let repair_seed = seed + SANDBOX_REPAIR_SEED_OFFSET + u64::from(old.repairs_left);
-        let has_crashed = problem.starts_with(RepairRequest::ALL_FAILED);
-        let failed = FailedInputs { text: &old.examples, problem: &problem, has_crashed, cause_label: "sandbox" };
-        let fault = self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
+        let failed = FailedInputs { text: &old.examples, problem: &problem, cause_label: "sandbox" };
+        self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
 
         old.generation.prompt_tokens = repaired.generation.prompt_tokens;
         old.generation.completion_tokens = repaired.generation.completion_tokens;
         old.repairs_left = old.repairs_left.saturating_sub(1);
         repaired.repairs_left = old.repairs_left;
 
-        // Only a model that reviews gives verdicts. Of any other, a decline just ends the repairs.
-        old.declined = fault.clone().filter(|_| old.wants_review);
-        repaired.declined = None;
-        if fault.is_some() {
-            old.repairs_left = 0;
-        }
         Ok(StageDecision::Pass(if repaired.examples.is_empty() { old } else { repaired }))
     }
 
@@ -72,15 +63,14 @@ impl ModelWriter {
         record
     }
 
-    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`. Returns the model's
-    /// verdict if it declines the function.
+    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`.
     pub(super) async fn ask_for_repair(
         &self,
         record: &mut GeneratedInputs,
         failed: FailedInputs<'_>,
         seed: u64,
         deadline: Instant,
-    ) -> Result<Option<Fault>, StageError> {
+    ) -> Result<(), StageError> {
         let shown_text = shortened(failed.text);
         let schema = if self.repairs_in_json(record, &shown_text) { self.schema_for(&record.function) } else { None };
         let question = InputsQuestion {
@@ -90,7 +80,6 @@ impl ModelWriter {
             variables: PromptVariables {
                 answer: Some(&shown_text),
                 problem: Some(failed.problem),
-                has_crashed: failed.has_crashed && schema.is_none(),
                 packages: &self.settings.output.packages,
                 ..PromptVariables::default()
             },
@@ -111,18 +100,17 @@ impl ModelWriter {
         let outcome = if has_inputs { "mended" } else { "useless" };
         self.metrics.repairs.with_label_values(&[failed.cause_label, outcome]).inc();
 
-        let fault = answer.as_ref().filter(|_| failed.has_crashed).and_then(InputsAnswer::declined);
         if let Some(answer) = answer {
             add_answer(record, answer);
         }
-        Ok(fault)
+        Ok(())
     }
 
     /// Whether the repair should ask for JSON.
     ///
-    /// JSON helps a model that cannot write Python, but it cannot express tuples, sets or objects. A model that reviews
-    /// is strong, and needs no such help. So unless the user demands JSON, it is used only if the model does not
-    /// review, and if the failed inputs have no such values.
+    /// JSON helps a model that cannot write Python, but it cannot express tuples, sets or objects. So unless the user
+    /// demands JSON, it is used only if the failed inputs have no such values. It is not used for inputs that have run and
+    /// go on to a review, because the later requests of the review need Python too.
     fn repairs_in_json(&self, record: &GeneratedInputs, failed_text: &str) -> bool {
         if self.settings.output.structured == Structured::Json {
             return true;

@@ -30,7 +30,6 @@ const MAX_ATTEMPTS: u64 = 3;
 struct RoundSettings {
     /// The seed of the first round.
     seed: u64,
-    may_decline: bool,
     /// `None` asks for Python code.
     schema: Option<InputsSchema>,
     deadline: Instant,
@@ -39,22 +38,14 @@ struct RoundSettings {
 impl ModelWriter {
     /// Writes inputs for a function, or rejects the function if the model gives none.
     ///
-    /// With `may_decline`, the model may answer that the function is of no use. The record then has the model's
-    /// reason, and no inputs.
-    ///
     /// # Errors
     /// A server fails, or the model has not given usable inputs for any function. A single unusable answer is not an
     /// error.
-    pub async fn write(
-        &self,
-        function: Function,
-        seed: u64,
-        may_decline: bool,
-    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
-        let written = self.write_in_rounds(function, seed, may_decline).await?;
+    pub async fn write(&self, function: Function, seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
+        let written = self.write_in_rounds(function, seed).await?;
 
-        let (easy_seed, may_decline_easy) = (1, false);
-        let try_easy_function = || self.write_in_rounds(easy_function(), easy_seed, may_decline_easy);
+        let easy_seed = 1;
+        let try_easy_function = || self.write_in_rounds(easy_function(), easy_seed);
         if let Some(objection) = self.fitness.objection(&written, try_easy_function).await? {
             self.client.budget().halt(&objection);
             return Err(StageError::Unavailable(objection));
@@ -68,15 +59,10 @@ impl ModelWriter {
     }
 
     /// Asks once in each round, and merges the inputs of all answers.
-    async fn write_in_rounds(
-        &self,
-        function: Function,
-        seed: u64,
-        may_decline: bool,
-    ) -> Result<WriteResult, StageError> {
+    async fn write_in_rounds(&self, function: Function, seed: u64) -> Result<WriteResult, StageError> {
         let wants_json = self.settings.output.structured == Structured::Json;
         let schema = if wants_json { self.schema_for(&function) } else { None };
-        let rounds = RoundSettings { seed, may_decline, schema, deadline: self.client.deadline() };
+        let rounds = RoundSettings { seed, schema, deadline: self.client.deadline() };
         let mut record = self.empty_record(function, seed);
         let mut first_unusable = None;
 
@@ -88,17 +74,8 @@ impl ModelWriter {
                 Err(error) => return no_inputs_after(error, &record.function).map(Err),
             };
 
-            let declined = answers.iter().find_map(InputsAnswer::declined);
-            // In a run with further tasks, the model declines only the induction, and still writes inputs.
-            if may_decline && self.settings.output.asks_questions && round == 0 {
-                record.declined = answers.iter().find_map(InputsAnswer::verdict);
-            }
             let unusable = add_answers(&mut record, answers);
             first_unusable = first_unusable.or(unusable);
-
-            if may_decline && declined.is_some() && record.examples.is_empty() {
-                return Ok(Ok(GeneratedInputs { declined, ..record }));
-            }
         }
 
         record.repairs_left = self.max_repairs();
@@ -122,8 +99,6 @@ impl ModelWriter {
             json_template: &self.prompts.json,
             variables: PromptVariables {
                 so_far,
-                may_decline: rounds.may_decline,
-                may_mend: record.function.is_mendable,
                 packages: &self.settings.output.packages,
                 ..PromptVariables::default()
             },
@@ -156,8 +131,7 @@ impl ModelWriter {
 
             let seed = rounds.seed + ANSWER_REPAIR_SEED_OFFSET + u64::from(record.repairs_left);
             let answer_text = without_reasoning(&unusable.reply.text);
-            let failed =
-                FailedInputs { text: &answer_text, problem: &problem, has_crashed: false, cause_label: "answer" };
+            let failed = FailedInputs { text: &answer_text, problem: &problem, cause_label: "answer" };
             self.ask_for_repair(&mut record, failed, seed, rounds.deadline).await?;
             record.repairs_left -= 1;
         }

@@ -5,7 +5,7 @@
 
 use markup::fences::OpeningFence;
 
-const LABELS: [&str; 6] = ["skip", "verdict", "reason", "mask", "drop", "invalid"];
+const LABELS: [&str; 7] = ["verdict", "reason", "buggy", "trivial", "not_inferable", "mask", "drop"];
 
 /// At most this many words may stand before a label, as in `My final verdict:`.
 const MAX_LEADING_WORDS: usize = 2;
@@ -67,7 +67,7 @@ fn add_line(fields: &mut Vec<LabelledField>, line: &str) {
 
 /// Splits `text` at its first label. `begins_line` is false if `text` is the rest of a line after another label.
 fn split_at_first_label(text: &str, begins_line: bool) -> Option<SplitLine<'_>> {
-    let lowercase = text.to_ascii_lowercase();
+    let lowercase = text.to_ascii_lowercase().replace("not inferable", "not_inferable");
     let mut candidates = Vec::new();
     for label in LABELS {
         candidates.extend(lowercase.match_indices(label).map(|(start, _)| (start, label)));
@@ -94,8 +94,9 @@ fn split_at_label<'a>(text: &'a str, start: usize, label: &'static str, begins_l
         return None;
     }
 
-    // Only a heading needs no separator after the label.
-    let is_heading = begins_line && after.is_empty() && before.contains(['#', '*']);
+    // Only a heading needs no separator after the label. A fault alone on its line is the text of a verdict.
+    let is_fault = matches!(label, "buggy" | "trivial" | "not_inferable");
+    let is_heading = begins_line && after.is_empty() && before.contains(['#', '*']) && !is_fault;
     let after = if is_heading { after } else { after.strip_prefix([':', '：', '=', '|'])? };
 
     let before = text_of_previous_field(before, begins_line)?;

@@ -1,18 +1,20 @@
-//! Reads the answer of a reviewer, which looks like this and may be followed by blocks of Python code:
+//! Reads the answer of a reviewer, which has one line for each judgement:
 //!
 //! ```text
-//! verdict: keep
 //! reason: It counts the runs of equal values.
+//! buggy: no
+//! trivial: no
+//! not_inferable: no
+//! mask: yes
 //! drop: 2, 5
-//! invalid: none
 //! ```
 //!
-//! An answer is read whole or not at all. If it can be understood in two ways, the model is asked again.
+//! One line such as `verdict: keep` or `verdict: buggy` can stand for the three faults. The review of switches asks for that.
 //!
-//! `fields` splits the answer at its labels. `verdict` reads the verdict and its reason. `calls` reads the lists of
+//! Each line is read whole or not at all. If it can be understood in two ways, the model is asked again.
+//!
+//! `fields` splits the answer at its labels. `verdict` reads the verdict and its reason. `calls` reads the list of
 //! calls, with the help of `numbers` and `tokens`.
-//!
-//! `drop` and `invalid` refer to the numbers of the calls in the `Listing` that the reviewer was shown.
 
 mod calls;
 mod fields;
@@ -21,126 +23,148 @@ mod tokens;
 mod verdict;
 
 use markup::fences::closed_python_blocks;
-use records::{
-    reason::Reason,
-    review::{Fault, Listing, Opinion},
-};
-use replies::{follow_up_examples_block, generator_in, merged, program_in};
+use records::review::{Fault, Judgement, Judgements, Listing, Opinion};
+use replies::{follow_up_examples_block, merged};
 
 use self::{
-    calls::ListedCalls,
     fields::{LabelledField, fields},
     verdict::{ReviewerVerdict, explanation, lowercase_words},
 };
 
 pub use self::verdict::VERDICTS;
 
-/// Reads the last verdict of an answer, with its reason or its lists of calls. Returns `None` if there is no verdict,
-/// if it is unclear, or if it keeps the function without a word about its calls.
-pub fn read(text: &str, listing: &Listing) -> Option<Opinion> {
-    let all_fields = fields(text);
-    let last_verdict = all_fields.iter().rposition(|field| field.label == "verdict")?;
-    let final_fields = &all_fields[last_verdict..];
-    let (verdict, mut later_prose) = ReviewerVerdict::read(&final_fields[0].text)?;
+/// The label of a judgement's line.
+pub fn label_of(judgement: Judgement) -> &'static str {
+    match judgement {
+        Judgement::Correct => "buggy",
+        Judgement::Nontrivial => "trivial",
+        Judgement::Inferable => "not_inferable",
+        Judgement::Realistic => "drop",
+        Judgement::Name => "mask",
+    }
+}
 
-    // If the model has changed its mind, the fields before its last verdict are ignored.
-    let has_changed_mind = all_fields.iter().any(|field| is_other_verdict(field, verdict));
-    let valid_fields = if has_changed_mind { final_fields } else { &all_fields };
+/// What a reviewer has clearly said.
+#[derive(Debug, Default)]
+pub struct Answers {
+    /// The judgements that it has made.
+    answered: Judgements,
+    /// Those of them to which it has said yes.
+    objections: Judgements,
+    /// The indices of the executions that it does not drop.
+    pub kept: Option<Vec<usize>>,
+    sentence: String,
+}
 
-    let opinion = match verdict {
-        ReviewerVerdict::Keep => read_lists_of_calls(valid_fields, final_fields, listing, &mut later_prose)?,
-        ReviewerVerdict::Reject(reason) => {
-            let sentence = explanation(last_field(valid_fields, "reason"));
-            Opinion { fault: Some(Fault { reason, sentence }), ..Opinion::default() }
+impl Answers {
+    /// Whether the model has said yes to a judgement's question. `None` if that is unclear.
+    pub fn objects(&self, judgement: Judgement) -> Option<bool> {
+        self.answered.contains(judgement).then(|| self.objections.contains(judgement))
+    }
+
+    /// The number of judgements that the model has made.
+    pub fn count(&self) -> usize {
+        self.answered.iter().count()
+    }
+
+    /// Returns the opinion that follows from the `asked` judgements, or `None` if one that matters is missing. After a
+    /// fault, none does. Neither does the name, which stays unless the model clearly objects.
+    pub fn opinion(&self, asked: Judgements, listing: &Listing) -> Option<Opinion> {
+        let objections = || asked.iter().filter(|judgement| self.objections.contains(*judgement));
+        if let Some(reason) = objections().find_map(Judgement::fault) {
+            return Some(Opinion {
+                fault: Some(Fault { reason, sentence: self.sentence.clone() }),
+                ..Opinion::default()
+            });
         }
+        if !asked.without(self.answered.with(Judgement::Name)).is_empty() {
+            return None;
+        }
+
+        let judged_calls = self.kept.clone().filter(|_| asked.contains(Judgement::Realistic));
+        let masks_name = objections().any(|judgement| judgement == Judgement::Name);
+        Some(Opinion { kept: judged_calls.unwrap_or_else(|| listing.indices()), masks_name, ..Opinion::default() })
+    }
+
+    fn note(&mut self, judgement: Judgement, objects: bool) {
+        self.answered = self.answered.with(judgement);
+        if objects {
+            self.objections = self.objections.with(judgement);
+        }
+    }
+}
+
+/// Reads all judgements that an answer makes clearly.
+pub fn read(text: &str, listing: &Listing) -> Answers {
+    let all_fields = fields(text);
+    let verdict = last_verdict(&all_fields);
+    // If the model has changed its verdict, the fields before the last one are ignored.
+    let valid_fields = verdict.map_or(&all_fields[..], |(_, valid_fields)| valid_fields);
+
+    let mut answers = Answers { sentence: explanation(last_field(valid_fields, "reason")), ..Answers::default() };
+    for judgement in Judgements::ALL.iter().filter(|judgement| *judgement != Judgement::Realistic) {
+        let by_verdict = || Some(verdict?.0.fault() == Some(judgement.fault()?));
+        if let Some(objects) = yes_or_no(valid_fields, label_of(judgement)).or_else(by_verdict) {
+            answers.note(judgement, objects);
+        }
+    }
+
+    answers.kept = calls::kept_calls(valid_fields, listing);
+    if answers.kept.is_some() {
+        answers.note(Judgement::Realistic, false);
+    }
+    answers
+}
+
+/// Reads the lines with this label that begin with yes or no. Returns `None` unless they agree.
+fn yes_or_no(fields: &[LabelledField], label: &str) -> Option<bool> {
+    let read_word = |field: &LabelledField| match &lowercase_words(&field.text)[..] {
+        // The model has copied the question.
+        [yes, or, no, ..] if [yes, or, no] == ["yes", "or", "no"] => None,
+        [first, ..] if first == "yes" || first == "true" => Some(true),
+        [first, ..] if first == "no" || first == "false" => Some(false),
+        _ => None,
     };
 
+    let mut words = fields.iter().filter(|field| field.label == label).filter_map(read_word);
+    let first = words.next()?;
+    words.all(|word| word == first).then_some(first)
+}
+
+/// Returns the last verdict and the fields that belong to it. Returns `None` if there is none, or if it is unclear.
+fn last_verdict(all_fields: &[LabelledField]) -> Option<(ReviewerVerdict, &[LabelledField])> {
+    let position = all_fields.iter().rposition(|field| field.label == "verdict")?;
+    let final_fields = &all_fields[position..];
+    let (verdict, mut later_prose) = ReviewerVerdict::read(&final_fields[0].text)?;
+
     // The model might retract its verdict in free text, as in "Wait, it is buggy after all."
-    for field in final_fields.iter().filter(|field| matches!(field.label, "reason" | "mask")) {
-        if let Some((_, further_paragraphs)) = field.text.trim().split_once("\n\n") {
-            later_prose += further_paragraphs;
-        }
+    for field in &final_fields[1..] {
+        later_prose += field.text.trim().split_once("\n\n").map_or("", |(_, further_paragraphs)| further_paragraphs);
+        later_prose.push('\n');
     }
     if verdict.is_contradicted_by(&lowercase_words(&later_prose)) {
         return None;
     }
-    Some(opinion)
-}
 
-/// Whether the field is a verdict that is unclear, or differs from `verdict`.
-fn is_other_verdict(field: &LabelledField, verdict: ReviewerVerdict) -> bool {
-    field.label == "verdict" && ReviewerVerdict::read(&field.text).is_none_or(|(other, _)| other != verdict)
-}
-
-/// Reads the lists `drop` and `invalid` of an answer that keeps the function. `final_fields` are those from the last
-/// verdict on. If a list is among them, the prose after that list is appended to `later_prose`.
-fn read_lists_of_calls(
-    valid_fields: &[LabelledField],
-    final_fields: &[LabelledField],
-    listing: &Listing,
-    later_prose: &mut String,
-) -> Option<Opinion> {
-    let is_final = |label| last_field(final_fields, label).is_some();
-
-    let fields_with_drop = if is_final("drop") { final_fields } else { valid_fields };
-    let dropped = ListedCalls::read_dropped(fields_with_drop, listing)?;
-    let invalid = match last_field(valid_fields, "invalid") {
-        Some(field) => ListedCalls::read(field, listing)?,
-        None => ListedCalls::default(),
+    let is_other_verdict = |field: &LabelledField| {
+        field.label == "verdict" && ReviewerVerdict::read(&field.text).is_none_or(|(other, _)| other != verdict)
     };
-
-    for (label, list) in [("drop", &dropped), ("invalid", &invalid)] {
-        if is_final(label) {
-            later_prose.push_str(&list.prose);
-            later_prose.push('\n');
-        }
-    }
-    Some(Opinion { kept: dropped.other_indices(listing), invalid: invalid.indices, ..Opinion::default() })
-}
-
-/// Reads an answer that only has a list `drop`. Returns the indices of the executions that it does not drop.
-pub fn kept_calls(text: &str, listing: &Listing) -> Option<Vec<usize>> {
-    let dropped = ListedCalls::read_dropped(&fields(text), listing)?;
-    Some(dropped.other_indices(listing))
-}
-
-/// Whether a review says that the function's name is to be hidden from the prompt.
-pub fn masks_name(text: &str) -> bool {
-    let all_fields = fields(text);
-    let Some(field) = last_field(&all_fields, "mask") else { return false };
-    lowercase_words(&field.text).first().is_some_and(|word| word == "yes" || word == "true")
-}
-
-/// Reads an answer to the request for inputs. If it says `skip` in place of inputs, returns the function's fault.
-pub fn declined(text: &str) -> Option<Fault> {
-    let all_fields = fields(text);
-    let skip_line = last_field(&all_fields, "skip")?.text.trim().lines().next()?;
-    let in_snake_case = lowercase_words(skip_line).join("_");
-
-    let faults_of_review = VERDICTS.into_iter().filter_map(|(_, verdict)| verdict.fault());
-    let mut allowed_reasons = faults_of_review.chain([Reason::NeedsObjects]);
-    let reason = allowed_reasons.find(|reason| in_snake_case.starts_with(reason.as_str()))?;
-    Some(Fault { reason, sentence: explanation(last_field(&all_fields, "reason")) })
+    Some((verdict, if all_fields.iter().any(is_other_verdict) { final_fields } else { all_fields }))
 }
 
 fn last_field<'a>(fields: &'a [LabelledField], label: &str) -> Option<&'a LabelledField> {
     fields.iter().rfind(|field| field.label == label)
 }
 
-/// Adds the code in the answer `text` to an opinion about the function `name`: further inputs, a rewrite of the
-/// function, and a generator of inputs.
-pub fn with_code(opinion: Opinion, text: &str, name: &str) -> Opinion {
+/// Returns the calls in all code blocks of an answer, as code that builds the list `examples`.
+pub fn examples_in(text: &str) -> Option<String> {
     let blocks = closed_python_blocks(text);
-    let lists_of_inputs = blocks.iter().filter_map(|block| examples_in(block));
-    let examples = lists_of_inputs.reduce(|so_far, next| merged(&so_far, &next).unwrap_or(so_far));
-
-    let rewrite = program_in(text, name);
-    let generator = if opinion.fault.is_none() { generator_in(text, name) } else { None };
-    Opinion { examples, rewrite, generator, ..opinion }
+    let lists = blocks.iter().filter_map(|block| examples_in_block(block));
+    lists.reduce(|so_far, next| merged(&so_far, &next).unwrap_or(so_far))
 }
 
 /// Returns the inputs in a code block, as code that builds the list `examples`.
-fn examples_in(block: &str) -> Option<String> {
+fn examples_in_block(block: &str) -> Option<String> {
     if let Ok(examples) = follow_up_examples_block(block) {
         return Some(examples.source);
     }
@@ -158,10 +182,40 @@ fn examples_in(block: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use records::reason::Reason;
+
     use super::*;
 
     fn listing() -> Listing {
         Listing { calls: [10, 20, 30, 40].map(|index| (index, String::new())).into(), ..Listing::default() }
+    }
+
+    fn kept_calls(text: &str, listing: &Listing) -> Option<Vec<usize>> {
+        read(text, listing).kept
+    }
+
+    fn opinion(text: &str) -> Option<Opinion> {
+        read(text, &listing()).opinion(Judgements::ALL, &listing())
+    }
+
+    #[test]
+    fn each_judgement_is_read_apart() {
+        let text =
+            "reason: It adds.\n\n**Buggy:** No, it is fine.\ntrivial: yes\nNot inferable: yes or no.\ndrop: some";
+        let answers = read(text, &listing());
+        let expected = [Some(false), Some(true), None, None, None];
+        assert_eq!(Vec::from_iter(Judgements::ALL.iter().map(|judgement| answers.objects(judgement))), expected);
+
+        let fault = |asked| answers.opinion(asked, &listing()).map(|opinion| opinion.fault.map(|fault| fault.reason));
+        assert_eq!(fault(Judgements::ALL), Some(Some(Reason::Trivial)));
+        assert_eq!(
+            fault(Judgements::only(Judgement::Correct)),
+            Some(None),
+            "an answer that nobody asked for is ignored"
+        );
+        assert_eq!(fault(Judgements::only(Judgement::Inferable)), None);
+        assert_eq!(read("buggy: no\nbuggy: yes", &listing()).objects(Judgement::Correct), None);
+        assert_eq!(read(r#"{"buggy": true}"#, &listing()).objects(Judgement::Correct), Some(true));
     }
 
     #[test]
@@ -179,13 +233,13 @@ mod tests {
                     "drop: 2 - absurd; 3: garbled, 4 - x=1 crashes",
                     "drop: 2 3 4 because nobody passes 7771",
                     "drop:\n- 2, 3, 4 (absurd)",
-                    "## Drop\n\n- Call 2: absurd\n- 3: 1 is no text\n\n* **4**: [1] is too short\ninvalid:\n- 1",
-                    "{\"drop\": [\"2\", \"3\", \"4\"], \"invalid\": [1]}",
-                    "```json\n{\n \"drop\": [\n  2,\n  3,\n  4\n ],\n \"invalid\": [1]\n}\n```",
+                    "## Drop\n\n- Call 2: absurd\n- 3: 1 is no text\n\n* **4**: [1] is too short\nmask:\nno",
+                    "{\"drop\": [\"2\", \"3\", \"4\"], \"mask\": false}",
+                    "```json\n{\n \"drop\": [\n  2,\n  3,\n  4\n ],\n \"mask\": false\n}\n```",
                     "| drop | 2, 3, 4 |",
-                    "drop: 2-4\ninvalid: 1\n```python\n~~~~\ndrop: 1\n```",
+                    "drop: 2-4\nmask: no\n```python\n~~~~\ndrop: 1\n```",
                     "<drop>2, 3, 4</drop>",
-                    "2. drop: 2-4\n3. invalid: 1",
+                    "2. drop: 2-4\n3. mask: no",
                     "drop:\n- 2: absurd\n  since it is odd\n- Call 3\n  - garbled\n- 4",
                     "drop: [2, 3, 4]  # 1 is fine",
                     "drop: 2, 3, 4\n- 3: absurd\n\n1. Further calls follow.",
@@ -222,7 +276,7 @@ mod tests {
             "drop: 1\ndrop: 4",
             "drop: 1\nAlso drop: 4",
             "drop: 1\n\nExplanation:\n- Drop: No other calls.",
-            "drop: 1\ninvalid: none\n\nOn second thought, also drop 3.",
+            "drop: 1\nmask: no\n\nOn second thought, also drop 3.",
             "drop: 1, 4\n\nCorrection: call 4 is fine.",
             "drop:\n- Call 1: absurd\n- Call 2: this is fine",
             "drop: 2 calls (1 and 4)",
@@ -237,9 +291,7 @@ mod tests {
 
     #[test]
     fn the_last_verdict_counts_if_it_is_clear() {
-        let fault = |text: &str| {
-            read(text, &listing()).map(|opinion| opinion.fault.map(|fault| (fault.reason, fault.sentence)))
-        };
+        let fault = |text: &str| opinion(text).map(|opinion| opinion.fault.map(|fault| (fault.reason, fault.sentence)));
         let found = fault("Hm.\n**Verdict:** Not inferable\n**Reason:** `k` is arbitrary.");
         assert_eq!(found, Some(Some((Reason::NotInferable, "`k` is arbitrary.".into()))));
         for text in [
@@ -262,7 +314,6 @@ mod tests {
             "verdict: fine\ndrop: none",
             "verdict: not buggy\ndrop: none",
             "verdict: keep or buggy\ndrop: none",
-            "verdict: keep\ndrop: none\ninvalid: some",
             "verdict: keep\ndrop: none\n\nWait, it is buggy after all.",
             "verdict: buggy\ndrop: 1\n\nFinal verdict: keep",
         ] {
@@ -281,8 +332,8 @@ mod tests {
         ];
         for (line, expected) in cases {
             for text in [format!("verdict: keep\n{line}\ndrop: 1"), format!("verdict: keep\ndrop: 1\n{line}")] {
-                assert_eq!(read(&text, &listing()).map(|opinion| opinion.kept), Some(vec![20, 30, 40]), "{text}");
-                assert_eq!(masks_name(&text), expected, "{text}");
+                let read = opinion(&text).map(|opinion| (opinion.kept, opinion.masks_name));
+                assert_eq!(read, Some((vec![20, 30, 40], expected)), "{text}");
             }
         }
     }
@@ -291,19 +342,7 @@ mod tests {
     fn added_calls_count_in_any_block() {
         let text =
             "```python\n[dict(a=1)]\n```\n```python\nmore = [dict(a=2)]\n```\n```python\nexamples += [dict(a=3)]\n```";
-        let examples = with_code(Opinion::default(), text, "f").examples.unwrap_or_default();
+        let examples = examples_in(text).unwrap_or_default();
         assert_eq!(python::entries(&examples).map(|entries| entries.len()), Some(3), "{examples}");
-    }
-
-    #[test]
-    fn a_review_has_calls_and_a_rewrite() {
-        let text = "verdict: keep\ndrop: 1\ninvalid: 2\n```python\nexamples = [dict(a=1)]\n```\n```python\ndef f(a):\n    return a\n```";
-        let Opinion { kept, invalid, examples, rewrite, .. } =
-            with_code(read(text, &listing()).expect("it is clear"), text, "f");
-        assert_eq!((kept, invalid), (vec![20, 30, 40], vec![20]));
-        assert_eq!(
-            [examples, rewrite].map(Option::unwrap_or_default),
-            ["examples = [dict(a=1)]\n", "def f(a):\n    return a\n"]
-        );
     }
 }

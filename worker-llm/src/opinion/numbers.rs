@@ -21,15 +21,8 @@ const WORDS_THAT_TAKE_BACK: [&str; 5] = ["fine", "stay", "stays", "keep", "excep
 /// Next to the number of an unlisted call, these words suggest that the model is adding the call to the list.
 const WORDS_THAT_ADD: [&str; 5] = ["also", "drop", "same", "maybe", "perhaps"];
 
-/// A list of calls in the text of a field.
-pub struct NumberList {
-    pub numbers: BTreeSet<usize>,
-    /// The lines of the field that follow the list.
-    pub prose: String,
-}
-
 /// Reads the list in the text of a field. Returns `None` if there is no list, or if it is unclear.
-pub fn read(text: &str, call_count: usize) -> Option<NumberList> {
+pub fn read(text: &str, call_count: usize) -> Option<BTreeSet<usize>> {
     let mut lines = lines_without_indented_remarks(text);
     let first_line = lines.next().unwrap_or_default();
     let ListStart { mut numbers, is_open } = read_first_line(first_line, call_count)?;
@@ -62,7 +55,7 @@ pub fn read(text: &str, call_count: usize) -> Option<NumberList> {
         lines.next();
     }
 
-    Some(NumberList { numbers: numbers?, prose: lines.collect::<Vec<_>>().join("\n") })
+    numbers
 }
 
 /// Returns the trimmed lines of a text. In a list with bullets, an indented line that begins with no number continues

@@ -5,16 +5,13 @@
 use llm::Request;
 use markup::without_reasoning;
 use queue::stage::StageError;
-use records::{
-    Function,
-    review::{Listing, Opinion},
-};
+use records::{Function, review::Listing};
 use replies::functions_in;
 use serde_json::{Map, Value, json};
 
 use crate::{
-    model::{ModelWriter, SEED_MASK},
-    opinion,
+    model::{ModelWriter, SEED_MASK, affinity_of},
+    opinion::{self, Answers},
     prompt::{PromptTemplate, PromptVariables},
 };
 
@@ -62,6 +59,8 @@ pub struct Conversation<'a> {
     model: &'a ModelWriter,
     /// The name under which the tokens are counted.
     step: &'static str,
+    /// See [`Request::affinity`].
+    affinity: u64,
     /// The seed of the next request.
     seed: u64,
     /// The length of the prompt prefix that is the same for all functions. See [`Request::fixed_bytes`].
@@ -72,28 +71,50 @@ pub struct Conversation<'a> {
     pub completion_tokens: u64,
     /// Whether the token limit has cut an answer off.
     pub is_cut_off: bool,
+    /// Whether the last answer was usable.
+    pub is_usable: bool,
 }
 
 impl<'a> Conversation<'a> {
-    pub fn new(model: &'a ModelWriter, step: &'static str, seed: u64) -> Self {
-        Self { model, step, seed, fixed_bytes: 0, prompt_tokens: 0, completion_tokens: 0, is_cut_off: false }
+    /// `id` names the function that the question is about.
+    pub fn new(model: &'a ModelWriter, step: &'static str, id: &str, seed: u64) -> Self {
+        Self {
+            model,
+            step,
+            affinity: affinity_of(id),
+            seed,
+            fixed_bytes: 0,
+            prompt_tokens: 0,
+            completion_tokens: 0,
+            is_cut_off: false,
+            is_usable: false,
+        }
     }
 
-    /// Asks for the review of the function `name`. Returns `None` if the model gives no clear verdict.
-    pub async fn ask_for_review(
+    /// Asks for the judgements in `variables` about the function `name`. If one that matters is missing, the model is asked
+    /// once more, and its clearer answer counts.
+    pub async fn ask_for_judgements(
         &mut self,
         name: &str,
         listing: &Listing,
         variables: PromptVariables<'_>,
-    ) -> Result<Option<Opinion>, StageError> {
-        let prompt = self.word_question(&self.model.prompts().review, name, listing, variables)?;
+    ) -> Result<Answers, StageError> {
+        let prompt = self.word_question(&self.model.prompts().judge, name, listing, variables)?;
+        let asked = variables.asked;
+        let read = |text: &str| opinion::read(text, listing);
+        let is_usable = |text: &str| read(text).opinion(asked, listing).is_some();
 
-        let keys = ["verdict", "reason", "drop", "invalid"];
-        let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
-        let Some((mut opinion, answer)) = decided else { return Ok(None) };
+        let Some(first_answer) = self.ask(&prompt, None, &is_usable).await? else { return Ok(Answers::default()) };
+        if self.is_usable {
+            return Ok(read(&first_answer));
+        }
 
-        opinion.masks_name = opinion::masks_name(&answer);
-        Ok(Some(opinion::with_code(opinion, &answer, name)))
+        let keys = Vec::from_iter(["reason"].into_iter().chain(asked.iter().map(opinion::label_of)));
+        let follow_up = follow_up_prompt(&prompt, &first_answer, &keys);
+        let second_answer = self.ask(&follow_up, Some(&schema_of(&keys)), &is_usable).await?;
+
+        let [first, second] = [first_answer, second_answer.unwrap_or_default()].map(|text| read(&text));
+        Ok(if self.is_usable || second.count() > first.count() { second } else { first })
     }
 
     /// Renders a question about a listing, and notes how much of it is the same for all functions.
@@ -146,12 +167,15 @@ impl<'a> Conversation<'a> {
         self.completion_tokens += reply.completion_tokens;
         self.is_cut_off |= reply.finish_reason == "length";
 
-        Ok(reply.is_complete().then(|| without_reasoning(&reply.text)))
+        let text = reply.is_complete().then(|| without_reasoning(&reply.text));
+        self.is_usable = text.as_deref().is_some_and(is_usable);
+        Ok(text)
     }
 
     fn request(&self, prompt: &str) -> Request {
         Request {
             step: Some(self.step),
+            affinity: Some(self.affinity),
             fixed_bytes: Some(self.fixed_bytes),
             ..self.model.client().request(prompt, self.seed)
         }
@@ -173,8 +197,8 @@ fn schema_of(keys: &[&str]) -> Value {
     let schema_of_value = |key: &str| match key {
         "verdict" => json!({ "type": "string", "enum": opinion::VERDICTS.map(|(name, _)| name) }),
         "reason" => json!({ "type": "string" }),
-        // All other keys hold the numbers of calls.
-        _ => json!({ "type": "array", "items": { "type": "integer" } }),
+        "drop" => json!({ "type": "array", "items": { "type": "integer" } }),
+        _ => json!({ "type": "boolean" }),
     };
 
     let properties: Map<String, Value> = keys.iter().map(|&key| (key.to_owned(), schema_of_value(key))).collect();

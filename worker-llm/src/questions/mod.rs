@@ -1,7 +1,7 @@
-//! The model's side of a review. `worker-exec` says what to ask, and checks the answers.
+//! The models' side of a review. `worker-exec` says what to ask, and checks the answers.
 //!
-//! Most questions go to the reviewer, which sees the function and its calls. [`Question::Attempt`] goes to the blind
-//! reader.
+//! [`Question::Judge`] goes to the reviewer, and [`Question::Attempt`] to the blind reader. The writer gets all other
+//! questions, because the sandbox checks their answers.
 
 mod conversation;
 pub mod exam;
@@ -10,11 +10,11 @@ use llm::request_seed;
 use queue::stage::StageError;
 use records::{
     ExecutedFunction,
-    review::{Listing, Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
+    review::{Asked, Fix, Judgement, Judgements, Listing, Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
 };
-use replies::generator_in;
+use replies::{generator_in, program_in};
 
-use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts};
+use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts, role::Role};
 
 pub use self::conversation::{Conversation, LIMIT_FACTOR, has_code, prompt};
 
@@ -22,53 +22,65 @@ pub use self::conversation::{Conversation, LIMIT_FACTOR, has_code, prompt};
 /// prompt.
 pub const QUESTIONS: &str = include_str!("../../../prompts/questions.txt");
 
-/// Returns the reply of a worker whose model does not review.
-pub fn unanswered(ReviewRequest { executed, question, phase }: ReviewRequest) -> ReviewReply {
-    let answer = match question {
-        Question::Review(_) => ReviewAnswer::Review(None),
-        Question::Generator { .. } => ReviewAnswer::Generator(None),
-        Question::Attempt(_) => ReviewAnswer::Attempt(None),
-        Question::Questions(_) => ReviewAnswer::Questions(None),
-        Question::Calls(_) => ReviewAnswer::Calls(None),
-    };
-    ReviewReply { executed, answer, phase }
-}
+/// With this word, the writer says that it has no rewrite or no fix.
+const UNCHANGED: &str = "unchanged";
 
-/// The name under which the tokens of a question are counted.
-pub fn step_of(question: &Question) -> &'static str {
+/// The role of the model that answers a question.
+pub fn role_of(question: &Question) -> Role {
     match question {
-        Question::Review(_) => "review",
-        Question::Generator { .. } => "generator",
-        Question::Attempt(_) => "attempt",
-        Question::Questions(_) => "questions",
-        Question::Calls(_) => "calls",
+        Question::Judge { .. } => Role::Reviewer,
+        Question::Attempt(_) => Role::Reader,
+        Question::Fix { .. } | Question::FurtherCalls(_) | Question::Generator { .. } | Question::Rewrite(_) => {
+            Role::Writer
+        }
     }
 }
 
-/// Asks the model one question of a review.
+/// The name under which the tokens of a question are counted.
+pub fn step_of(request: &ReviewRequest) -> &'static str {
+    match request.phase {
+        Asked::Review => "review",
+        Asked::Fix => "fix",
+        Asked::FurtherCalls => "further_calls",
+        Asked::Generator(_) | Asked::BetterGenerator(_) => "generator",
+        Asked::Finds | Asked::Evidence => "calls",
+        Asked::Rewrite => "rewrite",
+        Asked::Attempt(_) => "attempt",
+    }
+}
+
+/// Asks the model one question of a review. It is not asked for the `untrusted` judgements.
 pub async fn answer(
     model: &ModelWriter,
     metrics: &Metrics,
     request: ReviewRequest,
+    untrusted: Judgements,
     run_seed: u64,
 ) -> Result<ReviewReply, StageError> {
+    let step = step_of(&request);
     let ReviewRequest { mut executed, question, phase } = request;
-    let step = step_of(&question);
-    let seed = request_seed(run_seed, &format!("{}/review", executed.function.id));
+    let id = executed.function.id.clone();
 
-    let mut conversation = Conversation::new(model, step, seed);
-    let answer = ask(&mut conversation, model.prompts(), &executed, &question).await?;
+    if let Question::Judge { listing, judgements } = &question
+        && judgements.without(untrusted).is_empty()
+    {
+        let opinion = Opinion { untrusted, kept: listing.indices(), ..Opinion::default() };
+        return Ok(ReviewReply { executed, answer: ReviewAnswer::Judge(Some(opinion)), phase });
+    }
+
+    let mut conversation = Conversation::new(model, step, &id, request_seed(run_seed, &format!("{id}/review")));
+    let answer = ask(&mut conversation, model.prompts(), &executed, &question, untrusted).await?;
 
     let generation = &mut executed.generation;
-    match question {
-        Question::Attempt(_) => generation.reader = Some(model.model().to_owned()),
-        _ => generation.reviewer = Some(model.model().to_owned()),
+    match role_of(&question) {
+        Role::Reviewer => generation.reviewer = Some(model.model().to_owned()),
+        Role::Reader => generation.reader = Some(model.model().to_owned()),
+        Role::Writer => {}
     }
     generation.prompt_tokens += conversation.prompt_tokens;
     generation.completion_tokens += conversation.completion_tokens;
 
-    let outcome = if conversation.is_cut_off { "cut_off" } else { outcome_label(&answer) };
-    count_answer(metrics, step, outcome, &executed.function.id);
+    count_answer(metrics, step, outcome_label(&answer, &conversation), &id);
     Ok(ReviewReply { executed, answer, phase })
 }
 
@@ -78,32 +90,54 @@ async fn ask(
     prompts: &Prompts,
     executed: &ExecutedFunction,
     question: &Question,
+    untrusted: Judgements,
 ) -> Result<ReviewAnswer, StageError> {
     let name = &executed.function.name;
     let generator = executed.review.as_ref().and_then(|review| review.generator.as_deref());
     let inputs_sentence = generator.and_then(inputs::wide::inputs_sentence);
     let variables = variables_of(executed, inputs_sentence.as_deref());
+    let has_code_or_declines = |text: &str| has_code(text) || text.to_lowercase().contains(UNCHANGED);
 
     Ok(match question {
-        Question::Review(listing) => ReviewAnswer::Review(conversation.ask_for_review(name, listing, variables).await?),
-        Question::Generator { listing, source, problem } => {
-            let variables = PromptVariables { answer: Some(source.trim_end()), problem: Some(problem), ..variables };
-            let prompt = conversation.word_question(&prompts.repair_generator, name, listing, variables)?;
+        Question::Judge { listing, judgements } => {
+            let asked = judgements.without(untrusted);
+            let answers =
+                conversation.ask_for_judgements(name, listing, PromptVariables { asked, ..variables }).await?;
+            ReviewAnswer::Judge(answers.opinion(asked, listing).map(|opinion| Opinion { untrusted, ..opinion }))
+        }
+        Question::Fix { listing, bug } => {
+            let variables = PromptVariables { problem: Some(bug), ..variables };
+            let prompt = conversation.word_question(&prompts.fix, name, listing, variables)?;
+            let text = conversation.ask(&prompt, None, &has_code_or_declines).await?.unwrap_or_default();
+            ReviewAnswer::Fix(
+                program_in(&text, name).map(|program| Fix { program, examples: opinion::examples_in(&text) }),
+            )
+        }
+        Question::FurtherCalls(listing) => {
+            let prompt = conversation.word_question(&prompts.further_calls, name, listing, variables)?;
+            let text = conversation.ask(&prompt, None, &|text| text.contains("examples")).await?;
+            ReviewAnswer::FurtherCalls(text.as_deref().and_then(opinion::examples_in))
+        }
+        Question::Generator { listing, refused } => {
+            let answer = refused.as_ref().map(|refused| refused.source.trim_end());
+            let problem = refused.as_ref().map(|refused| refused.problem.as_str());
+            let variables = PromptVariables { answer, problem, ..variables };
+            let prompt = conversation.word_question(&prompts.generator, name, listing, variables)?;
             let text = conversation.ask(&prompt, None, &has_code).await?;
             ReviewAnswer::Generator(text.and_then(|text| generator_in(&text, name)))
         }
+        Question::Rewrite(program) => {
+            let listing = Listing { program: program.clone(), ..Listing::default() };
+            let prompt = conversation.word_question(&prompts.rewrite, name, &listing, variables)?;
+            let text = conversation.ask(&prompt, None, &has_code_or_declines).await?;
+            ReviewAnswer::Rewrite(text.and_then(|text| program_in(&text, name)))
+        }
         Question::Attempt(sample_prompt) => {
-            let prompt = attempt_prompt(sample_prompt, name, inputs_sentence.as_deref());
+            // The reader's questions join the prompt only if the reviewer has found them realistic.
+            let are_judged = executed.review.as_ref().is_some_and(|review| review.has_judged(Judgement::Realistic));
+            let with_questions = || with_request_for_questions(sample_prompt, name, inputs_sentence.as_deref());
+            let prompt = if are_judged { with_questions() } else { sample_prompt.clone() };
             ReviewAnswer::Attempt(conversation.ask(&prompt, None, &has_code).await?)
-        }
-        Question::Questions(listing) => {
-            let prompt = conversation.word_question(&prompts.review_questions, name, listing, variables)?;
-            ReviewAnswer::Questions(judge_calls_of_reader(conversation, &prompt, name, listing).await?)
-        }
-        Question::Calls(listing) => {
-            let prompt = conversation.word_question(&prompts.review_calls, name, listing, variables)?;
-            let decided = conversation.decide(&prompt, &["drop"], |text| opinion::kept_calls(text, listing)).await?;
-            ReviewAnswer::Calls(decided.map(|(kept, _)| kept))
         }
     })
 }
@@ -122,9 +156,9 @@ fn variables_of<'a>(executed: &'a ExecutedFunction, inputs_sentence: Option<&'a 
     }
 }
 
-/// Returns the prompt for the blind reader. If possible, it tells the reader which inputs are valid, because the
-/// reviewer would drop calls with other inputs.
-fn attempt_prompt(sample_prompt: &str, name: &str, inputs_sentence: Option<&str>) -> String {
+/// Returns the prompt that also asks the blind reader for its questions. If possible, it tells the reader which inputs are
+/// valid, because the reviewer would drop calls with other inputs.
+fn with_request_for_questions(sample_prompt: &str, name: &str, inputs_sentence: Option<&str>) -> String {
     let unrestricted = format!("{sample_prompt}\n{}", QUESTIONS.trim_end());
     let Some(sentence) = inputs_sentence else { return unrestricted };
 
@@ -136,31 +170,15 @@ fn attempt_prompt(sample_prompt: &str, name: &str, inputs_sentence: Option<&str>
     format!("{unrestricted}\n\nAsk only about these inputs: {sentence}")
 }
 
-/// Asks the reviewer which calls of the blind reader to keep, and whether they show a fault of the function.
-async fn judge_calls_of_reader(
-    conversation: &mut Conversation<'_>,
-    prompt: &str,
-    name: &str,
-    listing: &Listing,
-) -> Result<Option<Opinion>, StageError> {
-    let keys = ["verdict", "reason", "drop"];
-    let decided = conversation.decide(prompt, &keys, |text| opinion::read(text, listing)).await?;
-    Ok(decided.map(|(opinion, text)| opinion::with_code(opinion, &text, name)))
-}
-
 /// Returns the label of an answer in the metrics: the fault that it names, or else whether it is usable.
-fn outcome_label(answer: &ReviewAnswer) -> &'static str {
-    let is_usable = match answer {
-        ReviewAnswer::Review(opinion) | ReviewAnswer::Questions(opinion) => {
-            if let Some(Opinion { fault: Some(fault), .. }) = opinion {
-                return fault.reason.as_str();
-            }
-            opinion.is_some()
-        }
-        ReviewAnswer::Generator(text) | ReviewAnswer::Attempt(text) => text.is_some(),
-        ReviewAnswer::Calls(kept) => kept.is_some(),
-    };
-    if is_usable { "usable" } else { "unusable" }
+fn outcome_label(answer: &ReviewAnswer, conversation: &Conversation) -> &'static str {
+    match answer {
+        _ if conversation.is_cut_off => "cut_off",
+        ReviewAnswer::Judge(Some(Opinion { fault: Some(fault), .. })) => fault.reason.as_str(),
+        ReviewAnswer::Judge(Some(_)) => "usable",
+        _ if conversation.is_usable => "usable",
+        _ => "unusable",
+    }
 }
 
 /// Counts an answer about the function `id`. For each step, the first answer that is cut off or unusable is logged.

@@ -39,24 +39,20 @@ impl LlmTask {
                 WriteTask::Write(_) => "inputs",
                 WriteTask::Repair(_) => "repair",
             },
-            Self::Review(request) => questions::step_of(&request.question),
+            Self::Review(request) => questions::step_of(request),
         }
     }
 
-    /// Whether the task's function is eligible for a review. It gets one only if the worker also has reviews enabled.
-    pub(super) fn may_be_reviewed(&self) -> bool {
-        match self {
-            Self::Write { is_reviewable, .. } => *is_reviewable,
-            Self::Derive(_) | Self::Switches(_) | Self::Review(_) => true,
-        }
+    /// Whether the task asks for judgements, which only a tested model may make.
+    pub(super) fn needs_grade(&self) -> bool {
+        matches!(self, Self::Review(request) if matches!(request.question, Question::Judge { .. }))
     }
 
     /// The role of the model that does the task.
     pub(super) fn role(&self) -> Role {
         match self {
             Self::Derive(_) | Self::Write { .. } => Role::Writer,
-            Self::Review(request) if matches!(request.question, Question::Attempt(_)) => Role::Reader,
-            Self::Review(_) => Role::Reviewer,
+            Self::Review(request) => questions::role_of(&request.question),
             Self::Switches(request) => match request.question {
                 SwitchQuestion::Write | SwitchQuestion::Repair { .. } => Role::Writer,
                 SwitchQuestion::Review { .. } | SwitchQuestion::Clarify { .. } => Role::Reviewer,

@@ -1,7 +1,7 @@
 //! The pipeline stage of worker-llm. It receives a task, and passes it to the code that asks the model.
 //!
 //! The work on a function begins in [`LlmWorker::process`]. `kinds` lists the tasks and their results, and
-//! `review_test` decides whether functions are reviewed.
+//! `review_test` decides which judgements the reviewer makes.
 
 mod kinds;
 mod review_test;
@@ -21,18 +21,13 @@ use records::{
     GeneratedInputs,
     fleet::{ServerGroup, ServerLoad, ServersByRole},
     reason::StageName,
+    review::Judgements,
 };
 use runtime::{error::Failure, saved_state};
 use tokio::sync::{OnceCell, watch};
 
 pub use self::kinds::{LlmResult, LlmTask};
-use crate::{
-    derive::derive,
-    questions::{self, exam::Grade},
-    roles::Role,
-    switches,
-    writer::Writer,
-};
+use crate::{derive::derive, grade::Grade, model::ModelWriter, questions, roles::Role, switches, writer::Writer};
 
 /// The file in which a run keeps how its reviewer has done in the test of `--review auto`.
 pub const GRADE_FILE: &str = "review.json";
@@ -43,7 +38,7 @@ pub const NEEDS_MODEL: &str = "--derive needs a model, and --writer builtin has 
 /// The pipeline stage that does every [`LlmTask`].
 pub struct LlmWorker {
     pub(crate) writer: Arc<Writer>,
-    /// The result of the test of `--review auto`. The first function waits for it.
+    /// The result of the test of `--review auto`. The first judgement waits for it.
     grade: OnceCell<Grade>,
     has_begun_test: AtomicBool,
     /// Why the worker has refused to derive a function, once it has.
@@ -61,36 +56,17 @@ impl Stage for LlmWorker {
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
     async fn process(&self, task: LlmTask, seed: u64) -> Result<StageDecision<LlmResult>, StageError> {
-        if task.may_be_reviewed() && self.must_postpone_test().await {
-            // A model that fails on the easy task is likely to fail the test too.
-            let as_if_reviewed = false;
-            let unreviewed = self.carry_out(task.clone(), seed, as_if_reviewed).await?;
-            if !self.reviews_are_on().await? {
-                return Ok(unreviewed);
-            }
-        }
-
-        let is_reviewed = if task.may_be_reviewed() { self.reviews_are_on().await } else { Ok(false) };
-
-        let test_waits_for_batch = matches!(is_reviewed, Err(StageError::Deferred));
-        if test_waits_for_batch && self.asks_ahead() {
-            // This only puts the task's request into the same batch, worded as if the model had passed its test.
-            let as_if_reviewed = true;
-            let _ = self.carry_out(task, seed, as_if_reviewed).await;
-            return Err(StageError::Deferred);
-        }
-
         self.tell_client_about_other_workers(&task);
-        self.carry_out(task, seed, is_reviewed?).await
+        self.carry_out(task, seed).await
     }
 
-    /// Takes the test of `--review auto` before the task begins. On a slow server, the test takes longer than an
+    /// Takes the test of `--review auto` before the first judgement. On a slow server, the test takes longer than an
     /// attempt at a task may.
     async fn prepare(&self, task: &LlmTask) -> Result<(), StageError> {
-        // With batches, `process` takes the test instead, so that the task's own request can join the same batch.
+        // With batches, `process` takes the test instead, because only that step can wait for a batch.
         let has_batches = self.writer.clients().any(Client::sends_batches);
-        if task.may_be_reviewed() && !has_batches && !self.must_postpone_test().await {
-            self.reviews_are_on().await?;
+        if task.needs_grade() && !has_batches {
+            self.untrusted_judgements().await?;
         }
         Ok(())
     }
@@ -140,14 +116,11 @@ impl Stage for LlmWorker {
 }
 
 impl LlmWorker {
-    /// Carries out one task. `is_reviewed` says whether the task's function gets a review.
-    async fn carry_out(
-        &self,
-        task: LlmTask,
-        seed: u64,
-        is_reviewed: bool,
-    ) -> Result<StageDecision<LlmResult>, StageError> {
+    async fn carry_out(&self, task: LlmTask, seed: u64) -> Result<StageDecision<LlmResult>, StageError> {
         let role = task.role();
+        let is_reviewed = self.has_reviews();
+        let untrusted = if task.needs_grade() { self.untrusted_judgements().await? } else { Judgements::default() };
+
         match task {
             LlmTask::Derive(request) => {
                 let model = self.model_for_deriving(role).map_err(|objection| self.refuse_to_derive(objection))?;
@@ -159,18 +132,16 @@ impl LlmWorker {
                 let reply = switches::answer(model, *request, seed, is_reviewed).await?;
                 Ok(StageDecision::Pass(LlmResult::Switches(Box::new(reply))))
             }
-            LlmTask::Write { task, .. } => {
-                let decision = self.writer.write(*task, seed, is_reviewed).await?;
-                let with_review_flag = decision.map(|inputs| GeneratedInputs { wants_review: is_reviewed, ..inputs });
+            LlmTask::Write { task, is_reviewable } => {
+                let wants_review = is_reviewed && is_reviewable;
+                let decision = self.writer.write(*task, seed).await?;
+                let with_review_flag = decision.map(|inputs| GeneratedInputs { wants_review, ..inputs });
                 Ok(with_review_flag.map(|inputs| LlmResult::Inputs(Box::new(inputs))))
             }
             LlmTask::Review(request) => {
-                let reply = match self.writer.model(role) {
-                    Some(model) if is_reviewed => {
-                        questions::answer(model, self.writer.metrics(), *request, seed).await?
-                    }
-                    _ => questions::unanswered(*request),
-                };
+                let model =
+                    self.writer.model(role).ok_or_else(|| StageError::Failed("a review needs a model".into()))?;
+                let reply = questions::answer(model, self.writer.metrics(), *request, untrusted, seed).await?;
                 Ok(StageDecision::Pass(LlmResult::Reply(Box::new(reply))))
             }
         }
@@ -223,7 +194,9 @@ impl LlmWorker {
         for model in &writer.models {
             model.client().recent().keep_in(state, model.role_name())?;
         }
-        let grade = saved_state::read_json(&state.join(GRADE_FILE))?;
+        let reviewer = writer.model(Role::Reviewer).map(ModelWriter::model).unwrap_or_default();
+        let of_retried_run = writer.settings.earlier_grade.clone().filter(|grade| grade.is_of(reviewer));
+        let grade = saved_state::read_json(&state.join(GRADE_FILE))?.or(of_retried_run);
 
         Ok(Self { state_folder: Some(state.to_owned()), ..Self::new(writer, grade) })
     }

@@ -1,51 +1,48 @@
-//! Decides whether a worker reviews functions, and whether it may derive new ones.
+//! Decides which judgements the reviewer makes, and whether the worker may derive new functions.
 //!
-//! With `--review auto`, both depend on the review test. The worker takes the test when its first function arrives. The
-//! result is the model's [`Grade`].
+//! With `--review auto`, both depend on the review test. The worker takes the test before its first judgement. The result
+//! is the model's [`Grade`].
 
 use std::sync::atomic::Ordering;
 
 use queue::stage::StageError;
+use records::review::Judgements;
 use runtime::{error::Failure, saved_state};
 
 use super::{GRADE_FILE, LlmWorker, NEEDS_MODEL};
-use crate::{
-    model::ModelWriter,
-    questions::exam::{self, Grade},
-    role::Role,
-    settings::ReviewMode,
-};
+use crate::{grade::Grade, model::ModelWriter, questions::exam, role::Role, settings::ReviewMode};
 
 impl LlmWorker {
-    /// Whether functions are reviewed. With `--review auto`, the first call takes the test.
-    pub(super) async fn reviews_are_on(&self) -> Result<bool, StageError> {
-        let mode = self.writer.settings.output.review;
-        let Some(reviewer) = self.writer.model(Role::Reviewer) else {
-            // A worker that serves another role leaves the test to the worker that has the reviewer.
-            let has_model = !self.writer.models.is_empty();
-            return Ok(has_model && mode != ReviewMode::Off);
-        };
-
-        let are_on = match mode {
-            ReviewMode::Auto => self.grade.get_or_try_init(|| self.take_test(reviewer)).await?.has_passed,
-            ReviewMode::On => true,
-            ReviewMode::Off => false,
-        };
-        self.writer.metrics().review_enabled.with_label_values(&[reviewer.model()]).set(are_on.into());
-        Ok(are_on)
+    /// Whether functions go through the steps of a review. Most of these need no test of a model.
+    pub(super) fn has_reviews(&self) -> bool {
+        let is_off = self.writer.settings.output.review == ReviewMode::Off;
+        if is_off {
+            self.show_in_metrics(Judgements::ALL);
+        }
+        !is_off && !self.writer.models.is_empty()
     }
 
-    /// Whether the test is due, but no server has made sense yet. A real function may still get a usable answer.
-    pub(super) async fn must_postpone_test(&self) -> bool {
-        let is_due = self.writer.settings.output.review == ReviewMode::Auto && !self.grade.initialized();
-        let (Some(writer), Some(reviewer)) = (self.writer.model(Role::Writer), self.writer.model(Role::Reviewer))
-        else {
-            return false;
+    /// Returns the judgements that the reviewer is not asked for. With `--review auto`, the first call takes the test.
+    pub(super) async fn untrusted_judgements(&self) -> Result<Judgements, StageError> {
+        let untrusted = match (self.writer.settings.output.review, self.writer.model(Role::Reviewer)) {
+            (ReviewMode::Auto, Some(reviewer)) => {
+                self.grade.get_or_try_init(|| self.take_test(reviewer)).await?.untrusted
+            }
+            (ReviewMode::On, _) => Judgements::default(),
+            _ => Judgements::ALL,
         };
+        self.show_in_metrics(untrusted);
+        Ok(untrusted)
+    }
 
-        let client = reviewer.client();
-        let writes_too = std::ptr::eq(writer.client(), client);
-        is_due && writes_too && !client.sends_batches() && !client.has_sensible_server().await
+    fn show_in_metrics(&self, untrusted: Judgements) {
+        if let Some(reviewer) = self.writer.model(Role::Reviewer) {
+            self.writer
+                .metrics()
+                .review_enabled
+                .with_label_values(&[reviewer.model()])
+                .set(untrusted.spare_review().into());
+        }
     }
 
     /// Takes the test, and saves and logs the grade.
@@ -64,7 +61,7 @@ impl LlmWorker {
 
     /// Takes the test if it is due. Returns false if the requests of the test have to wait for a batch.
     pub async fn is_tested(&self) -> bool {
-        !matches!(self.reviews_are_on().await, Err(StageError::Deferred))
+        !matches!(self.untrusted_judgements().await, Err(StageError::Deferred))
     }
 
     /// Whether the test is under way, so that functions wait for it.
@@ -72,9 +69,9 @@ impl LlmWorker {
         self.has_begun_test.load(Ordering::Relaxed) && !self.grade.initialized()
     }
 
-    /// Returns an explanation if the model has failed the test, so that reviews are switched off.
-    pub fn failed_test(&self) -> Option<String> {
-        self.grade.get()?.failure()
+    /// The result of the test, once it is known.
+    pub fn grade(&self) -> Option<&Grade> {
+        self.grade.get()
     }
 
     /// Whether the first requests of all functions can go into the same batch as the test.
@@ -88,7 +85,7 @@ impl LlmWorker {
     /// # Errors
     /// [`Failure::Usage`] if the model is not allowed to derive functions.
     pub async fn ensure_derives(&self) -> Result<(), Failure> {
-        match self.reviews_are_on().await {
+        match self.untrusted_judgements().await {
             Ok(_) => {}
             Err(StageError::Deferred) => return Ok(()),
             Err(error) => return Err(Failure::Unavailable(error.to_string())),

@@ -102,7 +102,7 @@ fn task(case: &mut Case) -> WriteTask {
         method: WriteMethod::Plain.into(),
         ..Generation::default()
     };
-    let inputs = GeneratedInputs { function, examples, generation, repairs_left, wants_review: false, declined: None };
+    let inputs = GeneratedInputs { function, examples, generation, repairs_left, wants_review: false };
     WriteTask::Repair(Box::new(RepairRequest { inputs, problem, keep }))
 }
 

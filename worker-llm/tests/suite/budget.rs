@@ -130,7 +130,7 @@ fn an_estimate_needs_no_server() {
     let mut reviewing = Estimate::new(&settings(&flags[..6]), 0, Default::default()).expect("the settings are valid");
     reviewing.add(&function("x")).expect("it renders");
     let text = reviewing.describe().expect("the price is valid");
-    assert_eq!([row(&text, "calls")[1], row(&text, "completion tokens")[1]], [5.0, 80.0]);
+    assert_eq!([row(&text, "calls")[1], row(&text, "completion tokens")[1]], [8.0, 140.0]);
     assert!(row(&text, "cost")[0] < row(&text, "cost")[1] && row(&text, "cost for a sample")[0] > 0.0, "{text}");
     let mut builtin =
         Estimate::new(&settings(&["--writer", "builtin"]), 0, Default::default()).expect("the settings are valid");

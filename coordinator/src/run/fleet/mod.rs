@@ -182,10 +182,9 @@ impl FleetCoordinator<'_> {
         let shards = self.settle_usage(link, result).await?;
         failpoint::pass("shards.all_written");
 
-        let mut adaptations = link.adaptations();
-        adaptations.extend(why_reviews_are_off(&plan));
         let model = identity.model.clone().unwrap_or_default();
-        let usage = RunUsage::new(link.budget, model, shards.total().accepted, adaptations);
+        let mut usage = RunUsage::new(link.budget, model, shards.total().accepted, link.adaptations());
+        usage.review_test = json!(plan.writing.grade);
         Ok(CompletedWork { shards, identity, usage })
     }
 
@@ -200,7 +199,8 @@ impl FleetCoordinator<'_> {
         let services = models.with(json!({ "python": plan.execution.python() }))?;
         let (run, identity) = self.job.open_run(self.setup, services, self.places, shards).await?;
 
-        self.monitor.status.send_modify(|status| status.reviews_off = why_reviews_are_off(plan));
+        let failed_test = plan.writing.grade.as_ref().and_then(Grade::failure);
+        self.monitor.status.send_modify(|status| status.reviews_off = failed_test);
         self.monitor.update(shards);
         self.job.follow(self.monitor.status.subscribe());
 
@@ -319,11 +319,6 @@ impl FleetCoordinator<'_> {
         let publish_last_status = self.monitor.publish(link.queue);
         link.end(keeps_queues, publish_last_status).await;
     }
-}
-
-/// Says why the run has no reviews, if the reviewer has failed its test.
-fn why_reviews_are_off(plan: &RunPlan) -> Option<String> {
-    plan.writing.grade.as_ref().and_then(Grade::failure)
 }
 
 fn phase_after(result: &Result<CompletedWork, Failure>) -> RunPhase {

@@ -162,8 +162,6 @@ async fn fill_from_offers(link: &FleetLink<'_>, draft: &mut RunPlan, failed_test
 struct FailedTests {
     /// The ids of the server groups on which the tests were taken.
     server_groups: BTreeSet<String>,
-    /// The last grade that these tests gave.
-    last_grade: Option<Grade>,
     /// The reason that the last halted examiner gave.
     last_halt: Option<String>,
 }
@@ -193,16 +191,13 @@ async fn try_review_test(
         match choose_examiner(link, draft, failed_tests) {
             Some(examiner) => break examiner,
             None if link.expects_more_workers() => sleep(CHECK_INTERVAL).await,
-            None => return accept_failed_tests(draft, failed_tests),
+            // No other servers are left to try.
+            None => return failed_tests.last_halt.take().map_or(Ok(()), |reason| Err(Failure::Unavailable(reason))),
         }
     };
 
     announce(link, draft, PlanStage::Draft { examiner: Some(examiner.worker.clone()) });
     match review_test::with_progress(link.budget, wait_for_test(link, &examiner.worker)).await {
-        ReviewTestEnd::Graded(grade) if grade.is_fault_of_server() => {
-            failed_tests.last_grade = Some(grade);
-            failed_tests.server_groups.insert(examiner.server_group);
-        }
         ReviewTestEnd::Halted(reason) => {
             failed_tests.last_halt = Some(reason);
             failed_tests.server_groups.insert(examiner.server_group);
@@ -211,17 +206,6 @@ async fn try_review_test(
         ReviewTestEnd::Abandoned => draft.writing.grade = None,
     }
     Ok(())
-}
-
-/// Puts the last grade of the failed tests into the draft. This is called when no other servers are left to try. Fails
-/// if there is no grade and an examiner has halted.
-fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> Result<(), Failure> {
-    draft.writing.grade = failed_tests.last_grade.take();
-
-    match failed_tests.last_halt.take() {
-        Some(reason) if draft.writing.needs_test() => Err(Failure::Unavailable(reason)),
-        _ => Ok(()),
-    }
 }
 
 /// Chooses the worker for the review test. The worker must have the reviewer's model, and is passed over if its servers

@@ -134,7 +134,9 @@ impl RetryArgs {
             first_shard: failed.next_shard,
         };
         let has_stages = from.join(dataset::stages::OUTCOMES).exists();
-        self.into_run(&run.identity, retry, folder, has_stages)?.run(context).await?;
+        let mut inner_run = self.into_run(&run.identity, retry, folder, has_stages)?;
+        inner_run.writer.earlier_grade = serde_json::from_value(run.usage["review_test"].clone())?;
+        inner_run.run(context).await?;
         Ok(Some(read_manifest(folder)?))
     }
 

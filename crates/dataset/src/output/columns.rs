@@ -66,10 +66,10 @@ pub const fn column(name: &'static str, column_type: ColumnType, description: &'
 }
 
 /// The columns of `data/`. They are the fields of [`records::Sample`].
-pub const SAMPLES: [Column; 39] = samples(ColumnType::Text, ColumnType::Text);
+pub const SAMPLES: [Column; 41] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
-pub const CHAT_SAMPLES: [Column; 39] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+pub const CHAT_SAMPLES: [Column; 41] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
 /// The further columns of `data/` in a run that has stored `legacy_columns`.
 pub const LEGACY: [Column; 2] = [
@@ -85,7 +85,7 @@ pub const DIFFICULTY: [Column; 3] = [
 ];
 
 /// Returns the columns of samples, with these types for the prompt and the completion.
-const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 39] {
+const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 41] {
     [
         column(
             "id",
@@ -156,7 +156,7 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 39] {
         column("prints", ColumnType::Flag, "whether `code` prints in some call; false if not measured").since(4),
         column("changes_arguments", ColumnType::Flag, "whether `code` changes an argument; false if not measured")
             .since(4),
-        column("reviewed", ColumnType::Flag, "whether a model has reviewed the function and its calls").since(4),
+        column("reviewed", ColumnType::Flag, "whether a trusted model has made all judgements of the function and its calls").since(4),
         column(
             "rewritten",
             ColumnType::Flag,
@@ -213,7 +213,7 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 39] {
         column(
             "mended",
             ColumnType::Flag,
-            "whether the reviewer has fixed a bug in the function; `code` is then the fixed one",
+            "whether a model has fixed a bug in the function; `code` is then the fixed one",
         )
         .since(9),
         column(
@@ -228,6 +228,20 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 39] {
             "whether the function has a name without meaning; `provenance` then has its own as `source_name`",
         )
         .since(11),
+        column(
+            "judgements",
+            ColumnType::Names,
+            "the judgements of a trusted model that the function has passed: `correct`, `nontrivial`, `inferable`, and \
+             `realistic` for its calls",
+        )
+        .since(13),
+        column(
+            "verdict",
+            ColumnType::OptionalText,
+            "the fault that the reviewer has found in the function: `buggy`, `trivial` or `not_inferable`; null if it has \
+             found none or was not asked",
+        )
+        .since(13),
         column(
             "meta",
             ColumnType::Json,

@@ -46,6 +46,8 @@ pub(crate) fn is_zero(count: &u64) -> bool {
 pub struct RunCounts {
     pub items: u64,
     pub accepted: u64,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub accepted_by_task: BTreeMap<String, u64>,
     pub rejected: u64,
     pub samples: u64,
     pub rejected_by_stage: BTreeMap<StageName, u64>,
@@ -84,6 +86,7 @@ impl RunCounts {
         self.completion_tokens += other.completion_tokens;
 
         self.by_step.add(&other.by_step);
+        add_counts(&mut self.accepted_by_task, &other.accepted_by_task);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_reason, &other.rejected_by_reason);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);
@@ -103,6 +106,18 @@ impl RunCounts {
     pub fn functions(&self) -> u64 {
         let rejected_by_collector = self.rejected_by_stage.get(&StageName::Collect).copied().unwrap_or(0);
         self.items.saturating_sub(rejected_by_collector)
+    }
+
+    /// Says how many functions have a sample of each task. Returns `None` for a run with one task, and if the counts of some
+    /// shards are not known by task.
+    pub fn describe_tasks(&self, identity: &runtime::manifest::Identity) -> Option<String> {
+        let tasks =
+            [Task::Induction, Task::Deduction, Task::Abduction].into_iter().filter(|task| has_task(identity, *task));
+        let count_of = |task: Task| self.accepted_by_task.get(task.as_str()).copied().unwrap_or(0);
+        let counts: Vec<String> = tasks.map(|task| format!("{} {}", task.as_str(), count_of(task))).collect();
+
+        let is_known = crate::compat::counts_by_task(identity);
+        (counts.len() > 1 && is_known).then(|| format!("Functions with a sample, by task: {}.", counts.join(", ")))
     }
 
     /// The part of `rejected` that says nothing about the functions. See [`Reason::is_failure`].

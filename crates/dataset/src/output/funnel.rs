@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub enum FunnelStep {
     /// The collector has rejected the item, before any request.
     Collecting,
-    /// The writer has declined the function, or has written nothing usable.
+    /// The writer has written nothing usable. Before format 13, it could also decline the function.
     Writing,
     /// Running the function gave too few usable results.
     Execution,

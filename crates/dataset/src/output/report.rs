@@ -53,6 +53,7 @@ pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> 
         "is_derived": run.identity.derive > 0,
         "has_inductions": has_task(&run.identity, Task::Induction),
         "counts": counts,
+        "by_task": counts.describe_tasks(&run.identity),
         "model": run.identity.model,
         "version": run.version,
         "identity": serde_json::to_string_pretty(&run.identity)?,

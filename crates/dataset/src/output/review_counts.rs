@@ -2,7 +2,10 @@
 
 use std::{fmt, ops::AddAssign};
 
-use records::{ExecutedFunction, Mark, review::Attempt};
+use records::{
+    ExecutedFunction, Mark,
+    review::{Attempt, Judgements},
+};
 use serde::{Deserialize, Serialize};
 
 use super::funnel::ModelObjection;
@@ -12,11 +15,16 @@ use crate::compat;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReviewCounts {
-    /// Functions with a usable review.
+    /// Functions that a trusted model has judged in every respect.
     pub reviewed: u64,
+    /// Functions whose review lacks some of the `untrusted` judgements.
+    pub partly_reviewed: u64,
+    /// The judgements that a reviewer was not asked for, because it had failed their part of the review test.
+    #[serde(skip_serializing_if = "Judgements::is_empty")]
+    pub untrusted: Judgements,
     /// Functions in which the reviewer has found a fault.
     pub rejected: u64,
-    /// Functions that the writer has declined.
+    /// Functions that the writer has declined. Only runs before format 13 have any.
     pub declined: u64,
     /// Functions that became samples without a review.
     pub accepted_unreviewed: u64,
@@ -28,7 +36,7 @@ pub struct ReviewCounts {
     pub rewritten: u64,
     /// Functions with a rewrite that was not taken.
     pub refused_rewrites: u64,
-    /// Functions that became samples after the reviewer fixed a bug.
+    /// Functions that became samples after a model fixed a bug.
     pub mended: u64,
     /// Functions whose fix was refused.
     pub refused_mendings: u64,
@@ -49,9 +57,24 @@ pub struct ReviewCounts {
 }
 
 impl ReviewCounts {
-    /// Whether no sample was reviewed.
+    /// The functions that have gone through a review, whole or in part.
+    pub fn seen(&self) -> u64 {
+        self.reviewed + self.partly_reviewed
+    }
+
+    /// Whether no sample has gone through a review.
     pub fn is_none(&self) -> bool {
-        self.reviewed == 0 || compat::has_only_declined_reviews(self.reviewed, self.rejected, self.accepted_unreviewed)
+        self.seen() == 0 || compat::has_only_declined_reviews(self.seen(), self.rejected, self.accepted_unreviewed)
+    }
+
+    /// Returns a sentence that says what the model could not judge, if there is anything.
+    pub fn describe_untrusted(&self) -> Option<String> {
+        (!self.untrusted.is_empty()).then(|| {
+            let subjects = self.untrusted.subjects();
+            format!(
+                "The model could not judge {subjects}, so only rules have checked that. --reviewer lets another model judge."
+            )
+        })
     }
 }
 
@@ -65,7 +88,9 @@ impl From<&ExecutedFunction> for ReviewCounts {
         }
 
         Self {
-            reviewed: 1,
+            reviewed: review.is_whole().into(),
+            partly_reviewed: (!review.is_whole()).into(),
+            untrusted: review.untrusted,
             declined: 0,
             rejected: review.fault.is_some().into(),
             accepted_unreviewed: 0,
@@ -89,6 +114,8 @@ impl From<&ExecutedFunction> for ReviewCounts {
 impl AddAssign for ReviewCounts {
     fn add_assign(&mut self, other: Self) {
         self.reviewed += other.reviewed;
+        self.partly_reviewed += other.partly_reviewed;
+        self.untrusted = self.untrusted.and(other.untrusted);
         self.rejected += other.rejected;
         self.declined += other.declined;
         self.accepted_unreviewed += other.accepted_unreviewed;
@@ -118,11 +145,18 @@ impl fmt::Display for ReviewCounts {
             return f.write_str("No model has reviewed these samples, so many are not worth training on.");
         }
 
-        write!(f, "Functions that a model has reviewed: {reviewed}; rejected: {rejected}; ")?;
+        write!(f, "Functions that a model has reviewed: {reviewed}; ")?;
+        if self.partly_reviewed > 0 {
+            write!(f, "only in part: {}; ", self.partly_reviewed)?;
+        }
+        write!(f, "rejected: {rejected}; ")?;
         write!(f, "rewritten: {rewritten}; with a generator: {generators}. ")?;
         write!(f, "Prompts in which its blind attempt found a gap: {attempts_differed}. ")?;
         write!(f, "Examples added for its questions: {questions}.")?;
 
+        if let Some(sentence) = self.describe_untrusted() {
+            write!(f, " {sentence}")?;
+        }
         if self.declined > 0 {
             write!(f, " Declined by the writer before any review: {}.", self.declined)?;
         }

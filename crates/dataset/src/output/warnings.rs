@@ -8,10 +8,18 @@ use runtime::manifest::{Identity, WorkerCount};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::counts::{RunCounts, RunManifest, has_task, is_snapshot};
+use super::{
+    counts::{RunCounts, RunManifest, has_task, is_snapshot},
+    review_counts::ReviewCounts,
+};
 
 /// The size of the input is only estimated, so a run that has seen this share may have seen all.
 const NEARLY_ALL: f64 = 0.95;
+
+/// A strong reviewer rejects up to half of the functions. One that rejects more than this share gets a warning.
+const MAX_REJECTED_SHARE: f64 = 0.7;
+/// With fewer reviews, that share says nothing.
+const MIN_REVIEWS_FOR_SHARE: u64 = 10;
 
 /// Returns one line for each thing that makes the samples less uniform or less checked than the user expects.
 pub fn about(run: &RunManifest) -> Vec<String> {
@@ -21,6 +29,8 @@ pub fn about(run: &RunManifest) -> Vec<String> {
     lines.extend(mixed_workers(&run.workers));
     if has_task(&run.identity, Task::Induction) {
         lines.extend(missing_reviews(&run.counts));
+        lines.extend(run.counts.review.describe_untrusted());
+        lines.extend(harsh_reviewer(&run.counts.review));
     }
     lines.extend(unchecked_abductions(run.counts.unchecked_abductions));
     lines
@@ -109,4 +119,18 @@ fn missing_reviews(counts: &RunCounts) -> Option<String> {
         0 => None,
         count => Some(format!("{count} of the {accepted} accepted functions have no usable review.")),
     }
+}
+
+/// Returns a line if the reviewer has rejected most functions. Their deductions and abductions stay, and would hide that.
+fn harsh_reviewer(review: &ReviewCounts) -> Option<String> {
+    let rejected = review.rejected;
+    let seen = review.seen();
+    let is_harsh = seen >= MIN_REVIEWS_FOR_SHARE && rejected as f64 > MAX_REJECTED_SHARE * seen as f64;
+
+    is_harsh.then(|| {
+        format!(
+            "The reviewer has rejected the inductions of {rejected} of the {seen} functions that it saw. Read some of its \
+             reasons with `case2code show` before you trust it."
+        )
+    })
 }

@@ -72,7 +72,7 @@ impl AssembledItem {
             index,
             program: function.program(),
             is_accepted: self.rows.is_ok(),
-            is_reviewed: self.counts.review.reviewed + self.counts.review.declined > 0,
+            is_reviewed: self.counts.review.seen() + self.counts.review.declined > 0,
             is_mended: self.counts.review.mended > 0 && is_collected,
         })
     }
@@ -143,8 +143,7 @@ fn counts_of_execution(executed: &ExecutedFunction) -> ShardSummary {
     let review = ReviewCounts::from(executed);
     let mut counts = ShardSummary { prompt_tokens, completion_tokens, review, ..ShardSummary::default() };
 
-    // A function that the model has declined runs with built-in inputs too. But a model has seen it, so it does not
-    // count.
+    // A function with built-in inputs does not count if a model has rejected it.
     if method.write == WriteMethod::Builtin && review.rejected + review.declined == 0 {
         counts.without_model = 1;
     }
@@ -167,12 +166,13 @@ fn count_as_accepted(counts: &mut ShardSummary, samples: &[Sample], tokens: u64)
     counts.items = 1;
     counts.accepted = 1;
     counts.samples = samples.len() as u64;
+    counts.accepted_by_task = samples.iter().map(|sample| (sample.task.clone(), 1)).collect();
     counts.review.mended = samples.iter().any(|sample| sample.traits.mended).into();
     counts.unchecked_abductions = samples.iter().filter(|sample| is_unchecked(sample)).count() as u64;
 
     // Only an induction needs a review.
     let has_induction = samples.iter().any(|sample| sample.task == Task::Induction.as_str());
-    counts.review.accepted_unreviewed = (has_induction && counts.review.reviewed == 0).into();
+    counts.review.accepted_unreviewed = (has_induction && counts.review.seen() == 0).into();
 }
 
 /// Names the model, the prompt and the Python version with which a function was executed.

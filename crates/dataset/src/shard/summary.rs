@@ -23,6 +23,9 @@ pub struct ShardSummary {
     pub items: u64,
     /// Functions that became samples.
     pub accepted: u64,
+    /// For each task, the functions that have a sample of it. Shards before format 13 lack this.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub accepted_by_task: BTreeMap<String, u64>,
     /// Samples. One function may have several.
     pub samples: u64,
     /// Rejected items by reason.
@@ -78,6 +81,7 @@ impl ShardSummary {
         RunCounts {
             items: self.items,
             accepted: self.accepted,
+            accepted_by_task: self.accepted_by_task.clone(),
             rejected: self.rejected.values().sum(),
             samples: self.samples,
             rejected_by_stage: self.rejected_by_stage.clone(),
@@ -135,6 +139,7 @@ impl ShardSummary {
         self.completion_tokens += other.completion_tokens;
 
         self.by_step.add(&other.by_step);
+        add_counts(&mut self.accepted_by_task, &other.accepted_by_task);
         add_counts(&mut self.rejected, &other.rejected);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);

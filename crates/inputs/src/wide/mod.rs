@@ -5,12 +5,17 @@
 //! `generate_wide` for the wide ones. [`combined`] makes one generator of both, so whoever draws fresh inputs gets both
 //! kinds. [`marked`] and [`split`] tell them apart again.
 //!
-//! No prompt shows a wide call. A wide call is a fair test if it runs only code that the examples run too. That can be
-//! checked without mutants, so no mutant is run on a wide call.
+//! For a function without a generator, heuristics make the wide calls from the known ones: see [`pushes`].
+//!
+//! No prompt shows a wide call. A generator's wide call is a fair test if it runs only code that the examples run too.
+//! That can be checked without mutants, so no mutant is run on it.
 
+mod beyond;
+mod longer;
 mod named;
 mod names;
 mod narrow;
+mod places;
 mod ranges;
 mod stretch;
 mod usage;
@@ -25,9 +30,10 @@ use records::{Call, Draws};
 use replies::value_in;
 
 pub use self::{
+    beyond::{Push, pushes},
     names::with_longer_names,
     narrow::{FEW_VALUES, narrow_parameters},
-    ranges::{lengths_in, most_telling},
+    ranges::{Direction, Ranges, lengths_in, most_telling},
     stretch::{is_stretched, stretched},
 };
 

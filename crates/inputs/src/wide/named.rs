@@ -27,6 +27,16 @@ impl NamedValues {
         }
     }
 
+    /// Whether a token is a word of several letters that the program does not name.
+    pub fn is_free_word(&self, token: &str) -> bool {
+        token.len() > 1 && token.chars().all(char::is_alphabetic) && !self.words.contains(&token.to_lowercase())
+    }
+
+    /// Whether the program names each of these numbers.
+    pub fn names_all(&self, numbers: &[f64]) -> bool {
+        numbers.iter().all(|number| self.numbers.contains(number))
+    }
+
     /// Whether the place has words, and the program names none of them.
     pub fn has_free_words(&self, values: &PlaceValues) -> bool {
         let is_code = |word: &String| self.words.contains(&word.to_lowercase());
@@ -39,7 +49,7 @@ impl NamedValues {
         if !values.has_whole_number {
             return false;
         }
-        let are_codes = values.numbers.iter().all(|number| self.numbers.contains(number));
+        let are_codes = self.names_all(&values.numbers);
         let top = largest(&values.numbers).unwrap_or(0.0);
         top == 2.0 || (top > 2.0 && !are_codes)
     }

@@ -5,12 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use python::literals::Literal;
 use records::Call;
 
+use super::places::{ArgumentPlace, walk};
+
 /// If fewer wide calls than this go beyond the ordinary ones in some direction, those that come closest are taken too.
 /// A prompt shows only some of the ordinary calls, so these wide calls may still go beyond the shown ones.
 const MIN_CALLS_BEYOND: usize = 3;
-
-/// A parameter, and the path from it to a nested value, such as `[*][0]` for the first field of each entry.
-type ArgumentPlace = (String, String);
 
 /// The values at one place.
 #[derive(Default)]
@@ -26,8 +25,8 @@ pub(super) struct PlaceValues {
 
 /// The values of some calls by their places.
 #[derive(Default)]
-pub(super) struct Ranges {
-    pub by_place: BTreeMap<ArgumentPlace, PlaceValues>,
+pub struct Ranges {
+    pub(super) by_place: BTreeMap<ArgumentPlace, PlaceValues>,
 }
 
 impl PlaceValues {
@@ -57,36 +56,43 @@ impl PlaceValues {
 }
 
 impl Ranges {
+    /// Collects the values of these calls.
     pub fn of<'a>(calls: impl IntoIterator<Item = &'a Call>) -> Self {
         let mut ranges = Self::default();
         for (name, source) in calls.into_iter().flatten() {
-            if let Some(value) = Literal::parse_with_code(source) {
-                ranges.add(name, "", &value);
-            }
+            let Some(argument) = Literal::parse_with_code(source) else { continue };
+            walk("", &argument, &mut |way, value| {
+                ranges.by_place.entry((name.clone(), way.to_owned())).or_default().add(value);
+            });
         }
         ranges
     }
 
-    fn add(&mut self, parameter: &str, way: &str, value: &Literal) {
-        self.by_place.entry((parameter.to_owned(), way.to_owned())).or_default().add(value);
-        match value {
-            Literal::List(items) | Literal::Set(items) => {
-                let inner = format!("{way}[*]");
-                items.iter().for_each(|item| self.add(parameter, &inner, item));
-            }
-            Literal::Tuple(items) | Literal::Code { values: items, .. } => {
-                for (at, item) in items.iter().enumerate() {
-                    self.add(parameter, &format!("{way}[{at}]"), item);
-                }
-            }
-            Literal::Dict(items) => {
-                for (key, item) in items {
-                    self.add(parameter, &format!("{way}.key"), key);
-                    self.add(parameter, &format!("{way}.value"), item);
-                }
-            }
-            _ => {}
+    /// Whether the calls have a number, a text or a collection anywhere. Otherwise no call can go beyond them.
+    pub fn are_open(&self) -> bool {
+        self.by_place.values().any(|values| !values.numbers.is_empty() || !values.lengths.is_empty())
+    }
+
+    /// Whether a text has digits that the `ordinary` calls lack at its place. Dates and other codes of a fixed form can go
+    /// beyond them only in this way.
+    pub fn has_new_digits(&self, ordinary: &Self) -> bool {
+        let mut texts = self.by_place.iter().filter(|(_, values)| !values.lengths.is_empty());
+        texts.any(|(place, values)| {
+            let known = ordinary.by_place.get(place).map(|known| &known.numbers[..]).unwrap_or_default();
+            values.numbers.iter().any(|number| !known.contains(number))
+        })
+    }
+
+    /// Returns the places and directions in which these calls go beyond the `ordinary` ones.
+    pub fn beyond(&self, ordinary: &Self) -> BTreeSet<(ArgumentPlace, Direction)> {
+        let mut found = BTreeSet::new();
+        for (place, values) in &self.by_place {
+            let Some(ordinary_values) = ordinary.by_place.get(place) else { continue };
+            let is_beyond =
+                |direction: &Direction| direction.excess(values, ordinary_values).is_some_and(|amount| amount > 0.0);
+            found.extend(Direction::ALL.into_iter().filter(is_beyond).map(|direction| (place.clone(), direction)));
         }
+        found
     }
 }
 
@@ -109,14 +115,32 @@ pub(super) fn distinct(numbers: &[f64]) -> usize {
     numbers.iter().map(|number| number.to_bits()).collect::<BTreeSet<_>>().len()
 }
 
-/// The directions in which a wide call can go beyond the ordinary calls: larger numbers, smaller numbers, greater lengths,
-/// and new words. Each function returns by how much it does, or `None` if the direction does not apply.
-const DIRECTIONS: [fn(&PlaceValues, &PlaceValues) -> Option<f64>; 4] = [
-    |wide, ordinary| Some(largest(&wide.numbers)? - largest(&ordinary.numbers)?),
-    |wide, ordinary| Some(smallest(&ordinary.numbers)? - smallest(&wide.numbers)?),
-    |wide, ordinary| Some(largest(&wide.lengths)? - largest(&ordinary.lengths)?),
-    |wide, ordinary| Some(wide.words.difference(&ordinary.words).count() as f64).filter(|count| *count > 0.0),
-];
+/// A way in which a wide call can go beyond the ordinary calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Direction {
+    /// It has a larger number.
+    Larger,
+    /// It has a smaller number.
+    Smaller,
+    /// It has a longer text or collection.
+    Longer,
+    /// It has a word that they lack.
+    NewWord,
+}
+
+impl Direction {
+    const ALL: [Self; 4] = [Self::Larger, Self::Smaller, Self::Longer, Self::NewWord];
+
+    /// By how much the `wide` values go beyond the `ordinary` ones. `None` if the direction does not apply to them.
+    fn excess(self, wide: &PlaceValues, ordinary: &PlaceValues) -> Option<f64> {
+        match self {
+            Self::Larger => Some(largest(&wide.numbers)? - largest(&ordinary.numbers)?),
+            Self::Smaller => Some(smallest(&ordinary.numbers)? - smallest(&wide.numbers)?),
+            Self::Longer => Some(largest(&wide.lengths)? - largest(&ordinary.lengths)?),
+            Self::NewWord => Some(wide.words.difference(&ordinary.words).count() as f64).filter(|count| *count > 0.0),
+        }
+    }
+}
 
 /// The indices of the `wide` calls that go beyond the `ordinary` ones. The calls are chosen round-robin over all pairs
 /// of a place and a direction, so any prefix of the list covers these pairs evenly.
@@ -126,9 +150,9 @@ pub fn most_telling<'a>(ordinary: impl IntoIterator<Item = &'a Call>, wide: &[&C
 
     let mut queues: Vec<Vec<usize>> = Vec::new();
     for (place, ordinary_values) in &ordinary_ranges.by_place {
-        for direction in DIRECTIONS {
+        for direction in Direction::ALL {
             let excess_of = |(call, ranges): (usize, &Ranges)| {
-                Some(Excess { call, amount: direction(ranges.by_place.get(place)?, ordinary_values)? })
+                Some(Excess { call, amount: direction.excess(ranges.by_place.get(place)?, ordinary_values)? })
             };
             queues.push(calls_to_take(wide_ranges.iter().enumerate().filter_map(excess_of).collect()));
         }

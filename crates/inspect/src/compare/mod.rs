@@ -6,6 +6,7 @@
 mod side;
 mod text;
 
+use assemble::Task;
 use runtime::error::Failure;
 use serde::Serialize;
 
@@ -16,14 +17,18 @@ use self::side::{RunFigures, Side, Verdict};
 #[derive(Serialize)]
 pub struct RunComparison {
     runs: [RunFigures; 2],
+    /// The agreement in the first task that both runs have.
     agreement: Agreement,
-    /// The functions that only one run has accepted, and then those that both have rejected for different reasons.
+    /// The agreements in their other tasks.
+    further_tasks: Vec<Agreement>,
+    /// In the first task, the functions that only one run has accepted, and then those that both have rejected for different reasons.
     differences: Vec<Difference>,
 }
 
-/// Counts the functions by their two verdicts.
+/// Counts the functions by their two verdicts in one task.
 #[derive(Default, Serialize)]
 struct Agreement {
+    task: Task,
     both_accept: u64,
     both_reject: u64,
     only_first_accepts: u64,
@@ -48,43 +53,58 @@ impl RunComparison {
     /// Reads both runs, and compares their verdicts.
     ///
     /// # Errors
-    /// A path is not the output of a run, or the runs have no function in common.
+    /// A path is not the output of a run, or the runs have no task or no function in common.
     pub fn of(first: StoredRun, second: StoredRun) -> Result<Self, Failure> {
-        let (first, mut second) = (Side::read(first)?, Side::read(second)?);
-        let mut agreement = Agreement::default();
-        let mut differences = Vec::new();
+        let first = Side::read(first)?;
+        let second = Side::read(second)?;
 
-        for (id, first) in first.verdicts {
-            let Some(second) = second.verdicts.remove(&id) else {
-                agreement.unpaired += 1;
-                continue;
-            };
-            agreement.add(&first, &second);
-            if first.reason != second.reason && !first.has_failed() && !second.has_failed() {
-                differences.push(Difference { id, first, second });
-            }
-        }
-        agreement.unpaired += second.verdicts.len() as u64;
-        agreement.kappa = agreement.find_kappa();
-        differences.sort_by_key(|difference| difference.first.reason.is_some() && difference.second.reason.is_some());
+        let common_tasks = first.tasks.iter().filter(|task| second.tasks.contains(task));
+        let mut by_task = common_tasks.map(|task| compare(&first, &second, *task));
+        let Some((agreement, differences)) = by_task.next() else {
+            return Err(Failure::Usage("the runs have no task in common; give both the same --task".into()));
+        };
+        let further_tasks = by_task.map(|(agreement, _)| agreement).collect();
 
         if agreement.judged() + agreement.failed == 0 {
             return Err(Failure::Usage(
                 "the runs have no function in common; give both the same input and --sample".into(),
             ));
         }
-        Ok(Self { runs: [first.figures, second.figures], agreement, differences })
+        Ok(Self { runs: [first.figures, second.figures], agreement, further_tasks, differences })
     }
+}
+
+/// Compares the verdicts of two runs in one task.
+fn compare(first: &Side, second: &Side, task: Task) -> (Agreement, Vec<Difference>) {
+    let mut agreement = Agreement { task, ..Agreement::default() };
+    let mut differences = Vec::new();
+
+    for (id, ending) in &first.endings {
+        let Some(other_ending) = second.endings.get(id) else { continue };
+        let [first, second] = [ending, other_ending].map(|ending| ending.verdict_for(task));
+        agreement.add(&first, &second);
+
+        let differs = first.is_accepted != second.is_accepted || first.reason != second.reason;
+        if differs && !first.has_failed() && !second.has_failed() {
+            differences.push(Difference { id: id.clone(), first, second });
+        }
+    }
+
+    let paired = agreement.judged() + agreement.failed;
+    agreement.unpaired = (first.endings.len() + second.endings.len()) as u64 - 2 * paired;
+    agreement.kappa = agreement.find_kappa();
+    differences.sort_by_key(|difference| difference.first.is_accepted == difference.second.is_accepted);
+    (agreement, differences)
 }
 
 impl Agreement {
     fn add(&mut self, first: &Verdict, second: &Verdict) {
-        let count = match (first.reason, second.reason) {
+        let count = match (first.is_accepted, second.is_accepted) {
             _ if first.has_failed() || second.has_failed() => &mut self.failed,
-            (None, None) => &mut self.both_accept,
-            (None, Some(_)) => &mut self.only_first_accepts,
-            (Some(_), None) => &mut self.only_second_accepts,
-            (Some(_), Some(_)) => &mut self.both_reject,
+            (true, true) => &mut self.both_accept,
+            (true, false) => &mut self.only_first_accepts,
+            (false, true) => &mut self.only_second_accepts,
+            (false, false) => &mut self.both_reject,
         };
         *count += 1;
     }

@@ -1,11 +1,15 @@
 //! Reads what a comparison needs of one run.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
+use assemble::Task;
 use dataset::{
     input::{self, Columns},
     output::{
-        counts::{RunCounts, RunManifest},
+        counts::{RunCounts, RunManifest, has_task},
         read,
     },
 };
@@ -30,8 +34,10 @@ pub struct StoredRun<'a> {
 /// One of the two runs.
 pub(super) struct Side {
     pub figures: RunFigures,
+    /// The tasks for which it makes samples.
+    pub tasks: Vec<Task>,
     /// By the id of the function. The collector's rejections are left out.
-    pub verdicts: BTreeMap<String, Verdict>,
+    pub endings: BTreeMap<String, Ending>,
 }
 
 /// What a run has yielded and cost.
@@ -65,9 +71,31 @@ pub(super) struct UnusableShare {
 }
 
 /// What has become of a function.
-#[derive(Default, Serialize)]
+#[derive(Default)]
+pub(super) struct Ending {
+    /// The tasks of its samples.
+    tasks: BTreeSet<String>,
+    /// The reason of its rejection, or else the fault that the reviewer has found.
+    reason: Option<Reason>,
+    detail: String,
+}
+
+impl Ending {
+    /// What has become of the function in one task. Its questions outlast a fault that costs it the induction.
+    pub fn verdict_for(&self, task: Task) -> Verdict {
+        if self.tasks.contains(task.as_str()) {
+            return Verdict { is_accepted: true, reason: None, detail: String::new() };
+        }
+        let concerns_task = self.tasks.is_empty() || task == Task::Induction;
+        Verdict { is_accepted: false, reason: self.reason.filter(|_| concerns_task), detail: self.detail.clone() }
+    }
+}
+
+/// What has become of a function in one task.
+#[derive(Serialize)]
 pub(super) struct Verdict {
-    /// `None` if it was accepted.
+    pub is_accepted: bool,
+    /// `None` if it was accepted, and if only its samples of other tasks are stored.
     pub reason: Option<Reason>,
     pub detail: String,
 }
@@ -89,28 +117,41 @@ impl Side {
             run.counts = counts;
         }
 
-        Ok(Self { figures: RunFigures::of(&run, named), verdicts: verdicts_in(path, run.counts.samples)? })
+        let all_tasks = [Task::Induction, Task::Deduction, Task::Abduction];
+        let tasks = all_tasks.into_iter().filter(|task| has_task(&run.identity, *task)).collect();
+        Ok(Self { figures: RunFigures::of(&run, named), tasks, endings: endings_in(path, run.counts.samples)? })
     }
 }
 
-fn verdicts_in(out: &Path, samples: u64) -> Result<BTreeMap<String, Verdict>, Failure> {
+fn endings_in(out: &Path, samples: u64) -> Result<BTreeMap<String, Ending>, Failure> {
     let mut tables = read::shard_files::<Rejection>(out)?;
     if samples > 0 {
         tables.extend(SampleFiles::find(out)?.files.into_iter().map(|file| file.path));
     }
 
-    let mut verdicts = BTreeMap::new();
+    let mut endings: BTreeMap<String, Ending> = BTreeMap::new();
     for table in tables {
-        for row in input::rows(&table, Some(&["id", "stage", "reason", "detail"])) {
+        for row in input::rows(&table, Some(&["id", "task", "verdict", "stage", "reason", "detail"])) {
             let (_number, row) = row?;
-            if text_in(&row, "stage") != "collect" {
-                let reason = row.get("reason").and_then(|reason| Reason::deserialize(reason).ok());
-                let verdict = Verdict { reason, detail: text_in(&row, "detail").to_owned() };
-                verdicts.insert(Sample::function_id_of(text_in(&row, "id")).to_owned(), verdict);
+            let stage = text_in(&row, "stage");
+            if stage == "collect" {
+                continue;
+            }
+
+            let ending = endings.entry(Sample::function_id_of(text_in(&row, "id")).to_owned()).or_default();
+            let reason = row.get("reason").or_else(|| row.get("verdict"));
+            ending.reason = reason.and_then(|reason| Reason::deserialize(reason).ok());
+            text_in(&row, "detail").clone_into(&mut ending.detail);
+
+            // Only a rejection has a stage. A sample without the column `task` is an induction.
+            if stage.is_empty() {
+                ending
+                    .tasks
+                    .insert(row.get("task").and_then(Value::as_str).unwrap_or(Task::Induction.as_str()).to_owned());
             }
         }
     }
-    Ok(verdicts)
+    Ok(endings)
 }
 
 fn text_in<'a>(row: &'a Columns, column: &str) -> &'a str {
@@ -126,7 +167,7 @@ impl RunFigures {
         Self {
             path: named.display().to_string(),
             writer: identity.model.clone(),
-            reviewer: reviewer.filter(|_| counts.review.reviewed > 0).map(str::to_owned),
+            reviewer: reviewer.filter(|_| counts.review.seen() > 0).map(str::to_owned),
             retries: identity.settings().get("retries").and_then(Value::as_array).map_or(0, Vec::len),
             functions: counts.functions(),
             accepted: counts.accepted,
@@ -154,7 +195,7 @@ fn unusable_shares(counts: &RunCounts) -> Vec<UnusableShare> {
     let share = |step, unusable, usable| UnusableShare { step, unusable, tried: unusable + usable };
     vec![
         share("inputs", without_inputs, written.saturating_sub(without_inputs)),
-        share("verdicts", rejected_as(&Reason::Unreviewed), review.reviewed),
+        share("verdicts", rejected_as(&Reason::Unreviewed), review.seen()),
         share("generators", review.refused_generators, review.generators),
         share("rewrites", review.refused_rewrites, review.rewritten),
         share("fixes", review.refused_mendings, review.mended),

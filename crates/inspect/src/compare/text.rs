@@ -13,10 +13,13 @@ const MAX_DETAIL_CHARS: usize = 160;
 impl fmt::Display for RunComparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write_figures(f)?;
-        self.agreement.write(f)?;
+        for agreement in [&self.agreement].into_iter().chain(&self.further_tasks) {
+            agreement.write(f)?;
+        }
 
         if !self.differences.is_empty() {
-            writeln!(f, "\nFunctions with different verdicts; `case2code show RUN ID` prints one:")?;
+            let task = self.agreement.task.as_str();
+            writeln!(f, "\nFunctions with different verdicts on their {task}; `case2code show RUN ID` prints one:")?;
         }
         for Difference { id, first, second } in self.differences.iter().take(MAX_LISTED) {
             writeln!(f, "{id}\n  A  {first}\n  B  {second}")?;
@@ -62,7 +65,7 @@ impl Agreement {
     fn write(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let agreeing = share(self.both_accept + self.both_reject, self.judged()).unwrap_or_else(|| "none".into());
         let kappa = self.kappa.map(|kappa| format!("; kappa {kappa:.2}, where 0 is chance and 1 is perfect"));
-        writeln!(f, "\nThe verdicts agree on {agreeing}{}.", kappa.unwrap_or_default())?;
+        writeln!(f, "\nFor {}s, the verdicts agree on {agreeing}{}.", self.task.as_str(), kappa.unwrap_or_default())?;
 
         let rows = [
             (self.both_accept, "accepted by both"),
@@ -83,7 +86,9 @@ impl Agreement {
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(reason) = self.reason else { return f.write_str("accepted") };
+        let Some(reason) = self.reason else {
+            return f.write_str(if self.is_accepted { "accepted" } else { "has only samples of other tasks" });
+        };
         write!(f, "{reason}: {:.MAX_DETAIL_CHARS$}", self.detail.lines().next().unwrap_or_default())
     }
 }

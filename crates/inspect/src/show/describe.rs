@@ -109,11 +109,14 @@ fn describe_mutants(executed: &ExecutedFunction) -> String {
 
 fn describe_review(executed: &ExecutedFunction) -> String {
     let counts = ReviewCounts::from(executed);
-    let Some(review) = executed.review.as_ref().filter(|_| counts.reviewed > 0) else { return String::new() };
+    let Some(review) = executed.review.as_ref().filter(|_| counts.seen() > 0) else { return String::new() };
 
     let mut text = format!("\n--- review: {} calls dropped, {} added", counts.dropped_calls, counts.added_calls);
     text += &format!("; blind attempt: {}\n", stored_name(review.attempt));
 
+    if !review.untrusted.is_empty() {
+        text += &format!("not judged: {}\n", review.untrusted.subjects());
+    }
     text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
     text.extend(review.refused_mending.iter().map(|problem| format!("the fixed function was refused: {problem}\n")));
     text.extend(review.refused_generator.iter().map(|problem| format!("a generator was refused: {problem}\n")));

@@ -28,12 +28,6 @@ impl Client {
         self.batches.as_ref().is_some_and(|batches| batches.mode.is_some())
     }
 
-    /// Whether a batch has answered this request.
-    pub async fn is_answered_in_batch(&self, request: &Request) -> bool {
-        let Some(batches) = &self.batches else { return false };
-        batches.answer(request).await.is_some_and(|result| result.is_ok())
-    }
-
     /// Returns the result of a request from an earlier batch, or else defers the request. Returns `None` if the caller
     /// should send the request to a server directly.
     pub(super) async fn ask_batches(&self, request: &Request) -> Option<Result<Reply, CallError>> {

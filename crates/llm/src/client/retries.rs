@@ -147,7 +147,7 @@ impl Client {
                 sleep(POLL_INTERVAL).await;
             }
 
-            let lease = self.pool.lease(pending.request.step, |server| pending.may_go_to(server)).await;
+            let lease = self.pool.lease(pending.request, |server| pending.may_go_to(server)).await;
             let reservation = lease.server.wait_for_rate_limiter(pending.request).await;
 
             // The permit may have expired while the request waited, or the server may have asked for a pause.

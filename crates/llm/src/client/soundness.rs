@@ -43,12 +43,6 @@ impl Client {
         if self.pool.members().any(PooledServer::gives_nothing_usable) { self.pool.lasting_outage() } else { None }
     }
 
-    /// Whether some server has given a usable answer, if only to the easy task.
-    pub async fn has_sensible_server(&self) -> bool {
-        self.take_baseline().await;
-        self.pool.members().any(PooledServer::is_trusted)
-    }
-
     /// Unless the model is proven, the first call gives the easy task to all servers, and waits until one has solved it
     /// or all have tried.
     pub(super) async fn take_baseline(&self) {

@@ -1,4 +1,5 @@
-//! Chooses the server for each request of one client: the least loaded one that works for that client.
+//! Chooses the server for each request of one client: the one that its affinity prefers, or else the least
+//! loaded one that works for that client.
 //!
 //! `member` keeps track of whether one server works for the client. If a server keeps timing out on the requests of one
 //! step, it gets that step's requests only when no other server is left.
@@ -14,6 +15,7 @@ use crate::{
     count_guard::CountGuard,
     health::{Circuit, ServedModel},
     http::Endpoint,
+    protocol::Request,
     servers::{ADJUST_INTERVAL, Servers, SlotWaiters},
 };
 
@@ -37,14 +39,13 @@ impl ServerPool {
         Self { servers, members, waiters }
     }
 
-    /// Waits until one of the allowed servers can take a request of this step, and takes a slot on the least loaded
-    /// one.
-    pub async fn lease(&self, step: Option<&str>, is_allowed: impl Fn(&PooledServer) -> bool) -> SlotLease<'_> {
+    /// Waits until one of the allowed servers can take a request, and takes a slot on the best one.
+    pub async fn lease(&self, request: &Request, is_allowed: impl Fn(&PooledServer) -> bool) -> SlotLease<'_> {
         let _waiter = CountGuard::new(&self.waiters.count);
         let mut slot_freed = std::pin::pin!(self.waiters.slot_freed.notified());
 
         loop {
-            if let Some(server) = self.least_loaded(step, &is_allowed)
+            if let Some(server) = self.best_for(request, &is_allowed)
                 && let Some(lease) = server.try_lease()
             {
                 return lease;
@@ -60,19 +61,25 @@ impl ServerPool {
         }
     }
 
-    /// Returns the allowed server with the smallest share of its slots in use, or `None` if none can take a request
-    /// now. A server that refuses requests comes last, because its quick refusals leave it with the lowest load.
+    /// Returns the best allowed server that has a free slot, or `None` if there is none. A request with an affinity has its
+    /// own order of the servers. For any other, the server with the smallest share of its slots in use is best. A server
+    /// that refuses requests comes last, because its quick refusals leave it with the lowest load.
     ///
     /// Servers that are too slow for the step are skipped, unless all others are resting.
-    fn least_loaded(&self, step: Option<&str>, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
-        let is_quick = |server: &PooledServer| !server.is_too_slow_for(step);
+    fn best_for(&self, request: &Request, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
+        let is_quick = |server: &PooledServer| !server.is_too_slow_for(request.step);
         let allowed = || self.members().filter(|server| is_allowed(server));
         let has_quick_server = allowed().any(|server| is_quick(server) && !server.is_resting());
 
         let candidates = allowed().filter(|server| is_quick(server) || !has_quick_server);
         let penalty = |server: &PooledServer| if server.is_refusing() { 1.0 } else { 0.0 };
-        let with_loads = candidates.filter_map(|server| Some((server, server.poll_load()? + penalty(server))));
-        let (server, _) = with_loads.min_by(|(_, load), (_, other_load)| load.total_cmp(other_load))?;
+        let cost_of = |server: &PooledServer| {
+            let load = server.poll_load()?;
+            Some(request.affinity.map_or(load, |affinity| rank_of(server, affinity)) + penalty(server))
+        };
+
+        let with_costs = candidates.filter_map(|server| Some((server, cost_of(server)?)));
+        let (server, _) = with_costs.min_by(|(_, cost), (_, other_cost)| cost.total_cmp(other_cost))?;
         Some(server)
     }
 
@@ -144,4 +151,12 @@ impl ServerPool {
         }
         self.outage()
     }
+}
+
+/// The place of a server in the order of an affinity, from 0 to 1. This is rendezvous hashing: all workers agree on the
+/// order, and a server that fails moves only its own requests.
+fn rank_of(server: &PooledServer, affinity: u64) -> f64 {
+    let hash = blake3::Hasher::new().update(&affinity.to_le_bytes()).update(server.endpoint.url.as_bytes()).finalize();
+    let [first, second, ..] = *hash.as_bytes();
+    f64::from(u16::from_le_bytes([first, second])) / 65_536.0
 }

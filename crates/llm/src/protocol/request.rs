@@ -24,6 +24,9 @@ pub struct Request {
     /// The length of the prefix that this prompt has in common with the prompts of other requests. With `None`, the
     /// provider decides what to cache.
     pub fixed_bytes: Option<usize>,
+    /// Requests with the same affinity go to the same server while it has a free slot, so that its prefix cache serves
+    /// them. With `None`, the least loaded server is chosen.
+    pub affinity: Option<u64>,
 }
 
 impl Request {
@@ -66,7 +69,7 @@ impl Request {
 
     /// Returns a request with this body. It belongs to no step.
     pub(crate) fn of_body(api: Api, body: Map<String, Value>) -> Self {
-        Self { api, body, step: None, fixed_bytes: None }
+        Self { api, body, step: None, fixed_bytes: None, affinity: None }
     }
 
     /// Returns the same request with another prompt and seed.
@@ -109,6 +112,11 @@ impl Request {
             Api::Chat => "/chat/completions",
             Api::Completion => "/completions",
         }
+    }
+
+    /// Lets this request, and all turns that are added to it, prefer the same server.
+    pub fn begin_conversation(&mut self) {
+        self.affinity = Some(u64::from_le_bytes(self.hash().as_bytes().as_chunks().0[0]));
     }
 
     /// Whether the request has more than one message.

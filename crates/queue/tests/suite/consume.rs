@@ -63,7 +63,6 @@ impl Stage for ScriptedStage {
                 examples: String::new(),
                 generation: generation(),
                 wants_review: false,
-                declined: None,
                 repairs_left: 0,
             })),
         }

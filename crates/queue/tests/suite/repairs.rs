@@ -81,7 +81,6 @@ impl Stage for Writer {
             generation: generation(),
             repairs_left,
             wants_review: false,
-            declined: None,
         }))
     }
 }
@@ -151,7 +150,6 @@ fn repair(index: u64) -> Message {
         generation: generation(),
         repairs_left: 1,
         wants_review: false,
-        declined: None,
     };
     Message::new(message(index).address, &RepairRequest { inputs, problem: "all failed".into(), keep: false })
 }

@@ -4,10 +4,129 @@ use serde::{Deserialize, Serialize};
 
 use crate::reason::Reason;
 
+/// A question about a function that no sandbox can answer. A model is trusted with each one apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Judgement {
+    /// Whether the function does what its author meant.
+    Correct,
+    /// Whether there is something to work out.
+    Nontrivial,
+    /// Whether examples can pin the function down.
+    Inferable,
+    /// Which calls a real caller would make.
+    Realistic,
+    /// Whether the function's name gives the answer away, or misleads.
+    Name,
+}
+
+impl Judgement {
+    /// The reason for which a function is rejected if it fails this judgement. The others reject no function.
+    pub fn fault(self) -> Option<Reason> {
+        match self {
+            Self::Correct => Some(Reason::Buggy),
+            Self::Nontrivial => Some(Reason::Trivial),
+            Self::Inferable => Some(Reason::NotInferable),
+            Self::Realistic | Self::Name => None,
+        }
+    }
+
+    /// What the judgement looks for, as messages name it.
+    pub fn subject(self) -> &'static str {
+        match self {
+            Self::Correct => "bugs",
+            Self::Nontrivial => "trivial functions",
+            Self::Inferable => "functions that cannot be inferred",
+            Self::Realistic => "unrealistic calls",
+            Self::Name => "telling names",
+        }
+    }
+}
+
+/// A set of judgements. It is stored as a list of their names.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<Judgement>", into = "Vec<Judgement>")]
+pub struct Judgements(u8);
+
+impl Judgements {
+    /// All judgements.
+    pub const ALL: Self = Self::OF_REVIEW.with(Judgement::Name);
+
+    /// A function counts as reviewed if a trusted model has made these judgements.
+    pub const OF_REVIEW: Self = Self::only(Judgement::Correct)
+        .with(Judgement::Nontrivial)
+        .with(Judgement::Inferable)
+        .with(Judgement::Realistic);
+
+    /// The set of one judgement.
+    pub const fn only(judgement: Judgement) -> Self {
+        Self(1 << judgement as u8)
+    }
+
+    /// The same set with one more judgement.
+    pub const fn with(self, judgement: Judgement) -> Self {
+        self.and(Self::only(judgement))
+    }
+
+    /// The judgements of both sets.
+    pub const fn and(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
+    /// The judgements that `other` lacks.
+    pub fn without(self, other: Self) -> Self {
+        Self(self.0 & !other.0)
+    }
+
+    /// Whether the set has this judgement.
+    pub fn contains(self, judgement: Judgement) -> bool {
+        self.with(judgement) == self
+    }
+
+    /// Whether the set has no judgement.
+    pub fn is_empty(&self) -> bool {
+        self.0 == 0
+    }
+
+    /// Whether a model that is not trusted with these judgements still makes a whole review.
+    pub fn spare_review(self) -> bool {
+        Self::OF_REVIEW.without(self) == Self::OF_REVIEW
+    }
+
+    /// The judgements, in the order of their declaration.
+    pub fn iter(self) -> impl Iterator<Item = Judgement> {
+        use Judgement::{Correct, Inferable, Name, Nontrivial, Realistic};
+        [Correct, Nontrivial, Inferable, Realistic, Name].into_iter().filter(move |judgement| self.contains(*judgement))
+    }
+
+    /// Lists what the judgements look for, as in "bugs, unrealistic calls".
+    pub fn subjects(self) -> String {
+        Vec::from_iter(self.iter().map(Judgement::subject)).join(", ")
+    }
+}
+
+impl FromIterator<Judgement> for Judgements {
+    fn from_iter<I: IntoIterator<Item = Judgement>>(judgements: I) -> Self {
+        judgements.into_iter().fold(Self::default(), Self::with)
+    }
+}
+
+impl From<Vec<Judgement>> for Judgements {
+    fn from(judgements: Vec<Judgement>) -> Self {
+        Self::from_iter(judgements)
+    }
+}
+
+impl From<Judgements> for Vec<Judgement> {
+    fn from(judgements: Judgements) -> Self {
+        judgements.iter().collect()
+    }
+}
+
 /// Why a model rejects a function.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fault {
-    /// `buggy`, `trivial`, `not_inferable` or `needs_objects`.
+    /// `buggy`, `trivial` or `not_inferable`. Records before format 13 may also have `needs_objects`.
     pub reason: Reason,
     /// The model's explanation.
     pub sentence: String,
@@ -30,23 +149,16 @@ pub enum Attempt {
     Unknown,
 }
 
-/// What a model says about a function. Nothing of it is checked yet.
+/// What the reviewer says about a function. It has only the judgements that the model is trusted with.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Opinion {
+    /// The judgements that the model is not trusted with. It was not asked for them.
+    pub untrusted: Judgements,
     /// Why the function must not become a sample.
     pub fault: Option<Fault>,
-    /// Indices of the executions to keep.
+    /// Indices of the executions to keep. Without a judgement of the calls, these are all listed ones.
     pub kept: Vec<usize>,
-    /// Indices of the executions whose input is invalid, but which the function handles on purpose.
-    pub invalid: Vec<usize>,
-    /// Python code that builds a list `examples` of further inputs.
-    pub examples: Option<String>,
-    /// A cleaner program. If there is a `fault`, this is the program in which the model has mended it.
-    pub rewrite: Option<String>,
-    /// Python code that defines `generate(rng)`, which makes random inputs for the function.
-    #[serde(default)]
-    pub generator: Option<String>,
     /// See [`Review::masks_name`](super::record::Review::masks_name).
-    #[serde(default)]
     pub masks_name: bool,
 }

@@ -1,8 +1,8 @@
 //! The review of an executed function: what goes to the model, what comes back, and what the record keeps of it.
 //!
-//! The reviewer judges the function and its calls, and writes a generator. The blind reader tries to write the
-//! function, and asks for the results of calls that it cannot infer from the prompt. The function that it writes is the
-//! *blind attempt*.
+//! The reviewer judges the function and its calls. The writer adds calls, a generator, a rewrite or a fix, which the
+//! sandbox checks. The blind reader tries to write the function, and asks for the results of calls that it cannot infer
+//! from the prompt. The function that it writes is the *blind attempt*.
 
 pub(crate) mod judgement;
 pub(crate) mod record;
@@ -10,7 +10,7 @@ pub(crate) mod record;
 use serde::{Deserialize, Serialize};
 
 pub use self::{
-    judgement::{Attempt, Fault, Opinion},
+    judgement::{Attempt, Fault, Judgement, Judgements, Opinion},
     record::{Review, Rewrite},
 };
 pub use crate::compat::Format4Marks;
@@ -33,6 +33,7 @@ pub struct ReviewRequest {
     #[serde(flatten)]
     pub executed: ExecutedFunction,
     /// What to ask.
+    #[serde(deserialize_with = "crate::compat::question")]
     pub question: Question,
     /// Where the review goes on once the answer has come.
     pub phase: Asked,
@@ -42,26 +43,33 @@ pub struct ReviewRequest {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, strum::AsRefStr, strum::VariantNames)]
 #[serde(rename_all = "snake_case")]
 pub enum Asked {
-    /// Waits for the review itself.
+    /// Waits for the reviewer's first opinion.
     Review,
-    /// Waits for a better generator. The reviewer's additions are applied to the calls once it has come.
+    /// Waits for the fix of a bug.
+    Fix,
+    /// Waits for further calls.
+    FurtherCalls,
+    /// Waits for a generator. The further calls run together with its own.
     Generator(Additions),
-    /// Waits for the reviewer to choose among the calls that the search for further inputs has found.
+    /// Waits for a better generator.
+    BetterGenerator(Additions),
+    /// Waits for the reviewer to choose among the further calls of a function without a generator, and those that
+    /// the search has found.
     Finds,
+    /// Waits for a cleaner version of the function.
+    Rewrite,
     /// Waits for a blind attempt at the prompt with this plan.
     Attempt(Box<PromptPlan>),
-    /// Waits for the reviewer to choose among the calls that the reader has asked for, and those that refute its
-    /// attempt.
+    /// Waits for the reviewer to choose among the new calls of the prompt, the calls that the reader has asked for,
+    /// and those that refute its attempt.
     Evidence,
 }
 
-/// What a reviewer has said about the function's calls, and what has not been applied to them yet.
+/// What the writer has added to a function, and what has not run yet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Additions {
     /// Further calls.
     pub calls: Vec<Call>,
-    /// See [`Opinion::invalid`].
-    pub invalid: Vec<usize>,
     /// A generator that works, but whose inputs vary too little. This generator is used if neither the model nor the
     /// built-in heuristics can make its inputs more varied.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -87,27 +95,54 @@ pub struct PromptPlan {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Question {
-    /// Judge the function and its calls, add calls and a generator, and rewrite it.
-    Review(Listing),
-    /// Mend a generator.
+    /// Judge the function or its calls. This is the only question for the reviewer.
+    Judge {
+        /// The function and the calls to judge.
+        listing: Listing,
+        /// What to judge, as far as the model is trusted with it.
+        judgements: Judgements,
+    },
+    /// Fix a bug.
+    Fix {
+        /// The function and some of its calls.
+        listing: Listing,
+        /// The reviewer's description of the bug.
+        bug: String,
+    },
+    /// Write calls that show the decisions of the code.
+    FurtherCalls(Listing),
+    /// Write a generator.
     Generator {
         /// The function and some of its calls.
         listing: Listing,
-        /// The source of the generator.
-        source: String,
-        /// What is wrong with the generator.
-        problem: String,
+        /// The generator to write again, if one has failed a check.
+        refused: Option<RefusedGenerator>,
     },
-    /// Answer this prompt, and name the calls whose results it leaves open.
+    /// Write this program more cleanly.
+    Rewrite(String),
+    /// Answer this prompt. This is the only question for the blind reader.
     Attempt(String),
-    /// Judge these calls of the reader, and the function once more.
-    Questions(Listing),
-    /// Judge only these calls: those that the search for further inputs has found, or those on which a blind attempt
-    /// has another result than the function.
-    Calls(Listing),
 }
 
-/// A function and some of its calls, as a reviewer sees them.
+/// A generator that has failed a check.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RefusedGenerator {
+    /// Its source.
+    pub source: String,
+    /// What is wrong with it.
+    pub problem: String,
+}
+
+/// A model's fix of a bug. Nothing of it is checked yet.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Fix {
+    /// The program without the bug.
+    pub program: String,
+    /// Python code that builds a list `examples` of calls whose results the fix should change.
+    pub examples: Option<String>,
+}
+
+/// A function and some of its calls, as a model sees them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Listing {
     /// The program without comments.
@@ -119,6 +154,13 @@ pub struct Listing {
     pub long_calls: Vec<String>,
 }
 
+impl Listing {
+    /// The indices of the listed executions.
+    pub fn indices(&self) -> Vec<usize> {
+        self.calls.iter().map(|(index, _)| *index).collect()
+    }
+}
+
 /// An executed function with the model's answer to a [`Question`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReviewReply {
@@ -126,6 +168,7 @@ pub struct ReviewReply {
     #[serde(flatten)]
     pub executed: ExecutedFunction,
     /// The answer.
+    #[serde(deserialize_with = "crate::compat::answer")]
     pub answer: ReviewAnswer,
     /// A copy of [`ReviewRequest::phase`].
     pub phase: Asked,
@@ -136,13 +179,15 @@ pub struct ReviewReply {
 #[serde(rename_all = "snake_case")]
 pub enum ReviewAnswer {
     /// The reviewer's opinion. Null if the answer is unusable.
-    Review(Option<Opinion>),
-    /// The source of the mended generator. Null if the answer has none.
+    Judge(Option<Opinion>),
+    /// Null if the answer has no fix.
+    Fix(Option<Fix>),
+    /// Python code that builds a list `examples`. Null if the answer has none.
+    FurtherCalls(Option<String>),
+    /// The source of the generator. Null if the answer has none.
     Generator(Option<String>),
-    /// An opinion of which only the fault, a mended program and the kept calls count. Null if the answer is unusable.
-    Questions(Option<Opinion>),
+    /// The cleaner program. Null if the answer has none.
+    Rewrite(Option<String>),
     /// The text of the reader's answer. Null if there is none, or if it was cut off.
     Attempt(Option<String>),
-    /// Indices of the executions to keep. Null if the answer is unusable.
-    Calls(Option<Vec<usize>>),
 }

@@ -2,17 +2,21 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::judgement::{Attempt, Fault};
+use super::judgement::{Attempt, Fault, Judgement, Judgements};
 use crate::{Call, Example, Execution, Mutant, compat::Format4Marks};
 
 /// What the reviewer has said about a function, and what running the code has shown about that.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Review {
+    /// The judgements that were not made, because the reviewer has failed their part of the review test.
+    #[serde(skip_serializing_if = "Judgements::is_empty")]
+    pub untrusted: Judgements,
     /// Why the function must not become a sample.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<Fault>,
-    /// Whether the writer has found that fault, beside inputs for the run's other tasks. No reviewer was asked then.
+    /// Whether the writer has found that fault, beside inputs for the run's other tasks. No reviewer was asked then. Only
+    /// records before format 13 have this.
     #[serde(skip_serializing_if = "crate::is_false")]
     pub is_by_writer: bool,
     /// Whether the function's name gives the answer away, or misleads.
@@ -69,6 +73,23 @@ pub struct Review {
     /// What format 4 stored in place of marks. Reading a record converts this to marks, and leaves it empty.
     #[serde(flatten, skip_serializing)]
     pub format_4: Format4Marks,
+}
+
+impl Review {
+    /// Whether a trusted model has made this judgement.
+    pub fn has_judged(&self, judgement: Judgement) -> bool {
+        !self.untrusted.contains(judgement)
+    }
+
+    /// Whether a trusted model has judged the function and its calls in every respect.
+    pub fn is_whole(&self) -> bool {
+        !self.is_by_writer && self.untrusted.spare_review()
+    }
+
+    /// The judgements that the function has passed. A function with a fault has passed none.
+    pub fn passed(&self) -> Judgements {
+        if self.fault.is_some() { Judgements::default() } else { Judgements::OF_REVIEW.without(self.untrusted) }
+    }
 }
 
 /// Another program for the same function, executed on the same inputs.

@@ -1,21 +1,22 @@
 //! Step 5: lets the blind reader attempt the prompt, and improves the prompt with what that shows.
 //!
 //! An attempt gives two kinds of reader calls: the calls that the reader asks about, and the calls on which its program
-//! differs from the function. These calls run, the reviewer judges them, and the prompt gains some of them. If the
-//! attempt has differed, the reader then gets the new prompt.
+//! differs from the function. These calls run, the reviewer judges them, and the prompt gains some of them. The
+//! reviewer also sees the writer's new calls in the prompt, because the writer may be a weaker model. If the attempt has
+//! differed, the reader then gets the new prompt.
 
 use assemble::review::{draft, listing};
 use inputs::search::Extent;
 use records::{
     Comparison, Execution, Origin,
-    review::{Additions, Asked, Opinion, PromptPlan, Question},
+    review::{Additions, Asked, Judgement, Judgements, Opinion, PromptPlan, Question},
 };
 
-use super::{Executed, Machine, ask, comparison::job_for_rewrite, end_review, run};
+use super::{Executed, Machine, ask, comparison::job_for_rewrite, end_review, judges_calls, run};
 use crate::{
     attempt,
     batch::{CallBatch, NewCall},
-    calls, generated_calls, mend, rewrite,
+    calls, generated_calls, rewrite,
     step::{ModelProgram, Phase, SandboxStep, Step},
 };
 
@@ -53,7 +54,7 @@ impl Machine {
 
     /// `answer` is `None` if the reader gave none, or if it was cut off.
     pub(super) fn take_attempt(&self, executed: Executed, plan: Box<PromptPlan>, answer: Option<String>) -> Step {
-        let Some(answer) = answer else { return end_review(executed) };
+        let Some(answer) = answer else { return self.ask_about_prompt(executed) };
 
         let (questions, text) =
             attempt::split_off_questions(&answer, &plan.function_name, &executed.function.parameters);
@@ -72,8 +73,7 @@ impl Machine {
         reader_calls.extend(counterexamples);
 
         if reader_calls.is_empty() {
-            // The reviewer has nothing to judge, which counts as a judgement that keeps no call.
-            return self.update_prompt(executed, Some(&[]));
+            return self.ask_about_prompt(executed);
         }
         run_reader_calls(executed, CallBatch { known: Vec::new(), new: reader_calls })
     }
@@ -108,7 +108,7 @@ impl Machine {
     fn handle_failed_reader_calls(&self, executed: Executed, batch: &CallBatch) -> Step {
         match batch.second_try() {
             Some(smaller_batch) if !smaller_batch.new.is_empty() => run_reader_calls(executed, smaller_batch),
-            _ => self.update_prompt(executed, None),
+            _ => self.ask_about_prompt(executed),
         }
     }
 
@@ -122,37 +122,47 @@ impl Machine {
         self.ask_about_reader_calls(executed, first_new)
     }
 
-    /// Asks the reviewer which of the reader's calls to keep. If the reader has asked questions, the reviewer also
-    /// judges the function once more. `first_new` is the index of the first call that this attempt has added.
+    /// Goes on after an attempt that has added no calls.
+    fn ask_about_prompt(&self, executed: Executed) -> Step {
+        let first_new = executed.executions.len();
+        self.ask_about_reader_calls(executed, first_new)
+    }
+
+    /// Asks the reviewer which of the reader's calls to keep, and which new calls of the prompt. If the reader has asked
+    /// questions, the reviewer also looks for a bug once more. `first_new` is the index of the first call that this
+    /// attempt has added.
     fn ask_about_reader_calls(&self, mut executed: Executed, first_new: usize) -> Step {
         let listing = listing(&executed, |index| attempt::is_listed(&executed, index, first_new), &self.assembler);
-        let listed: Vec<usize> = listing.calls.iter().map(|(index, _)| *index).collect();
+        let listed = listing.indices();
 
         let listed_calls = || listed.iter().map(|&index| &executed.executions[index]);
-        let question = if listed_calls().any(|call| call.origin == Some(Origin::Question)) {
-            Question::Questions(listing)
-        } else if listed_calls().any(attempt::needs_judgement) {
-            Question::Calls(listing)
-        } else {
+        let is_due = listed_calls().any(|call| {
+            attempt::needs_judgement(call)
+                || attempt::is_failed_guess(call)
+                || attempt::is_new_in_prompt(&executed, call)
+        });
+        if !is_due || !judges_calls(&executed) {
             return self.update_prompt(executed, None);
-        };
+        }
 
+        let mut judgements = Judgements::only(Judgement::Realistic);
+        if listed_calls().any(|call| call.origin == Some(Origin::Question)) {
+            judgements = judgements.with(Judgement::Correct);
+        }
         executed.review.get_or_insert_default().listed = listed;
-        ask(executed, Asked::Evidence, question)
+        ask(executed, Asked::Evidence, Question::Judge { listing, judgements })
     }
 
     /// `opinion` is `None` if the reviewer's answer was unusable.
     pub(super) fn take_second_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
-        let Some(opinion) = opinion else {
-            executed.review.get_or_insert_default().fault = None;
-            return self.update_prompt(executed, None);
-        };
-
-        mend::store_proposed_fix(&mut executed, &opinion);
-        // A user may keep the function in spite of its fault, and then gets it without the reader's calls.
-        let kept = if opinion.fault.is_some() { None } else { Some(&opinion.kept[..]) };
-        executed.review.get_or_insert_default().fault = opinion.fault;
-        self.update_prompt(executed, kept)
+        match opinion {
+            None => self.update_prompt(executed, None),
+            Some(Opinion { fault: None, kept, .. }) => self.update_prompt(executed, Some(&kept)),
+            Some(Opinion { fault, .. }) => {
+                executed.review.get_or_insert_default().fault = fault;
+                self.ask_for_fix(executed)
+            }
+        }
     }
 
     /// Applies the reviewer's judgement of the reader's calls, adds some of the `kept` ones to the prompt, and

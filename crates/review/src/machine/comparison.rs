@@ -1,13 +1,17 @@
 //! Step 4: compares a model's program with the function.
 //!
-//! The reviewer's rewrite is checked here. It must agree with the function on all calls, and then runs once more with
+//! The writer's rewrite is checked here. It must agree with the function on all calls, and then runs once more with
 //! its own mutants. The attempts of the blind reader are compared in the same way.
 
 use assemble::review::{planned, reference};
 use inputs::search::Extent;
-use records::{Comparison, ExecutedFunction, Function, review::Rewrite};
+use presentation::for_rewriting;
+use records::{
+    Comparison, ExecutedFunction, Function,
+    review::{Asked, Question, Rewrite},
+};
 
-use super::{Executed, Machine, run};
+use super::{Executed, Machine, ask, run};
 use crate::{
     batch::CallBatch,
     calls, rewrite,
@@ -15,11 +19,23 @@ use crate::{
 };
 
 impl Machine {
-    /// Begins the check of the proposed rewrite. Without one, goes on with the blind reader.
-    pub(super) fn check_rewrite(&self, mut executed: Executed) -> Step {
+    /// Asks for a rewrite, unless the function is derived, or has had its turn before its generator was removed.
+    pub(super) fn ask_for_rewrite(&self, mut executed: Executed) -> Step {
         calls::free_added_calls_for_tests(&mut executed);
 
-        let proposed = executed.review.get_or_insert_default().proposed_rewrite.take();
+        let review = executed.review.get_or_insert_default();
+        let earlier_rewrite = review.proposed_rewrite.take();
+        let has_had_prompt = !review.shown.is_empty();
+        if has_had_prompt || executed.function.lineage.is_some() {
+            return self.check_rewrite(executed, earlier_rewrite);
+        }
+
+        let program = for_rewriting(&executed.function.program());
+        ask(executed, Asked::Rewrite, Question::Rewrite(program))
+    }
+
+    /// Begins the check of the proposed rewrite. Without one, goes on with the blind reader.
+    pub(super) fn check_rewrite(&self, executed: Executed, proposed: Option<String>) -> Step {
         let Some(program) = proposed else { return self.ask_for_attempt(executed) };
 
         match rewrite::function_of(&program, &executed) {

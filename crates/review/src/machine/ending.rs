@@ -1,4 +1,4 @@
-//! Step 6: checks the calls for deductions and abductions, tries the reviewer's fix of a bug, and scores the answers of
+//! Step 6: checks the calls for deductions and abductions, tries the writer's fix of a bug, and scores the answers of
 //! the finished samples.
 //!
 //! To try a fix, the original and the fix run on the same calls. If the results differ in an acceptable way, the mended
@@ -125,7 +125,7 @@ pub(super) fn take_original_on_fix_calls(
     }
 
     // One call that cannot be built spoils the whole job. So the fix is proposed again, without the calls that the
-    // reviewer has named as witnesses of the bug. `Machine::next` passes the record to `conclude`, which tries it.
+    // writer has named as witnesses of the bug. `Machine::next` passes the record to `conclude`, which tries it.
     review.witnesses.clear();
     review.proposed_mending = Some(fix_inputs.function.program());
     Step::Done(ItemOutcome::Executed(original))

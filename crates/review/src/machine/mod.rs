@@ -3,11 +3,14 @@
 //! The steps are methods of [`Machine`]. They are in these modules, in the order in which a function goes through them:
 //!
 //! 1. `written_inputs` runs the first inputs, and asks the model to repair them if necessary.
-//! 2. `verdict` asks the reviewer.
-//! 3. `new_calls` runs the reviewer's calls, and those of its generator or of a search.
-//! 4. `comparison` checks the reviewer's rewrite. It also compares the attempts of the next step.
+//! 2. `verdict` asks the reviewer, and the writer for the fix of a bug.
+//! 3. `new_calls` asks the writer for further calls and a generator, and runs them. Without a generator, a search adds
+//!    calls, and `wide_tests` adds tests.
+//! 4. `comparison` asks the writer for a rewrite, and checks it. It also compares the attempts of the next step.
 //! 5. `blind_reader` lets a model attempt the prompt, and improves the prompt with what that shows.
-//! 6. `ending` checks the calls for questions, tries the reviewer's fix of a bug, and scores the samples' own answers.
+//! 6. `ending` checks the calls for questions, tries the fix of a bug, and scores the samples' own answers.
+//!
+//! A function without a review takes step 1, `wide_tests` and step 6.
 //!
 //! A method whose name starts with `take_` receives the result of a job or the answer to a question.
 //!
@@ -18,13 +21,14 @@ mod comparison;
 mod ending;
 mod new_calls;
 mod verdict;
+mod wide_tests;
 mod written_inputs;
 
 use assemble::Assembler;
 use records::{
     ExecutedFunction, ItemOutcome, Rejection, StageDecision,
     reason::Reason,
-    review::{Asked, Question, ReviewAnswer, ReviewRequest},
+    review::{Asked, Judgement, Question, ReviewAnswer, ReviewRequest},
 };
 
 pub use self::written_inputs::extent_for;
@@ -110,8 +114,9 @@ impl Machine {
         let result = decision.into_result();
 
         match phase {
-            Phase::RunningFinalMutants(batch) => verdict::take_final_mutants(executed, &batch, result.ok()),
+            Phase::RunningFinalMutants(batch) => self.take_final_mutants(executed, &batch, result.ok()),
             Phase::RunningNewCalls(job) => self.take_new_calls(executed, *job, result.ok()),
+            Phase::Widening(widening, after) => self.take_wide_calls(executed, *widening, after, result.ok()),
             Phase::RunningRewrite(rewrite) => self.take_rewrite_results(executed, *rewrite, result.ok()),
             Phase::RunningReaderCalls(batch) => self.take_reader_calls(executed, &batch, result.ok()),
             Phase::RunningRewriteOnReaderCalls(first_new) => {
@@ -129,14 +134,23 @@ impl Machine {
 
     fn take_answer(&self, executed: Executed, asked: Asked, answer: ReviewAnswer) -> Step {
         match (asked, answer) {
-            (Asked::Review, ReviewAnswer::Review(opinion)) => self.take_review(executed, opinion),
+            (Asked::Review, ReviewAnswer::Judge(opinion)) => self.take_review(executed, opinion),
+            (Asked::Fix, ReviewAnswer::Fix(fix)) => self.take_fix_proposal(executed, fix),
+            (Asked::FurtherCalls, ReviewAnswer::FurtherCalls(examples)) => {
+                self.take_further_calls(executed, &examples.unwrap_or_default())
+            }
             (Asked::Generator(additions), ReviewAnswer::Generator(source)) => {
+                self.take_first_generator(executed, additions, source)
+            }
+            (Asked::BetterGenerator(additions), ReviewAnswer::Generator(source)) => {
                 self.run_generator(executed, additions, source.map(CandidateGenerator::after_repair))
             }
-            (Asked::Finds, ReviewAnswer::Calls(kept)) => self.take_kept_finds(executed, &kept.unwrap_or_default()),
+            (Asked::Finds, ReviewAnswer::Judge(opinion)) => {
+                self.take_kept_finds(executed, &opinion.unwrap_or_default().kept)
+            }
+            (Asked::Rewrite, ReviewAnswer::Rewrite(program)) => self.check_rewrite(executed, program),
             (Asked::Attempt(plan), ReviewAnswer::Attempt(text)) => self.take_attempt(executed, plan, text),
-            (Asked::Evidence, ReviewAnswer::Questions(opinion)) => self.take_second_review(executed, opinion),
-            (Asked::Evidence, ReviewAnswer::Calls(kept)) => self.update_prompt(executed, kept.as_deref()),
+            (Asked::Evidence, ReviewAnswer::Judge(opinion)) => self.take_second_review(executed, opinion),
             _ => reject_as_out_of_order(&executed),
         }
     }
@@ -146,6 +160,11 @@ impl Machine {
 fn ask(executed: Executed, asked: Asked, question: Question) -> Step {
     let request = ReviewRequest { executed: *executed, question, phase: asked };
     Step::Ask(ModelStep::Review(Box::new(request)))
+}
+
+/// Whether the reviewer is trusted to tell realistic calls from others.
+fn judges_calls(executed: &ExecutedFunction) -> bool {
+    executed.review.as_ref().is_some_and(|review| review.has_judged(Judgement::Realistic))
 }
 
 /// Returns the step that runs a job. `phase` comes back with the result.
@@ -186,14 +205,8 @@ mod tests {
         ] {
             let function = Function { name: "f".into(), code: code.into(), ..Function::default() };
             let generation = Generation { method: method.into(), ..Generation::default() };
-            let input = GeneratedInputs {
-                function,
-                examples: String::new(),
-                generation,
-                repairs_left: 0,
-                wants_review,
-                declined: None,
-            };
+            let input =
+                GeneratedInputs { function, examples: String::new(), generation, repairs_left: 0, wants_review };
             assert_eq!(extent_for(&input), expected, "{input:?}");
         }
     }

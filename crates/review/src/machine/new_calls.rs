@@ -1,28 +1,58 @@
-//! Step 3: runs the written calls together with those that the reviewer has added and those of its generator.
+//! Step 3: asks the writer for further calls and for a generator, and runs their calls together with the written ones.
 //!
 //! A generator that fails a check goes back to the model once. Without a usable generator, a search adds calls. The
-//! reviewer then judges these finds.
+//! reviewer then judges these finds and the further calls, if it is trusted with that.
 
 use assemble::review::{listing, reference};
 use inputs::{search::Extent, wide};
 use records::{
     Draws, Execution, Mark, Origin, WriteMethod,
-    review::{Additions, Asked, Question},
+    review::{Additions, Asked, Judgement, Judgements, Listing, Question, RefusedGenerator},
 };
 
-use super::{Executed, Machine, ask, run, verdict::end_unmeasured};
+use super::{Executed, Machine, ask, judges_calls, run, verdict::end_unmeasured};
 use crate::{
     batch::{CallBatch, has_only_literals},
     calls, generated_calls,
     generator_checks::{self, DrawnCalls},
     generator_source,
-    step::{CandidateGenerator, NewCallsJob, Phase, SandboxStep, Step},
+    step::{AfterWidening, CandidateGenerator, NewCallsJob, Phase, SandboxStep, Step},
 };
 
-/// A request to repair a generator shows this many calls, so that the model sees which types to pass.
-const CALLS_FOR_REPAIR: usize = 6;
+/// A request for calls or for a generator shows this many calls, so that the model sees which types to pass.
+const CALLS_FOR_WRITER: usize = 6;
 
 impl Machine {
+    pub(super) fn ask_for_further_calls(&self, executed: Executed) -> Step {
+        let listing = self.listing_for_writer(&executed);
+        ask(executed, Asked::FurtherCalls, Question::FurtherCalls(listing))
+    }
+
+    /// Keeps the further calls for later, and asks for a generator.
+    pub(super) fn take_further_calls(&self, mut executed: Executed, examples: &str) -> Step {
+        let additions = calls::read_additions(&mut executed, examples);
+        let listing = self.listing_for_writer(&executed);
+        ask(executed, Asked::Generator(additions), Question::Generator { listing, refused: None })
+    }
+
+    pub(super) fn take_first_generator(
+        &self,
+        mut executed: Executed,
+        additions: Additions,
+        source: Option<String>,
+    ) -> Step {
+        if source.is_none() {
+            executed.review.get_or_insert_default().refused_generator = Some("the answer has no generator".into());
+        }
+        self.run_generator(executed, additions, source.map(CandidateGenerator::first))
+    }
+
+    fn listing_for_writer(&self, executed: &Executed) -> Listing {
+        let mut listing = listing(executed, |_| true, &self.assembler);
+        listing.calls.truncate(CALLS_FOR_WRITER);
+        listing
+    }
+
     /// Checks the source of a generator, and runs it. Without a generator, falls back on an earlier one that was only
     /// too narrow, and then on the search.
     pub(super) fn run_generator(
@@ -36,9 +66,7 @@ impl Machine {
         }
         let Some(generator) = generator else { return self.run_calls_with_search(executed, additions) };
 
-        let rewrite =
-            executed.review.as_ref().and_then(|review| review.proposed_rewrite.as_deref()).unwrap_or_default();
-        let source = match generator_source::checked(&generator.source, &executed.function, rewrite) {
+        let source = match generator_source::checked(&generator.source, &executed.function) {
             Ok(source) => source,
             Err(problem) => return self.refuse_generator(executed, additions, generator, problem),
         };
@@ -98,9 +126,9 @@ impl Machine {
             return self.run_generator(executed, additions, fallback);
         }
 
-        let mut listing = listing(&executed, |_| true, &self.assembler);
-        listing.calls.truncate(CALLS_FOR_REPAIR);
-        ask(executed, Asked::Generator(additions), Question::Generator { listing, source: generator.source, problem })
+        let listing = self.listing_for_writer(&executed);
+        let refused = Some(RefusedGenerator { source: generator.source, problem });
+        ask(executed, Asked::BetterGenerator(additions), Question::Generator { listing, refused })
     }
 
     /// Runs the calls of a function that has no generator.
@@ -119,16 +147,18 @@ impl Machine {
             results.into_iter().partition(|call| call.origin == Some(Origin::Model));
         let NewCallsJob { additions, generator, screened_count, .. } = job;
         let Some(generator) = generator else {
-            calls::add_reviewed(&mut updated, added, &additions.invalid);
-            return self.ask_about_finds(updated, generated_or_found);
+            let first_new = updated.executions.len();
+            calls::add_reviewed(&mut updated, added);
+            calls::append_finds(&mut updated, generated_or_found);
+            return self.ask_about_new_calls(updated, first_new);
         };
 
         if let Err(problem) = check_generated_results(&generator, &generated_or_found) {
             return self.refuse_generator(executed, additions, generator, problem);
         }
-        calls::add_reviewed(&mut updated, added, &additions.invalid);
+        calls::add_reviewed(&mut updated, added);
         generated_calls::add(&mut updated, wide::combined(&generator.source), generated_or_found, screened_count);
-        self.check_rewrite(updated)
+        self.ask_for_rewrite(updated)
     }
 
     /// Goes on after a job in which not all calls have run.
@@ -146,23 +176,24 @@ impl Machine {
         }
     }
 
-    /// Adds the finds of the search to the record, and asks the reviewer which of them to keep.
-    fn ask_about_finds(&self, mut executed: Executed, finds: Vec<Execution>) -> Step {
-        let first_find = executed.executions.len();
-        calls::append_finds(&mut executed, finds);
+    /// Asks the reviewer which of the further calls and the finds to keep. They begin at the index `first_new`.
+    fn ask_about_new_calls(&self, mut executed: Executed, first_new: usize) -> Step {
+        if !judges_calls(&executed) {
+            return self.widen(executed, AfterWidening::Rewrite);
+        }
 
-        let listing = listing(&executed, |index| index >= first_find, &self.assembler);
-        executed.review.get_or_insert_default().listed = (first_find..executed.executions.len()).collect();
+        let listing = listing(&executed, |index| index >= first_new, &self.assembler);
+        executed.review.get_or_insert_default().listed = (first_new..executed.executions.len()).collect();
         if listing.calls.is_empty() {
             return self.take_kept_finds(executed, &[]);
         }
-        ask(executed, Asked::Finds, Question::Calls(listing))
+        ask(executed, Asked::Finds, Question::Judge { listing, judgements: Judgements::only(Judgement::Realistic) })
     }
 
     pub(super) fn take_kept_finds(&self, mut executed: Executed, kept: &[usize]) -> Step {
         let finds = std::mem::take(&mut executed.review.get_or_insert_default().listed);
         calls::drop_where(&mut executed, |index, _| finds.contains(&index) && !kept.contains(&index));
-        self.check_rewrite(executed)
+        self.widen(executed, AfterWidening::Rewrite)
     }
 }
 

@@ -6,16 +6,15 @@
 use assemble::review::is_hopeless;
 use inputs::search::Extent;
 use records::{
-    GeneratedInputs, ItemOutcome, Rejection, RepairRequest, StageDecision, WriteMethod,
+    GeneratedInputs, ItemOutcome, Rejection, StageDecision, WriteMethod,
     derive::{Derivation, FailedAnswer, Seed},
     reason::{Reason, StageName},
-    review::{Opinion, Review},
 };
 
-use super::{Executed, Machine, end_review};
+use super::{Executed, Machine};
 use crate::{
     derive, repair,
-    step::{ModelStep, Record, SandboxStep, Step},
+    step::{AfterWidening, ModelStep, Record, SandboxStep, Step},
 };
 
 impl Machine {
@@ -29,28 +28,8 @@ impl Machine {
         }
     }
 
-    /// Runs the inputs. A model may have declined the function instead of writing inputs. If `--skip-filters` or one of
-    /// the run's tasks wants such a function, the model has to write inputs after all.
-    pub(super) fn run_written_inputs(&self, mut inputs: Box<GeneratedInputs>) -> Step {
-        let assembler = &self.assembler;
-        let verdict = inputs.declined.as_ref().map(|fault| fault.reason);
-        let is_skipped = verdict.is_some_and(|reason| assembler.skips(reason));
-        let suits_questions =
-            assembler.asks_questions() && verdict.is_some_and(|reason| !assembler.rejects_questions_for(reason));
-
-        if self.has_inputs_for_questions(&inputs) {
-            inputs.declined.take_if(|_| is_skipped);
-        } else if is_skipped || suits_questions {
-            let request = RepairRequest { inputs: *inputs, problem: "No input has worked.".into(), keep: true };
-            return Step::Ask(ModelStep::Repair(Box::new(request)));
-        }
-
+    pub(super) fn run_written_inputs(&self, inputs: Box<GeneratedInputs>) -> Step {
         Step::Run(Record::Written(inputs.clone()), first_job(inputs))
-    }
-
-    /// Whether the model has written inputs for deductions and abductions, whatever its verdict on an induction is.
-    fn has_inputs_for_questions(&self, inputs: &GeneratedInputs) -> bool {
-        self.assembler.asks_questions() && inputs.generation.method.write != WriteMethod::Builtin
     }
 
     /// Asks for a repair if the inputs are no good, and otherwise goes on with the review.
@@ -58,22 +37,12 @@ impl Machine {
         if let Some(request) = repair::request_for(inputs, &decision, &self.assembler) {
             return Step::Ask(ModelStep::Repair(Box::new(request)));
         }
-        let mut executed = match decision {
+        let executed = match decision {
             StageDecision::Pass(executed) => executed,
             StageDecision::Reject(rejection) => return Step::Done(ItemOutcome::Rejected(rejection)),
         };
 
-        // A model that has declined the function has given its verdict already.
-        if inputs.declined.is_some() && self.has_inputs_for_questions(inputs) {
-            let review = Review { fault: inputs.declined.clone(), is_by_writer: true, ..Review::default() };
-            executed.review = Some(Box::new(review));
-            return self.end_with_mutants(executed, Extent::Fingerprint);
-        }
-        if inputs.declined.is_some() {
-            let opinion = Opinion { fault: inputs.declined.clone(), ..Opinion::default() };
-            return self.take_review(executed, Some(opinion));
-        }
-        if inputs.wants_review { self.ask_for_review(executed) } else { end_review(executed) }
+        if inputs.wants_review { self.ask_for_review(executed) } else { self.widen(executed, AfterWidening::End) }
     }
 }
 
@@ -99,17 +68,17 @@ pub(super) fn first_job(inputs: Box<GeneratedInputs>) -> SandboxStep {
     SandboxStep::Execute(inputs, extent)
 }
 
-/// Decides whether the sandbox searches for further inputs when the written ones run. It does not if a reviewer will
+/// Decides whether the sandbox searches for further inputs when the written ones run. It does not if a review will
 /// add inputs, or if the function will be rejected anyway.
 pub fn extent_for(inputs: &GeneratedInputs) -> Extent {
-    if mutants_run_after_review(inputs) || inputs.declined.is_some() || is_hopeless(&inputs.function, false) {
+    if mutants_run_after_review(inputs) || is_hopeless(&inputs.function, false) {
         Extent::Fingerprint
     } else {
         Extent::Full
     }
 }
 
-/// Whether a model has written the inputs, and a review follows. The mutants then run only once, after the reviewer has
+/// Whether a model has written the inputs, and a review follows. The mutants then run only once, after the review has
 /// added its calls.
 fn mutants_run_after_review(inputs: &GeneratedInputs) -> bool {
     inputs.wants_review && inputs.generation.method.write != WriteMethod::Builtin

@@ -62,6 +62,7 @@ impl FunctionResults {
             behaviour: findings.behaviour,
             review: None,
             lacks_verdict: false,
+            needs_wide_tests: true,
             mismatch: None,
             variants: None,
             original: None,

@@ -203,7 +203,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
         method: WriteMethod::Plain.into(),
         ..Generation::default()
     };
-    GeneratedInputs { function, examples, generation, repairs_left: 0, wants_review: false, declined: None }
+    GeneratedInputs { function, examples, generation, repairs_left: 0, wants_review: false }
 }
 
 /// Runs a record and returns the result as JSON.

@@ -26,6 +26,7 @@ pub fn lines(run: &RunManifest, notes: impl Iterator<Item = String>, destination
         format!("{items} items = {accepted} accepted ({samples} samples) + {rejected} rejected, in {seconds:.1} s"),
     ];
 
+    lines.extend(run.counts.describe_tasks(&run.identity));
     lines.extend(commonest_reasons(&run.counts));
     lines.extend(failures(&run.counts));
     lines.extend(notes);

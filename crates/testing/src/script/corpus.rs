@@ -14,11 +14,11 @@ pub(super) const BUG: &str = "in items[1:]";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, AsRefStr, EnumIter, EnumString)]
 #[strum(serialize_all = "snake_case")]
 pub enum Course {
-    /// The reviewer fixes its bug.
+    /// Its bug is fixed.
     Mended,
     /// Every answer is right.
     Kept,
-    /// The writer skips it.
+    /// The reviewer finds it trivial.
     Declined,
     /// Its first inputs fail. As a parent, it needs a second request.
     Repaired,
@@ -26,13 +26,13 @@ pub enum Course {
     Unusable,
     /// Its review has no verdict.
     Unreviewed,
-    /// The reviewer finds its bug, and has no fix.
+    /// The reviewer finds its bug, and the writer has no fix.
     Buggy,
     /// The fix of its bug crashes.
     BadlyMended,
     /// Its bug is fixed only after the questions of the blind reader.
     MendedLate,
-    /// The reviewer rewrites it, and gives no generator.
+    /// It is rewritten, and gets no generator.
     Rewritten,
     /// It gets neither a rewrite nor a generator, so a search adds calls.
     Searched,

@@ -7,4 +7,4 @@ mod corpus;
 mod model;
 
 pub use corpus::{Course, SHARD_SIZE, Subject, corpus, filler, write_files};
-pub use model::{SWITCHED, answer, step_of};
+pub use model::{SWITCHED, answer, judged, step_of};

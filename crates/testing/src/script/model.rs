@@ -19,14 +19,23 @@ def generate_wide(rng):
 ";
 const QUESTIONS: &str = "questions = [(dict(items=[77, 2]), dict(items=[88, 3]))]\n";
 
-/// The functions of the review test, with the right answers.
-const REVIEW_TEST: [(&str, &str); 6] = [
-    ("`count_runs`", "verdict: keep\ndrop: 4"),
-    ("`split_evenly`", "verdict: keep\ndrop: 5"),
-    ("`count_vowels`", "verdict: buggy\nreason: It returns too early."),
-    ("`is_ascending`", "verdict: buggy\nreason: It compares only the ends."),
-    ("`welcome`", "verdict: trivial\nreason: It pastes text."),
-    ("`rate`", "verdict: not_inferable\nreason: Its constants are arbitrary."),
+/// The functions of the review test, each with the question to which the answer is yes, and the calls to drop.
+const REVIEW_TEST: [(&str, &str, &str); 15] = [
+    ("count_runs", "", "4"),
+    ("split_evenly", "", "5"),
+    ("adjust", "", "2"),
+    ("tidy", "", "3"),
+    ("fibonacci", "mask", "5"),
+    ("is_prime", "mask", "2"),
+    ("count_vowels", "buggy", "none"),
+    ("is_ascending", "buggy", "none"),
+    ("average", "buggy", "none"),
+    ("welcome", "trivial", "none"),
+    ("get_port", "trivial", "none"),
+    ("make_user", "trivial", "none"),
+    ("rate", "not_inferable", "none"),
+    ("digest", "not_inferable", "none"),
+    ("risk", "not_inferable", "none"),
 ];
 
 /// Inputs for the functions with which a server and its model are tested.
@@ -38,17 +47,36 @@ pub fn step_of(prompt: &str) -> &'static str {
         _ if prompt.starts_with("Say yes.") => "check",
         _ if prompt.starts_with("Write three example inputs") => "probe",
         _ if prompt.starts_with("You write test inputs") || is_repair(prompt) => "inputs",
-        _ if prompt.starts_with("You review") && review_test(prompt).is_some() => "test",
-        _ if prompt.starts_with("You review") => "review",
+        _ if prompt.starts_with("You judge") => step_of_judgement(prompt),
+        _ if prompt.starts_with("Write further calls") => "further_calls",
+        _ if prompt.starts_with("Write a generator") && prompt.contains("Its fault:") => "better_generator",
+        _ if prompt.starts_with("Write a generator") => "generator",
+        _ if prompt.starts_with("Rewrite a Python") => "rewrite",
+        _ if prompt.starts_with("Fix the bug") => "fix",
         _ if prompt.starts_with("You write a Python function") => "derive",
         _ if prompt.starts_with("You write a family") => "switches",
         _ if prompt.starts_with("You check a Python function with switches") => "sentences",
         _ if prompt.starts_with("A learner has tried") => "clarify",
-        _ if prompt.starts_with("Calls of a Python") => "calls",
-        _ if prompt.starts_with("A generator of inputs") => "generator",
-        _ if prompt.starts_with("A Python function is in") => "questions",
         _ => "attempt",
     }
+}
+
+fn step_of_judgement(prompt: &str) -> &'static str {
+    let asks = |label: &str| prompt.contains(&format!("\n{label}: yes or no"));
+    match prompt {
+        _ if review_test(prompt).is_some() => "test",
+        _ if ["trivial", "not_inferable", "mask"].into_iter().any(asks) => "review",
+        _ if asks("buggy") => "questions",
+        _ => "calls",
+    }
+}
+
+/// A reviewer's answer that says yes only to the question with the label `objection`, and drops these calls.
+pub fn judged(objection: &str, dropped: &str) -> String {
+    let line = |label| format!("{label}: {}\n", if label == objection { "yes" } else { "no" });
+    let lines = ["buggy", "trivial", "not_inferable", "mask"].map(line).concat();
+    let reason = if objection == "buggy" { "It forgets the first item." } else { "It only adds." };
+    format!("reason: {reason}\n{lines}drop: {dropped}")
 }
 
 /// What the model says to a prompt.
@@ -57,7 +85,7 @@ pub fn answer(prompt: &str) -> String {
         ("check", _) => "yes".into(),
         ("probe", _) => fenced(EASY_EXAMPLES),
         ("inputs", None) if prompt.contains("def double(x: int)") => fenced(EASY_EXAMPLES),
-        ("test", _) => review_test(prompt).unwrap_or_default().into(),
+        ("test", _) => review_test(prompt).unwrap_or_default(),
         ("sentences", _) => "verdict: keep".into(),
         ("clarify", _) => fenced("RULES = {'ONCE': 'Each customer is served once.'}\n"),
         ("attempt", _) if prompt.contains("write `open:`") => "open: What if there is no order?".into(),
@@ -65,10 +93,13 @@ pub fn answer(prompt: &str) -> String {
         ("inputs", Some(subject)) => write_inputs(subject, prompt),
         (step @ ("derive" | "switches"), Some(parent)) => derive(parent, step == "switches", prompt),
         ("review", Some(subject)) => review(subject, prompt),
-        ("generator", _) => fenced(GENERATOR),
+        ("further_calls", _) => examples("[5], [30, 1, 7]"),
+        ("generator", Some(subject)) => generator(subject),
+        ("better_generator", _) => fenced(GENERATOR),
+        ("rewrite", Some(subject)) => rewrite(subject),
+        ("fix", Some(subject)) => fix(subject),
         ("calls", _) => "drop: none".into(),
-        ("questions", Some(subject)) if prompt.contains(BUG) => buggy(&fenced(&subject.without_bug())),
-        ("questions", _) => "verdict: keep\ndrop: none".into(),
+        ("questions", _) => judged(if prompt.contains(BUG) { "buggy" } else { "" }, "none"),
         (_, Some(subject)) => attempt(subject),
     }
 }
@@ -77,13 +108,14 @@ fn is_repair(prompt: &str) -> bool {
     prompt.starts_with("Inputs were")
 }
 
-fn review_test(prompt: &str) -> Option<&'static str> {
-    REVIEW_TEST.into_iter().find(|(name, _)| prompt.contains(name)).map(|(_, answer)| answer)
+fn review_test(prompt: &str) -> Option<String> {
+    let is_about = |name: &str| prompt.contains(&format!("The function is `{name}`."));
+    let (_, objection, dropped) = REVIEW_TEST.into_iter().find(|(name, ..)| is_about(name))?;
+    Some(judged(objection, dropped))
 }
 
 fn write_inputs(subject: Subject, prompt: &str) -> String {
     match subject.course {
-        Course::Declined => "skip: trivial\nreason: It only adds.".into(),
         Course::Repaired if !is_repair(prompt) => examples("['a', 'b'], ['c', 'd'], ['e', 'f']"),
         _ => examples(LISTS),
     }
@@ -101,20 +133,36 @@ fn derive(parent: Subject, has_switches: bool, prompt: &str) -> String {
 }
 
 fn review(subject: Subject, prompt: &str) -> String {
-    let right = subject.without_bug();
-    let rewrite = fenced(&right.replace("total", "result"));
-    let code = match subject.course {
-        Course::Unreviewed => return NONSENSE.into(),
-        Course::Buggy => return buggy(""),
-        Course::BadlyMended => return buggy(&fenced(&right.replace("in items", "in items[99]"))),
-        Course::Mended if prompt.contains(BUG) => return buggy(&fenced(&right)),
-        Course::Searched => String::new(),
-        Course::Rewritten => rewrite,
-        Course::Questioned => fenced(GENERATOR) + &rewrite,
+    match subject.course {
+        Course::Unreviewed => NONSENSE.into(),
+        Course::Declined => judged("trivial", "none"),
+        Course::Buggy | Course::BadlyMended => judged("buggy", "none"),
+        Course::Mended if prompt.contains(BUG) => judged("buggy", "none"),
+        _ => judged("", "2"),
+    }
+}
+
+fn generator(subject: Subject) -> String {
+    match subject.course {
+        Course::Searched | Course::Rewritten => fenced(&subject.without_bug()),
         Course::Regenerated => fenced(&GENERATOR.replace("randrange(12)", "randrange(0)")),
         _ => fenced(GENERATOR),
-    };
-    format!("verdict: keep\nreason: It is fine.\ndrop: 2\ninvalid: none\n{}{code}", examples("[5], [30, 1, 7]"))
+    }
+}
+
+fn rewrite(subject: Subject) -> String {
+    match subject.course {
+        Course::Rewritten | Course::Questioned => fenced(&subject.without_bug().replace("total", "result")),
+        _ => "unchanged".into(),
+    }
+}
+
+fn fix(subject: Subject) -> String {
+    match subject.course {
+        Course::Buggy => "unchanged".into(),
+        Course::BadlyMended => fenced(&subject.without_bug().replace("in items", "in items[99]")),
+        _ => fenced(&subject.without_bug()),
+    }
 }
 
 fn attempt(subject: Subject) -> String {
@@ -125,10 +173,6 @@ fn attempt(subject: Subject) -> String {
         Course::Questioned | Course::MendedLate => fenced(&right) + &fenced(QUESTIONS),
         _ => fenced(&right),
     }
-}
-
-fn buggy(fix: &str) -> String {
-    format!("verdict: buggy\nreason: It forgets the first item.\n{fix}")
 }
 
 fn examples(lists: &str) -> String {

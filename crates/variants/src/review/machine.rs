@@ -126,7 +126,7 @@ impl SwitchReview<'_> {
 
         // The generator must work without the code around the function. It is also used with the variants, whose code
         // has no switches and may have lost imports.
-        generator_source::checked(&source, &Function { context: String::new(), ..function }, "")
+        generator_source::checked(&source, &Function { context: String::new(), ..function })
             .map_err(|problem| format!("`generate` is of no use: {problem}"))
     }
 
