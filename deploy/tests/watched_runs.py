@@ -94,7 +94,7 @@ def short_runs_beside_a_disturbed_one(fleet):
     assert fleet.run("disturbed", 150, "--max-cost", 0.05).wait() == 5
     fleet.wait_for_state("disturbed", "out_of_budget")
     assert fleet.shown("disturbed", "Budget used")["disturbed"] >= 1
-    process = fleet.run("disturbed", 150)
+    process = fleet.run("disturbed", 150, "--max-cost", 1000)
     short_runs = [fleet.run("short", 4), fleet.run("builtin", 8, "--writer", "builtin")]
     soon(lambda: fleet.shown("disturbed", "Time left"), "the time left is known")
     dashboards.check_running(Screen(fleet.server, "disturbed"))

@@ -5,7 +5,7 @@ use std::{fs, path::Path, time::Duration};
 use super::{
     amqp_frames::BrokerEvent,
     fleet::{Fleet, FleetPlan, WORKERS},
-    oracle::expected_output,
+    oracle::compare,
     proxy::Proxy,
     test_broker::TestBroker,
     work::Work,
@@ -107,7 +107,7 @@ impl CaseContext<'_> {
         evidence: &[Evidence],
     ) -> Result<CaseReport, String> {
         let report = self.finish_without_comparison(fleet, work, description, evidence)?;
-        expected_output(work, &work.job).compare(&fleet.out())?;
+        compare(work, &work.job, &fleet.out())?;
         Ok(report)
     }
 
@@ -129,7 +129,7 @@ impl CaseContext<'_> {
             return Err(format!("{role} ended with {code:?} on SIGTERM: {}", tail(&fleet.log(role))));
         }
         if let Some(neighbour) = &work.neighbour {
-            expected_output(work, neighbour).compare(&self.folder.join("neighbour"))?;
+            compare(work, neighbour, &self.folder.join("neighbour"))?;
             if self.case2code("status").status.success() && !fleet.log("run").contains("may be left") {
                 return Err("the finished run has left its queues without saying so".into());
             }

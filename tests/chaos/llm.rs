@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use testing::script::{self, Course, Subject};
 use tokio::runtime::{Builder, Runtime};
 
-use crate::{broker::free_port, context::DEADLINE, process::wait_until};
+use crate::{broker::free_port, context::DEADLINE, model::Model, process::wait_until};
 
 /// The server refuses every request with this field, and fails on every request with that one.
 pub const REFUSED_FIELD: &str = "unknown_option";
@@ -31,6 +31,8 @@ pub enum Condition {
     /// No request is answered until this ends.
     Hanging,
     Nonsense,
+    /// It is a gateway that takes three back ends in turn, two of which refuse every request.
+    Flapping,
     /// It never answers a review.
     Slow,
     /// Its context holds no review.
@@ -53,7 +55,8 @@ pub struct BilledAnswer {
     pub time: Instant,
     pub request: blake3::Hash,
     pub tokens: u64,
-    pub is_about_function: bool,
+    /// The number of the function that the request is about.
+    pub function: Option<u32>,
     pub is_sound: bool,
 }
 
@@ -69,6 +72,7 @@ pub struct Llm {
 struct Behaviour {
     /// The mean time until an answer about a function.
     latency: Duration,
+    model: Model,
     is_holding: bool,
     holds_all: bool,
     condition: Condition,
@@ -79,6 +83,8 @@ struct Behaviour {
     bill: Vec<BilledAnswer>,
     /// Number of requests that it has not answered because it only half works.
     unanswered: usize,
+    /// The most that a client may count for the requests on which the server has hung.
+    hung_tokens: u64,
 }
 
 impl Behaviour {
@@ -92,6 +98,7 @@ impl Behaviour {
             Condition::Limited if !self.arrivals.len().is_multiple_of(5) => {
                 (StatusCode::TOO_MANY_REQUESTS, "slow down")
             }
+            Condition::Flapping if !self.arrivals.len().is_multiple_of(3) => (StatusCode::BAD_REQUEST, "no such model"),
             Condition::Draining => (StatusCode::SERVICE_UNAVAILABLE, "shutting down"),
             Condition::Loading => (StatusCode::SERVICE_UNAVAILABLE, "loading the model"),
             Condition::Overloaded { .. } => (StatusCode::TOO_MANY_REQUESTS, "no capacity"),
@@ -104,7 +111,11 @@ impl Behaviour {
 
 impl Llm {
     pub fn start(latency: Duration) -> Self {
-        let behaviour = Arc::new(Mutex::new(Behaviour { latency, ..Behaviour::default() }));
+        Self::with_model(Model::Scripted, latency)
+    }
+
+    pub fn with_model(model: Model, latency: Duration) -> Self {
+        let behaviour = Arc::new(Mutex::new(Behaviour { latency, model, ..Behaviour::default() }));
         let mut llm = Self { server: None, port: free_port(), behaviour };
         llm.restart();
         llm
@@ -145,6 +156,14 @@ impl Llm {
 
     pub fn bill(&self) -> Vec<BilledAnswer> {
         self.behaviour().bill.clone()
+    }
+
+    pub fn model(&self) -> Model {
+        self.behaviour().model
+    }
+
+    pub fn hung_tokens(&self) -> u64 {
+        self.behaviour().hung_tokens
     }
 
     pub fn arrivals(&self) -> Vec<Instant> {
@@ -206,6 +225,9 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
     let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
     let request_hash = blake3::hash(body.as_bytes());
     behaviour().arrivals.push(Instant::now());
+    if behaviour().condition == Condition::Hanging {
+        behaviour().hung_tokens += body.len() as u64 + request["max_tokens"].as_u64().unwrap_or_default();
+    }
     while behaviour().condition == Condition::Hanging {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -236,14 +258,16 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
     }
 
     let is_sound = behaviour().condition != Condition::Nonsense;
-    let text = if is_sound { script::answer(prompt) } else { "!".repeat(200) };
+    let model = behaviour().model;
+    let (text, finish_reason) = if is_sound { model.answer(&request, prompt) } else { ("!".repeat(200), "stop") };
     let usage = json!({ "prompt_tokens": prompt.len() / 4, "completion_tokens": text.len() / 4 });
     behaviour().bill.push(BilledAnswer {
         time: Instant::now(),
         request: request_hash,
         tokens: (prompt.len() / 4 + text.len() / 4) as u64,
-        is_about_function: Subject::named_in(prompt).is_some(),
+        function: Subject::named_in(prompt).map(|subject| subject.number),
         is_sound,
     });
-    Ok(json!({ "choices": [{ "message": { "content": text }, "finish_reason": "stop" }], "usage": usage }).to_string())
+    Ok(json!({ "choices": [{ "message": { "content": text }, "finish_reason": finish_reason }], "usage": usage })
+        .to_string())
 }

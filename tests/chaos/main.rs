@@ -18,6 +18,7 @@ mod half_working;
 mod held_messages;
 mod history;
 mod llm;
+mod model;
 mod oracle;
 #[path = "../process/mod.rs"]
 mod process;

@@ -14,6 +14,9 @@ use std::{
 
 use serde_json::Value;
 
+/// Lifts the limit that has stopped a run.
+pub const HIGH_LIMIT: &str = "--max-tokens-total 1000000000";
+
 /// How many times as fast the timers of a process go after [`WithFastTimers::with_fast_timers`].
 pub const FAST_TIMERS: u32 = 10;
 

@@ -45,7 +45,7 @@ fn the_test_of_the_model_costs_no_round() {
         false => usual(body),
     });
     let model = Provider::start(&scene, |_, _| Fate::Answered);
-    let rounds = ["inputs and the test", "further calls", "generator", "rewrite", "blind attempt"];
+    let rounds = ["inputs and the test", "further calls", "generator", "rewrite"];
     assert_eq!(alternate(&scene, &model, "--writer openai"), (Some(0), rounds.len()));
     assert_same_as_direct(&scene, "--writer openai");
 }

@@ -139,7 +139,7 @@ fn the_limit_holds_before_a_batch_is_sent_and_the_run_can_end_without_batches() 
     expect_exit(5, scene.path(), &limited(4.0));
     let paid = provider.books().paid.len();
     assert!((1..=4).contains(&paid), "each has cost 0.9, and they are {paid}");
-    expect_exit(0, scene.path(), &line(&provider, "").replace("--batch", ""));
+    expect_exit(0, scene.path(), &limited(1_000.0).replace("--batch", ""));
     assert_eq!((scene.asked("inputs").len(), provider.books().paid.len()), (2, paid));
     assert_same_as_direct(&scene, "--review on");
 }

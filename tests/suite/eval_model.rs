@@ -94,6 +94,33 @@ fn an_item_that_does_not_fit_into_the_context_is_not_scored() {
 }
 
 #[test]
+fn a_failed_request_lowers_no_score_and_is_asked_again() {
+    crate::process::use_fast_timers();
+    let folder = tempfile::tempdir().expect("a folder");
+    let (is_broken, requests) = (Arc::new(Mutex::new(true)), Arc::new(Mutex::new(0)));
+    let (fails, counted) = (Arc::clone(&is_broken), Arc::clone(&requests));
+    let url = chat::serve(async move |body: String| {
+        if body.contains("item 1") && *fails.lock().expect("no panic") {
+            return Err(StatusCode::INTERNAL_SERVER_ERROR);
+        }
+        *counted.lock().expect("no panic") += u32::from(body.contains("item "));
+        Ok(chat::reply(RIGHT))
+    });
+    let line = format!("eval --data {} --out out --model m --llm-url {url}", test_set(folder.path()));
+    let eval = || {
+        let printed = crate::process::command(folder.path(), &line).output().expect("it starts").stdout;
+        let summary = crate::standing::json(&folder.path().join("out/summary.json"));
+        assert_eq!(summary["pass_at"]["1"]["clean"]["unbiased"], 1.0, "{summary:#}");
+        (String::from_utf8_lossy(&printed).contains("incomplete"), summary["items"].clone())
+    };
+
+    assert_eq!(eval(), (true, json!(2)));
+    *is_broken.lock().expect("no panic") = false;
+    assert_eq!(eval(), (false, json!(3)));
+    assert_eq!(*requests.lock().expect("no panic"), 3);
+}
+
+#[test]
 fn a_model_is_asked_only_once_for_each_answer() {
     let folder = tempfile::tempdir().expect("a folder");
     let (data, (url, requests)) = (test_set(folder.path()), model());

@@ -66,7 +66,7 @@ fn compare(first: &Path, second: &Path) -> Output {
 }
 
 #[test]
-fn evaluations_of_the_releases_continue_without_the_model() {
+fn evaluations_of_the_releases_continue_with_their_answers() {
     let (folder, (url, requests)) = (tempfile::tempdir().expect("a folder"), model());
     let (from_file, from_model) = (["--completions=completions.jsonl"], ["--llm-url", &url, "--n=2"]);
     let fresh = folder.path().join("fresh");
@@ -86,6 +86,17 @@ fn evaluations_of_the_releases_continue_without_the_model() {
                 eval(&out, &[flags, &[other]].concat(), 2);
                 for _ in 0..2 {
                     eval(&out, flags, 0);
+                }
+                if kind == "model" {
+                    // The answer that the release did not get is asked for now.
+                    let mut stored = released_columns(&verdicts);
+                    stored.retain(|row| !row.to_string().contains("missing"));
+                    let now = released_columns(&text(&out, "verdicts.jsonl"));
+                    assert!(stored.iter().all(|row| now.contains(row)), "{out:?}");
+
+                    let asked = std::mem::take(&mut *requests.lock().expect("no panic"));
+                    assert_eq!(asked.len(), now.len() - stored.len(), "{out:?}");
+                    continue;
                 }
                 let (journal, new) = (text(&out, ".state/items.jsonl"), table(&out, "summary.json"));
                 assert!(journal.starts_with(&kept) && journal.lines().count() == 3, "{out:?}");

@@ -4,7 +4,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
@@ -130,7 +130,7 @@ fn a_review_test_without_answers_stops_the_run_and_leaves_no_grade() {
 #[test]
 fn the_requests_of_a_function_stay_on_one_server() {
     let scene = Scene::scripted((1..=6).map(|number| Course::Kept.numbered(number).source()).collect());
-    let servers_by_function = Arc::new(std::sync::Mutex::new(BTreeMap::<u32, BTreeSet<usize>>::new()));
+    let servers_by_function = Arc::new(Mutex::new(BTreeMap::<u32, BTreeSet<usize>>::new()));
     let urls = [0, 1, 2].map(|server| {
         let seen = Arc::clone(&servers_by_function);
         let (url, _) = faulty(&scene, move |_, request| {
@@ -272,4 +272,33 @@ fn a_run_pays_for_no_test_of_a_server_that_lists_another_model() {
 
     fleet.wait_for_status("", "it has the model coder, but the run needs large");
     assert!(!fleet.scene.asked("check").contains(&"Say yes.".to_owned()));
+}
+
+#[test]
+fn a_worker_whose_server_takes_no_schemas_leaves_them_to_another() {
+    use_fast_timers();
+    let fleet = Fleet::with_functions(8);
+    let (complete, bodies) = (Arc::clone(&fleet.scene.complete), Arc::new(Mutex::new(Vec::new())));
+    let seen = Arc::clone(&bodies);
+    let without_schemas = chat::serve(async move |body: String| {
+        if body.contains("json_schema") {
+            return Err(StatusCode::BAD_REQUEST);
+        }
+        seen.lock().expect("no panic").push(body.clone());
+        Ok(complete(body))
+    });
+    let annotated =
+        (1..=8).map(|number| Course::Kept.numbered(number).source().replace("(items)", "(items: list[int])"));
+    testing::script::write_files(&fleet.scene.path().join("typed"), annotated);
+
+    let _workers = [
+        fleet.llm_worker("--concurrency 1"),
+        fleet.worker("worker-llm", &format!("--model any --llm-url {without_schemas}")),
+        fleet.worker("worker-exec", ""),
+    ];
+    fleet.wait_for_llm_workers(2);
+    fleet.expect_exit(0, &format!("run typed --fleet --out out --structured json {ONE_REQUEST_EACH}"));
+
+    assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 8);
+    assert!(!bodies.lock().expect("no panic").iter().any(|body| body.contains("kept_")));
 }

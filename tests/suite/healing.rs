@@ -1,10 +1,11 @@
 //! Servers that fail in ways of their own, in one process. `shared_fleet` has the same for a fleet.
 
 use std::{
+    collections::BTreeSet,
     fs,
     process::Command,
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
@@ -49,7 +50,7 @@ pub fn breaking_after(scene: &Scene, answers: usize, is_mended: &Arc<AtomicBool>
 fn a_server_that_turns_to_nonsense_is_named_and_costs_no_function() {
     // It breaks while inputs are written, or during the reviews.
     for answers in [1, 5] {
-        let scene = scene_with(6);
+        let scene = scene_with(16);
         let broken = breaking_after(&scene, answers, &Arc::default());
         let said = expect_exit(
             0,
@@ -62,20 +63,60 @@ fn a_server_that_turns_to_nonsense_is_named_and_costs_no_function() {
 }
 
 #[test]
-fn a_run_waits_out_the_nonsense_of_its_only_server_and_caches_none() {
-    let scene = scene_with(4);
+fn the_nonsense_of_the_only_server_rejects_no_function_and_is_not_used_again() {
+    let scene = scene_with(30);
     let is_mended = Arc::default();
     let url = breaking_after(&scene, 2, &is_mended);
+    let flags = "--review off --cache cache --concurrency 1";
+
     let log = scene.path().join("log");
-    let mut run = command(scene.path(), &line("out", &url, "--review off --cache cache"));
+    let mut run = command(scene.path(), &line("disturbed", &url, flags));
     let mut run = Running(run.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts"));
     wait_until("it notices", DEADLINE, || fs::read_to_string(&log).is_ok_and(|said| said.contains("nonsense")));
     is_mended.store(true, Ordering::SeqCst);
     assert_eq!(run.wait(DEADLINE), Some(0));
+
+    let counts = counts(&scene.path().join("disturbed"));
+    let failed = counts["rejected_by_reason"]["request_failed"].as_u64().unwrap_or_default();
+    assert!(failed <= 2 && counts["accepted"] == 30 - failed, "{counts}");
+
+    expect_exit(0, scene.path(), &line("out", &url, flags));
     assert_same_as_undisturbed(&scene, "--review off");
-    assert!(
-        !Command::new("grep").args(["-rq", "!!!!"]).arg(scene.path().join("cache")).status().expect("grep").success()
-    );
+}
+
+#[test]
+fn a_weak_model_on_two_sound_servers_pays_for_hardly_any_answer_twice() {
+    let scene = scene_with(60);
+    let (complete, bodies) = (Arc::clone(&scene.complete), Arc::new(Mutex::new(Vec::new())));
+    let seen = Arc::clone(&bodies);
+    let weak = async move |body: String| {
+        let is_real = body.contains("kept_");
+        seen.lock().expect("no panic").extend(is_real.then(|| body.clone()));
+        let is_usable = !is_real || blake3::hash(body.as_bytes()).as_bytes()[0].is_multiple_of(3);
+        if is_usable { complete(body) } else { chat::reply("Sure! It takes a list.") }
+    };
+
+    let urls = [chat::serve(weak.clone()), chat::serve(weak)].join(",");
+    expect_exit(0, scene.path(), &line("out", &urls, "--review off --concurrency 2"));
+
+    let bodies = bodies.lock().expect("no panic");
+    let repeated = bodies.len() - BTreeSet::from_iter(bodies.iter()).len();
+    assert!(10 * repeated <= bodies.len(), "{repeated} of {}", bodies.len());
+    let counts = counts(&scene.path().join("out"));
+    assert_eq!(counts["rejected_by_reason"]["request_failed"], counts["rejected"]);
+}
+
+#[test]
+fn nonsense_during_the_review_test_does_not_decide_it() {
+    let asked = Arc::new(AtomicUsize::new(0));
+    let scene = Scene::new("", move |step, prompt| match step {
+        "test" if asked.fetch_add(1, Ordering::SeqCst) < 24 => "!!!!!!!!".into(),
+        _ => script::answer(prompt),
+    });
+    script::write_files(&scene.path().join("corpus"), [Course::Kept.numbered(1).source()]);
+
+    expect_exit(0, scene.path(), &line("out", &scene.url, ""));
+    assert!(dataset::output::read_samples(&scene.path().join("out")).expect("samples")[0].traits.reviewed);
 }
 
 #[test]

@@ -123,3 +123,13 @@ fn every_limit_says_how_much_of_the_input_was_seen() {
     let report = fs::read_to_string(folder.join("cheap/report.html")).expect("a report");
     assert!(said.contains("--sample 0.") && report.contains("--sample 0."), "{said}");
 }
+
+#[test]
+fn a_run_finishes_if_its_last_function_also_spends_the_budget() {
+    let scene = crate::healing::scene_with(12);
+    let run = format!("run corpus --model any --llm-url {} --writer openai --review off --max-samples 3", scene.url);
+
+    // The first function may always begin, and each takes 1,000 tokens.
+    expect_exit(0, scene.path(), &format!("{run} --max-tokens-total 2900 --out out"));
+    assert_eq!(counts(&scene.path().join("out"))["samples"], 3);
+}

@@ -60,9 +60,50 @@ fn thoughts_that_the_template_opens_get_room_and_their_drafts_do_not_count() {
 fn endless_thoughts_without_a_tag_stop_the_run() {
     let scene = scene_behind(1, |request, _| {
         let limit = request["max_tokens"].as_u64().expect("a limit") as usize;
-        said(&format!("Perhaps:\n{}\n{}", fenced("examples = [dict(numbers=[7])]\n"), "Hm. ".repeat(limit)), "length")
+        said(&"Hm. ".repeat(limit), "length")
     });
-    assert!(expect_exit(3, scene.path(), &scene.line("out", "--review off")).contains("tokens for thinking"));
+    assert!(expect_exit(3, scene.path(), &scene.line("out", "--review off")).contains("It may be thinking"));
+}
+
+#[test]
+fn a_loop_is_not_taken_for_thoughts() {
+    let limits = Arc::new(Mutex::new(Vec::new()));
+    let seen = Arc::clone(&limits);
+    let scene = scene_behind(3, move |request, model| {
+        let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
+        seen.lock().expect("no panic").extend(request["max_tokens"].as_u64());
+        let loops = prompt.len() < 40 || prompt.contains("return 2 *");
+        if loops { said(&"I hope that this helps. ".repeat(300), "length") } else { model(&request) }
+    });
+
+    expect_exit(0, scene.path(), &scene.line("out", "--review off"));
+    assert_eq!(limits.lock().expect("no panic").iter().max(), Some(&1024));
+    assert_eq!(counts(&scene.path().join("out"))["rejected_by_reason"]["request_failed"], 1);
+}
+
+#[test]
+fn a_restart_keeps_the_dialect_although_its_server_takes_more() {
+    for places in ["--out out", "--out file://FOLDER/out --work-dir work"] {
+        let (refuses, seeds) = (Arc::new(Mutex::new(true)), Arc::new(Mutex::new(0)));
+        let (is_strict, counted) = (Arc::clone(&refuses), Arc::clone(&seeds));
+        let scene = scene_behind(6, move |request, model| {
+            if request["seed"].is_number() && *is_strict.lock().expect("no panic") {
+                return json!({ "error": { "message": "unknown field" } });
+            }
+            let is_real = request["messages"].to_string().contains("spread");
+            *counted.lock().expect("no panic") += u32::from(is_real && request["seed"].is_number());
+            model(&request)
+        });
+        let places = places.replace("FOLDER", &scene.path().to_string_lossy());
+        let line = scene.line("out", "--review off --concurrency 1").replace("--out out", &places);
+
+        expect_exit(5, scene.path(), &format!("{line} --max-tokens-total 3000"));
+        *refuses.lock().expect("no panic") = false;
+        _ = std::fs::remove_dir_all(scene.path().join("work"));
+        expect_exit(0, scene.path(), &format!("{line} {}", crate::process::HIGH_LIMIT));
+
+        assert_eq!(*seeds.lock().expect("no panic"), 0, "{places}");
+    }
 }
 
 #[test]

@@ -139,7 +139,7 @@ fn no_turn_is_paid_twice_after_a_stop_or_with_the_cache() {
 
     expect_exit(5, path, &format!("{line} --price 1000,1000 --max-cost 1.7 --out stopped"));
     assert!((1..needed).contains(&answers.load(Ordering::SeqCst)));
-    expect_exit(0, path, &format!("{line} --out stopped"));
+    expect_exit(0, path, &format!("{line} --price 1000,1000 --max-cost 1000 --out stopped"));
     assert_eq!(answers.load(Ordering::SeqCst), needed);
     for out in ["cached", "stopped"] {
         assert_eq!(parts(&path.join(out)), parts(&path.join("whole")));

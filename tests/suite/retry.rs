@@ -201,3 +201,21 @@ fn an_unusable_review_in_the_cache_is_asked_again_with_the_given_settings() {
     let identity: Value = json(&scene.path().join("longer/run.json"))["identity"].clone();
     assert_eq!((&identity["max_tokens"], &identity["retries"][0]["max_tokens"]), (&1024.into(), &2000.into()));
 }
+
+#[test]
+fn a_retry_into_a_bucket_pays_for_nothing_twice_after_it_has_lost_its_work_folder() {
+    let (scene, url, refused) = scene_refusing(&[10, 11, 14, 15, 18, 19]);
+    let folder = scene.path();
+    expect_exit(0, folder, &run_line(&url, "out", "").replace("--review on", "--review off"));
+    refused.lock().expect("no panic").clear();
+    let asked_before = scene.asked("inputs").len();
+
+    let line = format!("retry out --llm-url {url} --out file://{}/new --work-dir work", folder.display());
+    expect_exit(5, folder, &format!("{line} --max-tokens-total 3000"));
+    fs::remove_dir_all(folder.join("work")).expect("the work folder");
+    expect_exit(0, folder, &format!("{line} {}", crate::process::HIGH_LIMIT));
+
+    assert_eq!(scene.asked("inputs").len(), asked_before + 6);
+    assert_eq!(counts(&folder.join("new"))["accepted"], 12);
+    assert!(crate::sizes::files_below(&folder.join("new/.retry")).is_empty());
+}

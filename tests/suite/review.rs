@@ -272,9 +272,9 @@ fn a_model_that_can_judge_nothing_still_writes() {
         _ => fenced(CLEAN),
     });
     let traits = scene.run("out", "").remove(0).traits;
-    assert!(traits.rewritten && traits.generator.is_some() && traits.blind_attempt == Attempt::Passed, "{traits:?}");
+    assert!(traits.rewritten && traits.generator.is_some() && traits.blind_attempt == Attempt::None, "{traits:?}");
     assert!(!traits.reviewed && traits.judgements.is_empty(), "{traits:?}");
-    assert_eq!(["review", "calls", "questions"].map(|step| scene.asked(step).len()), [0; 3]);
+    assert_eq!(["review", "calls", "questions", "attempt"].map(|step| scene.asked(step).len()), [0; 4]);
 }
 
 #[test]
@@ -320,6 +320,7 @@ fn a_run_that_an_older_release_began_gets_no_reviews() {
     let scene = Scene::new(&code, |_, _| review("none", ""));
     let flags = "--concurrency 1 --review off --answer no-comments --max-tokens-total 1";
     expect_exit(5, scene.path(), &scene.line("out", flags));
+    fs::write(scene.path().join("out/.state/limit.json"), r#""--max-tokens-total 1""#).expect("a file");
     let state = scene.path().join("out/.state/run.jsonl");
     let events = fs::read_to_string(&state).expect("a state");
     assert!(events.contains(r#""review":"off","#) && events.contains(&format!(r#""schema":{FORMAT}"#)), "{events}");

@@ -52,8 +52,8 @@ fn each_role_has_its_own_server_key_and_price() {
     for (((_, seen), expected), price) in [&writer, &reviewer, &reader].into_iter().zip(expected).zip([0.9, 9.0, 90.0])
     {
         let seen = seen.lock().expect("no panic");
-        assert!(seen.len() > 2 && seen.iter().all(|it| *it == expected), "{seen:?}");
-        cost += (seen.len() - 2) as f64 * price; // the first two requests test the server and the model
+        assert!(seen.len() > 3 && seen.iter().all(|it| *it == expected), "{seen:?}");
+        cost += (seen.len() - 3) as f64 * price; // the first three requests test the server and the model
     }
     assert!((usage(&scene.path().join("out"))["cost"].as_f64().expect("a cost") - cost).abs() < 1e-6);
     let shown = command(scene.path(), "show out spread").output().expect("it starts").stdout;

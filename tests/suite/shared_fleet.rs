@@ -17,7 +17,7 @@ use crate::{
     broker::Broker,
     chat,
     healing::{breaking_after, scene_with},
-    process::{command, counts, page, wait_until},
+    process::{HIGH_LIMIT, command, counts, page, wait_until},
     review::Scene,
     standing::{DEADLINE, Fleet, ONE_REQUEST_EACH, json},
 };
@@ -234,7 +234,7 @@ fn the_review_test_stops_at_the_limit_and_is_counted() {
         tests == 2 && said.contains(&format!("used {} tokens", 2_000 + 100 * (checks + probes))),
         "{tests}: {said}"
     );
-    fleet.expect_exit(0, line);
+    fleet.expect_exit(0, &format!("{line} {HIGH_LIMIT}"));
     assert_eq!(fleet.scene.asked("test").len(), 15);
 }
 

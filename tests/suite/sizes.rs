@@ -15,7 +15,7 @@ use serde_json::json;
 use crate::{
     batch_provider::{Fate, Provider},
     batches, chat, histories,
-    process::{Running, command, corpus, counts, crash, expect_exit, parts, wait_until},
+    process::{HIGH_LIMIT, Running, command, corpus, counts, crash, expect_exit, parts, wait_until},
     review::Scene,
     standing::{DEADLINE, Fleet, ONE_REQUEST_EACH},
     view::Viewer,
@@ -36,7 +36,7 @@ fn sparse_corpus(folder: &Path, items: usize) {
     fs::write(folder.join("corpus.jsonl"), String::from_iter((0..items).step_by(50).map(row))).expect("a corpus");
 }
 
-fn files_below(folder: &Path) -> Vec<PathBuf> {
+pub fn files_below(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
 }
@@ -247,7 +247,8 @@ fn a_stop_at_the_budget_leaves_everything_in_the_output() {
         assert!((4..7).contains(&scene.asked("inputs").len()));
         fs::remove_dir_all(folder.join("work")).expect("the work folder");
     }
-    expect_exit(0, folder, &line);
+    assert!(expect_exit(5, folder, &line).contains("keeps its limit"));
+    expect_exit(0, folder, &format!("{line} {HIGH_LIMIT}"));
     assert_eq!((scene.asked("inputs").len(), &batches::usage(&out)["completion_tokens"]), (12, &(12 * 900).into()));
 }
 
@@ -263,7 +264,7 @@ fn batches_are_paid_once_with_a_new_work_folder_for_each_round() {
         fs::remove_dir_all(scene.path().join("work")).expect("the work folder");
     }
     assert!(provider.books().paid.len() > 2);
-    expect_exit(0, scene.path(), &line);
+    expect_exit(0, scene.path(), &format!("{line} --max-cost 1000"));
     batches::assert_paid_once(&provider);
     batches::assert_same_as_direct(&scene, "--review on");
 }
@@ -321,7 +322,7 @@ fn the_backup_gets_the_answers_of_batches_that_were_finished_without_one() {
     packed.iter().try_for_each(fs::remove_file).expect("the files that older runs lack");
     expect_exit(5, scene.path(), &format!("{line} --max-cost 4"));
     fs::remove_dir_all(scene.path().join("work")).expect("the work folder");
-    expect_exit(0, scene.path(), &line);
+    expect_exit(0, scene.path(), &format!("{line} --max-cost 1000"));
     batches::assert_paid_once(&provider);
 }
 

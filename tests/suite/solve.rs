@@ -201,8 +201,9 @@ fn a_model_answers_changed_prompts_again_and_is_paid_once() {
     // A limit stops it, and then a crash.
     let limited = [&flags[..], &["--max-tokens-total", "300", "--concurrency", "1"]].concat();
     assert_eq!(case2code(&solve(folder, "stopped", &limited)).status.code(), Some(5));
+    let lifted = [&flags[..], &["--max-tokens-total", "1000000"]].concat();
     let mut crash = program("case2code");
-    crash.args(solve(folder, "stopped", &flags)).env("CASE2CODE_FAILPOINT", "part.renamed=5");
+    crash.args(solve(folder, "stopped", &lifted)).env("CASE2CODE_FAILPOINT", "part.renamed=5");
     assert_eq!(crash.output().expect("it starts").status.code(), None);
     succeed(&solve(folder, "stopped", &flags));
     assert_eq!(files(&folder.join("stopped")), files(&out));

@@ -122,7 +122,7 @@ fn a_run_stopped_by_a_limit_can_be_resumed_with_a_higher_one() {
     assert_eq!(warning_at("1.0,2"), None);
     assert!(warning_at("3,4,1").is_some_and(|warning| warning.contains("--price was 1,2 and is now 3,4,1.")));
     assert_eq!(warning_at("3,4,1"), None);
-    succeed(&flags(&input, &limited, &url, &["--price", "1,2", "--max-cost", "100"]));
+    succeed(&flags(&input, &limited, &url, &["--price", "1,2", "--max-cost", "100", "--max-tokens-total", "9999999"]));
     assert!(parts(&unlimited) == parts(&limited), "the bytes differ");
     let (one, both) = (usage(&unlimited), usage(&limited));
     assert_eq!((&one["model"], &one["cost"]), (&json!("small"), &Value::Null), "{one}");

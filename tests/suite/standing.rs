@@ -14,7 +14,7 @@ use crate::{
     batches,
     broker::Broker,
     chat, histories,
-    process::{Running, command, counts, expect_exit, parts, use_fast_timers, wait_until},
+    process::{HIGH_LIMIT, Running, command, counts, expect_exit, parts, use_fast_timers, wait_until},
     review::Scene,
 };
 
@@ -163,7 +163,7 @@ fn one_budget_and_one_review_test_hold_over_workers_parts_and_lost_folders() {
     let tests = fleet.scene.asked("test").len();
     let _worker = fleet.llm_worker("");
     for part in 0..2 {
-        fleet.expect_exit(0, &line(part));
+        fleet.expect_exit(0, &format!("{} {HIGH_LIMIT}", line(part)));
     }
     let run = json(&folder.join("out/run.json"));
     assert_eq!(run["usage"]["steps"]["inputs"]["answers"], fleet.scene.asked("inputs").len());
@@ -191,7 +191,10 @@ fn a_killed_coordinator_pays_for_nothing_twice() {
     assert!(fleet.expect_exit(2, &line.replace("--out out", "--out other")).contains("has the name `killed`"));
     may_answer.get_or_init(|| ());
     let said = fleet.expect_exit(0, &line.replace("--run killed", ""));
-    assert!(said.contains("on the fleet is killed") && said.contains("repeat --max-tokens-total 9000000"), "{said}");
+    assert!(
+        said.contains("on the fleet is killed") && said.contains("keeps its limit --max-tokens-total 9000000"),
+        "{said}"
+    );
     let usage = &json(&fleet.scene.path().join("out/run.json"))["usage"];
     assert_eq!(fleet.scene.asked("inputs").len(), 12);
     assert!(usage["completion_tokens"] == 12 * 900 && usage["cache_hits"] == 0, "{usage}");

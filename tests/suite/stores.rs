@@ -22,7 +22,7 @@ use crate::{
     corpora::{json_lines, write},
     datasets::RUN,
     histories,
-    process::{Running, command, wait_until},
+    process::{HIGH_LIMIT, Running, command, wait_until},
     standing::ONE_REQUEST_EACH,
 };
 
@@ -179,7 +179,7 @@ fn the_backup_goes_even_without_the_right_to_delete() {
         };
         assert_eq!(exit_code("--work-dir first --max-tokens-total 3000"), Some(5));
         assert!(!lock(&store).backup_sizes().is_empty());
-        assert_eq!(exit_code("--work-dir second"), Some(0));
+        assert_eq!(exit_code(&format!("--work-dir second {HIGH_LIMIT}")), Some(0));
         assert_eq!(scene.asked("inputs").len(), 6);
         let left = lock(&store).backup_sizes();
         assert_eq!(left.is_empty(), may_delete);

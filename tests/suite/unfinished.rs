@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     histories::{scene, write_corpus},
-    process::{Running, command, counts, expect_exit},
+    process::{HIGH_LIMIT, Running, command, counts, expect_exit},
 };
 
 #[test]
@@ -19,7 +19,9 @@ fn what_is_paid_for_can_be_read() {
         fs::write(folder.join("own.toml"), "instructions = ['Our own words.']").expect("a file");
         let flags = format!("--writer openai --review off --repair 0 --shard-size 3 --wording own.toml {places}");
         let line = scene.line("out", &flags).replace("code.py", "corpus");
-        expect_exit(5, folder, &format!("{line} --max-tokens-total 4500"));
+        // Each part has its share of the limit.
+        let limit = format!("--max-tokens-total {}", if places.is_empty() { 4_500 } else { 9_000 });
+        expect_exit(5, folder, &format!("{line} {limit}"));
 
         fs::rename(folder.join("own.toml"), folder.join("moved.toml")).expect("a file");
         if loses_work_folder {
@@ -27,7 +29,7 @@ fn what_is_paid_for_can_be_read() {
             expect_exit(0, folder, &format!("select file://{}/out --out downloaded", folder.display()));
             assert_eq!(counts(&folder.join("downloaded"))["samples"], 5);
             // The new work folder ends at the budget, before it has taken over the backup.
-            expect_exit(5, folder, &format!("{} --max-tokens-total 4500", line.replace("own.toml", "moved.toml")));
+            expect_exit(5, folder, &format!("{} {limit}", line.replace("own.toml", "moved.toml")));
         }
         assert!(expect_exit(0, folder, "select out --out kept").contains("unfinished"));
         let kept = read_samples(&folder.join("kept")).expect("samples");
@@ -43,6 +45,7 @@ fn what_is_paid_for_can_be_read() {
         let report = || fs::read_to_string(folder.join("out/report.html")).expect("a report");
         assert!(report().contains("5 samples from 5 functions") && report().contains("unfinished run"));
 
+        let line = format!("{line} {HIGH_LIMIT}");
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml"));
         assert_eq!(read_samples(&folder.join("out")).expect("samples")[..5], kept);
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml").replace("--part 0", "--part 1"));
@@ -90,6 +93,7 @@ fn status_shows_the_progress_of_a_stopped_run_and_knows_a_live_one() {
         assert!(status(folder, &out).contains("run its command again"));
 
         // This server never answers.
+        let line = format!("{line} {HIGH_LIMIT}");
         let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
         let silent_url = format!("http://{}/v1", silent.local_addr().expect("it is bound"));
         let live = Running(command(folder, &line.replace(&scene.url, &silent_url)).spawn().expect("it starts"));

@@ -73,7 +73,7 @@ fn beside_a_sound_server_a_broken_one_gets_the_easy_requests_once() {
         format!("run corpus --out out --model any --llm-url {broken},{sound} --concurrency 2 {ONE_REQUEST_EACH}");
     expect_exit(0, scene.path(), &line);
     assert_eq!(counts(&scene.path().join("out"))["accepted"], 12);
-    assert_eq!(easy_requests_with_schema.load(Ordering::SeqCst), 4);
+    assert_eq!(easy_requests_with_schema.load(Ordering::SeqCst), 4 + 1, "one finds the dialect");
 }
 
 /// A server that answers 503 until it `has_loaded`.

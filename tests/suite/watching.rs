@@ -53,7 +53,7 @@ fn a_coordinator_that_was_never_scraped_tells_how_it_has_ended() {
     assert!(!refused.contains("case2code_sink_samples_total"), "it must not hide the totals of the one before");
     assert!(!refused.contains("case2code_totals_time_seconds"), "{refused}");
     // The second start finds the run finished.
-    for metrics in [last_metrics("", 0), last_metrics("", 0)] {
+    for metrics in [last_metrics(crate::process::HIGH_LIMIT, 0), last_metrics("", 0)] {
         let run = json(&folder.join("out/run.json"));
         for series in [
             "case2code_run_state{state=\"finished\",run=\"r\"} 1\n".to_owned(),

@@ -18,7 +18,7 @@ use crate::{
     batch_provider::{Fate, Provider},
     broker::Broker,
     chat,
-    process::{Running, command, counts, crash, expect_exit, parts},
+    process::{HIGH_LIMIT, Running, command, counts, crash, expect_exit, parts},
     review::Scene,
     standing::json,
 };
@@ -89,6 +89,7 @@ impl Functions {
 /// Stops a run at its budget, lets it crash several times, and then finishes it.
 fn interrupt_and_finish(scene: &Scene, line: &str) {
     expect_exit(5, scene.path(), &format!("{line} --max-tokens-total 8000"));
+    let line = &format!("{line} {HIGH_LIMIT}");
     for failpoint in ["journal.half_written=2", "part.renamed=1", "shard.done=1"] {
         crash(scene.path(), line, failpoint);
     }
@@ -110,10 +111,9 @@ fn each_function_is_counted_with_its_tokens_at_the_step_that_ended_it() {
     let steps = run["counts"]["by_step"].as_object().expect("steps");
     let reasons = Value::from_iter(steps.iter().map(|(name, step)| (name, step["reasons"].clone())));
     let expected = json!({
-        "writing": {"unparsable_completion": 1},
         "review": {"buggy": 3, "trivial": 1},
         "filters": {"duplicate": 1},
-        "failed": {"unreviewed": 1},
+        "failed": {"request_failed": 1, "unreviewed": 1},
         "accepted": null,
     });
     assert_eq!(reasons, expected);
@@ -131,7 +131,7 @@ fn each_function_ends_as_its_name_says() {
         ("mended_10", Reason::Duplicate),
         ("mended_11", Reason::Buggy),
         ("declined_13", Reason::Trivial),
-        ("unusable_15", Reason::UnparsableCompletion),
+        ("unusable_15", Reason::RequestFailed),
         ("unreviewed_16", Reason::Unreviewed),
         ("buggy_17", Reason::Buggy),
         ("badly_mended_18", Reason::Buggy),

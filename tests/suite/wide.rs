@@ -149,3 +149,13 @@ fn without_a_model_tests_go_beyond_the_shown_values() {
         assert!(beyond.count() >= 2, "{sample:?}");
     }
 }
+
+#[test]
+fn a_result_may_turn_negative_beyond_the_shown_values() {
+    let code = "def fee(x: int):\n    if x > 9:\n        return x - 9\n    return x * 3 + 23\n";
+    let calls = [-7, 0, 1, 2, 3, 5, 9, 10, 11, 40].map(|x| format!("dict(x={x})")).join(", ");
+    let scene = Scene::new(code, move |_, _| fenced(&format!("examples = [{calls}]\n")));
+
+    let samples = scene.run("out", "--writer openai --review off --mutants 0");
+    assert!(samples[0].examples.iter().any(|call| call.output.as_deref().is_some_and(|it| it.starts_with('-'))));
+}

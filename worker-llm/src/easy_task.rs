@@ -1,5 +1,4 @@
-//! The easy task of this crate is a question for inputs. It tests a server when its answers turn unusable. No setting
-//! of a run can change its prompt.
+//! The easy task of this crate is a question for inputs. It shows whether a server makes sense, and how its model thinks.
 
 use llm::{EasyTask, Reply, settings::Api};
 use markup::without_reasoning;
@@ -11,7 +10,10 @@ const PROMPT: &str = include_str!("../../prompts/easy-task.txt");
 /// A model without a chat template only continues a text, so its prompt ends with this start of the answer.
 const ANSWER_START: &str = "```python\nexamples = [";
 
-pub(crate) const EASY_TASK: EasyTask = EasyTask { prompt, schema, is_solved };
+/// `prompt_of_run` asks about an easy function in the words of the run.
+pub(crate) fn easy_task(prompt_of_run: String, needs_schemas: bool) -> EasyTask {
+    EasyTask { prompt, prompt_of_run, schema, needs_schemas, is_solved }
+}
 
 fn prompt(api: Api, number: u64) -> String {
     let prompt = PROMPT.replace("{number}", &number.to_string());

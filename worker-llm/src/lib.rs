@@ -44,7 +44,6 @@ mod derive;
 mod easy_task;
 pub mod estimate;
 mod fill;
-mod fitness;
 mod grade;
 mod known_calls;
 pub mod metrics;

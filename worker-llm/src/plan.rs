@@ -1,16 +1,17 @@
 //! The settings in a run's plan that worker-llm follows.
 //!
 //! The coordinator announces a draft of the plan, and fills in what only the workers know from their [`Offer`]s: the
-//! names of the models, and the result of the review test.
+//! names of the models, their dialects, and the result of the review test.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 use llm::{
+    Dialect,
     budget::Usage,
     is_same_model,
     settings::{LlmSettings, RoleOfModel, Sampling},
 };
-use runtime::error::Failure;
+use runtime::{error::Failure, saved_state};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -42,6 +43,8 @@ struct ModelPlan {
     name: Option<String>,
     /// The value of `--n`.
     answers: u32,
+    /// `None` until a worker has found it.
+    dialect: Option<Dialect>,
     #[serde(flatten)]
     sampling: Sampling,
 }
@@ -51,6 +54,9 @@ struct ModelPlan {
 pub struct Offer {
     /// The roles that the worker serves, each with the name of its model.
     pub models: BTreeMap<Role, String>,
+    /// The dialect that the worker has for each of these roles.
+    #[serde(default)]
+    pub dialects: BTreeMap<Role, Dialect>,
     /// The result of the test of `--review auto`, if the worker was asked to take it.
     pub grade: Option<Grade>,
 }
@@ -66,16 +72,21 @@ pub struct WorkerUsage {
 
 impl ModelPlan {
     fn of(settings: &LlmSettings) -> Self {
-        Self { name: settings.model.clone(), answers: settings.n, sampling: settings.sampling.clone() }
+        Self { name: settings.model.clone(), answers: settings.n, dialect: None, sampling: settings.sampling.clone() }
     }
 
     /// Returns the settings with which a worker asks its own servers for this model.
     fn applied_to(&self, worker: &LlmSettings) -> LlmSettings {
-        let Self { name, answers, sampling } = self.clone();
+        let Self { name, answers, dialect, sampling } = self.clone();
         // Records name their model, so the plan's spelling wins over the worker's.
         let is_workers_model = |planned: &String| worker.model.as_ref().is_none_or(|own| is_same_model(own, planned));
         let model = name.filter(is_workers_model).or_else(|| worker.model.clone());
-        LlmSettings { model, n: answers, sampling, ..worker.clone() }
+        LlmSettings { model, n: answers, dialect, sampling, ..worker.clone() }
+    }
+
+    /// The name under which a work folder keeps the dialect.
+    fn dialect_file(&self) -> Option<String> {
+        Some(Dialect::file_name(self.name.as_deref()?, self.answers, &self.sampling))
     }
 }
 
@@ -120,9 +131,63 @@ impl WritingPlan {
         }
     }
 
-    /// Whether all models have their names.
+    /// Fills in each missing dialect by calling `dialect_of` with the role and the name of its model.
+    pub fn choose_dialects(&mut self, dialect_of: impl Fn(Role, &str) -> Option<Dialect>) {
+        for (role, model) in &mut self.models {
+            if let Some(name) = &model.name
+                && model.dialect.is_none()
+            {
+                model.dialect = dialect_of(*role, name);
+            }
+        }
+    }
+
+    /// The dialect of a role that has this model of its own.
+    pub fn dialect_of(&self, role: Role, name: &str) -> Option<Dialect> {
+        self.models.get(&role).filter(|model| model.name.as_deref() == Some(name))?.dialect.clone()
+    }
+
+    /// The dialects that are decided.
+    pub fn dialects(&self) -> impl Iterator<Item = &Dialect> {
+        self.models.values().filter_map(|model| model.dialect.as_ref())
+    }
+
+    /// Removes the dialects that a broken server may have decided.
+    pub fn forget_doubtful_dialects(&mut self) {
+        for model in self.models.values_mut() {
+            model.dialect.take_if(|dialect| dialect.is_in_doubt);
+        }
+    }
+
+    /// Fills in the dialects that the folder `state` has, because the run may have begun without a fleet.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub fn read_dialects(&mut self, state: &Path) -> Result<(), Failure> {
+        for model in self.models.values_mut().filter(|model| model.dialect.is_none()) {
+            let Some(file) = model.dialect_file() else { continue };
+            model.dialect = saved_state::read_json(&state.join(file))?;
+        }
+        Ok(())
+    }
+
+    /// Saves the dialects in the folder `state`, because the run may go on without the fleet.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn save_dialects(&self, state: &Path) -> Result<(), Failure> {
+        for model in self.models.values() {
+            let Some((file, dialect)) = model.dialect_file().zip(model.dialect.as_ref()) else {
+                continue;
+            };
+            saved_state::replace(&state.join(file), &serde_json::to_vec(dialect)?)?;
+        }
+        Ok(())
+    }
+
+    /// Whether all models have their names and their dialects.
     pub fn has_models(&self) -> bool {
-        self.models.values().all(|model| model.name.is_some())
+        self.models.values().all(|model| model.name.is_some() && model.dialect.is_some())
     }
 
     /// Whether the run still needs a result for the test of `--review auto`.

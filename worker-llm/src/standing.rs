@@ -100,15 +100,24 @@ impl LlmResources {
             offer.models.insert(role, model_name.to_owned());
         }
 
-        if order.is_examiner {
-            match writer.take_test().await {
-                Ok(grade) => offer.grade = Some(grade),
-                // The worker's next report says that it has halted, and the run turns to another one.
-                Err(_) if reason_to_halt(writer).is_some() => {}
-                Err(failure) => return Err(failure),
+        match self.add_findings(&mut offer, order, writer).await {
+            // The worker's next report says that it has halted, and the run turns to another one.
+            Err(failure) if reason_to_halt(writer).is_none() => Err(failure),
+            _ => Ok(offer),
+        }
+    }
+
+    /// Adds to an offer what only requests can show.
+    async fn add_findings(&self, offer: &mut Offer, order: &WorkOrder<'_>, writer: &Writer) -> Result<(), Failure> {
+        for role in self.served_roles() {
+            if let Some(model) = writer.model(role) {
+                offer.dialects.insert(role, model.dialect().await?);
             }
         }
-        Ok(offer)
+        if order.is_examiner {
+            offer.grade = Some(writer.take_test().await?);
+        }
+        Ok(())
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use llm::{Client, budget::Budget, request_seed};
+use llm::{Client, Dialect, budget::Budget, request_seed};
 use presentation::{split_records, without_clashing_imports};
 use queue::stage::{Input, Stage, StageDecision, StageError};
 use records::{Function, GeneratedInputs, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName};
@@ -197,6 +197,12 @@ impl Writer {
         let reviewer = self.model(Role::Reviewer)?;
         let identity = json!({ "model": reviewer.model(), "prompt": reviewer.prompts().judge.sha256 });
         Some(self.settings.llm_of(Role::Reviewer).with_sampling(identity))
+    }
+
+    /// Returns each model with the name of the file that keeps its dialect.
+    pub fn dialect_files(&self) -> impl Iterator<Item = (&ModelWriter, String)> {
+        let with_settings = self.models.iter().zip(self.settings.models());
+        with_settings.map(|(model, llm)| (model, Dialect::file_name(model.model(), llm.n, &llm.sampling)))
     }
 
     /// Lets the reviewer take the test of `--review auto`.

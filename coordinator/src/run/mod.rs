@@ -97,7 +97,10 @@ impl RunArgs {
 
     /// Opens the work folder and the output, makes the part, and uploads what is left in the work folder.
     async fn run_part(&mut self, part: Part, monitor: &RunMonitor, context: &Context) -> Result<(), Failure> {
-        let work_folder = folder_of_run(&self.out, self.work_dir.as_deref(), part);
+        let work_folder = match &self.retry {
+            Some(retry) => retry.work_folder.clone(),
+            None => folder_of_run(&self.out, self.work_dir.as_deref(), part),
+        };
         if self.fleet.fleet {
             let waiting = restart::wait_until_free(&work_folder, self.fleet.startup_wait);
             context.stop.run_until_cancelled(waiting).await.ok_or(Failure::Interrupted)?;

@@ -8,6 +8,7 @@ use std::{
 };
 
 use llm::{
+    Dialect,
     budget::Budget,
     usage::{self, RunUsage},
 };
@@ -55,7 +56,7 @@ impl RunModels {
         stop: &CancellationToken,
     ) -> Result<Self, Failure> {
         let work_folder = shards.folder().path();
-        let budget = settings.budget(usage::saved(work_folder)?)?;
+        let budget = settings.budget(usage::saved(work_folder)?)?.divided(destination.part.count);
         usage::note_prices(work_folder, &budget)?;
 
         let has_budget = !budget.exhausted().is_cancelled();
@@ -71,10 +72,15 @@ impl RunModels {
 
         let state_folder = shards.folder().state_file("");
         settings.set_state(&state_folder, waits_for_batches);
-        let writer = unless_stopped(stop, Writer::start(&settings, client_budget)).await?;
+        let start_writer = || unless_stopped(stop, Writer::start(&settings, client_budget.clone()));
+        let mut writer = start_writer().await?;
 
-        let shares_grade = destination.remote.is_some() && has_budget && !has_batches && !derives;
-        if shares_grade {
+        let shares_findings = destination.remote.is_some() && has_budget && !has_batches;
+        if shares_findings && unless_stopped(stop, take_shared_dialects(&writer, destination, &state_folder)).await? {
+            writer = start_writer().await?;
+        }
+        // A retry has the grade of its run.
+        if shares_findings && !derives && settings.earlier_grade.is_none() {
             unless_stopped(stop, take_shared_grade(&writer, destination, &state_folder.join(GRADE_FILE))).await?;
         }
 
@@ -129,6 +135,28 @@ impl RunModels {
 /// Whether the requests to at least one of the models are sent in batches.
 pub fn has_batches(settings: &WriterSettings) -> bool {
     settings.models().iter().any(|model| model.batch.is_some())
+}
+
+/// Puts the dialect of each model into the folder `state`. The output keeps the first one, which then counts for all parts
+/// and work folders. Returns true if the writer has to start again, because it does not have these dialects.
+async fn take_shared_dialects(writer: &Writer, destination: &Destination, state: &Path) -> Result<bool, Failure> {
+    let mut has_other_dialect = false;
+    for (model, name) in writer.dialect_files() {
+        let file = state.join(&name);
+        let (shared, own) = match destination.read_note::<Dialect>(&name).await? {
+            Some(shared) => (shared, saved_state::read_json(&file)?),
+            None => {
+                let own = model.dialect().await?;
+                (destination.first_note(&name, own.clone()).await?, Some(own))
+            }
+        };
+
+        if own.as_ref() != Some(&shared) {
+            saved_state::replace(&file, &serde_json::to_vec(&shared)?)?;
+            has_other_dialect = true;
+        }
+    }
+    Ok(has_other_dialect)
 }
 
 /// Puts the reviewer's grade into `grade_file`. The output keeps the first grade, which then counts for all parts and work

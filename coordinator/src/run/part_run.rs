@@ -28,6 +28,7 @@ use store::{
     snapshot::{self, INPUT_ITEMS_FILE},
 };
 use worker_exec::plan::ExecutionPlan;
+use worker_llm::settings::WriterSettings;
 
 use super::{
     args::RunArgs,
@@ -55,6 +56,8 @@ pub struct PartRun<'a> {
 struct StageInput<'a> {
     setup: &'a RunSetup,
     corpus: &'a Corpus,
+    /// The settings of the models, with the run's stored limits.
+    writer: WriterSettings,
     sample_settings: AssembleSettings,
     failure_rules: FailurePolicy,
     /// The number of items in the runs of `--exclude`.
@@ -96,7 +99,8 @@ impl PartRun<'_> {
 
         let shards = Shards::open(folder, args.assemble.clone(), !args.no_stages)?;
         changed_input::remember(&places.destination.folder, &setup.listing)?;
-        usage::note_limits(&places.destination.folder, &args.writer.llm)?;
+        let mut writer = args.writer.clone();
+        usage::keep_limits(&places.destination.folder, &mut writer.llm)?;
 
         let excluded = snapshot::counts_of_excluded(&args.collect);
         let failure_rules = FailurePolicy {
@@ -107,6 +111,7 @@ impl PartRun<'_> {
         let input = StageInput {
             setup: &setup,
             corpus: &corpus,
+            writer,
             sample_settings,
             failure_rules,
             excluded_items: excluded.items,
@@ -117,10 +122,13 @@ impl PartRun<'_> {
         } else {
             self.run_in_this_process(&input, shards).await
         };
-        if matches!(result, Err(Failure::Limit(_))) {
-            self.note_share_of_input(&input).await?;
-        }
-        result
+        let Err(Failure::Limit(reason)) = result else { return result };
+
+        self.note_share_of_input(&input).await?;
+        Err(Failure::Limit(match places.destination.part.count {
+            1 => reason,
+            parts => format!("this part has 1/{parts} of the run's budget, and {reason}"),
+        }))
     }
 
     /// Says how much of the input a run has seen when its budget stops it, and saves that for `case2code report`.
@@ -231,7 +239,7 @@ impl PartRun<'_> {
         // The run may have been on a fleet before.
         Ledger::close(destination).await?;
 
-        let writer = args.writer.clone();
+        let writer = input.writer.clone();
         let waits_for_batches = !args.no_wait;
         let models =
             RunModels::start(writer, args.derives(), waits_for_batches, &shards, destination, &context.stop).await?;
@@ -255,7 +263,7 @@ impl PartRun<'_> {
         let coordinator = FleetCoordinator {
             broker: &args.fleet.broker(&name.name, places.destination.part),
             name: &name,
-            writer: &args.writer,
+            writer: &input.writer,
             setup: input.setup,
             places,
             job,

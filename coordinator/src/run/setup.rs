@@ -27,6 +27,8 @@ pub struct RetryInput {
     /// Has each function as a line of JSON.
     pub functions: PathBuf,
     pub count: u64,
+    /// Where the run of these functions keeps its state.
+    pub work_folder: PathBuf,
     /// The folder of the earlier run.
     pub earlier_output: PathBuf,
     /// The shards before this one are those of the earlier run.

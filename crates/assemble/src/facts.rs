@@ -18,7 +18,7 @@ use super::{
     candidate::SampleCandidate,
     coverage::has_run,
     executed_example::ExecutedExample,
-    forms::{LONG, forms},
+    forms::{LONG, NEGATIVE, forms},
 };
 
 /// Something that an example reveals.
@@ -189,7 +189,9 @@ fn add_facts_about_values<'a>(facts: &mut Vec<Fact<'a>>, example: &ExecutedExamp
 
         for form in forms(source) {
             let is_long_on_purpose = example.is_wide() && form == LONG;
-            if !is_long_on_purpose {
+            // A result that passes zero on its way beyond the shown ones follows the same rule.
+            let has_passed_zero = example.is_pushed() && parameter.is_empty() && form == NEGATIVE;
+            if !is_long_on_purpose && !has_passed_zero {
                 facts.push(Fact::Form { parameter, form });
             }
         }

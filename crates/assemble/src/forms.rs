@@ -9,6 +9,9 @@ pub(crate) const LONG: &str = "long";
 /// The form of a value without content, and of zero.
 pub(crate) const EMPTY: &str = "empty";
 
+/// The form of a number below zero.
+pub(crate) const NEGATIVE: &str = "negative";
+
 const MAX_WORDS_OF_SHORT_VALUE: usize = 8;
 
 /// Only this many words of a value are searched for a repeated one.
@@ -62,7 +65,7 @@ fn cases_of_any_value(source: &str, type_name: &str) -> [SpecialCase; 11] {
         (LONG, words.len() > MAX_WORDS_OF_SHORT_VALUE),
         (EMPTY, matches!(source, "''" | "b''" | "[]" | "()" | "{}" | "set()" | "0" | "0.0")),
         ("empty element", has_empty_element),
-        ("negative", source.starts_with('-')),
+        (NEGATIVE, source.starts_with('-')),
         ("exponent", is_float && source.contains('e')),
         ("NaN", source.contains("float('nan')")),
         ("infinite", source.contains("float('inf')") || source.contains("float('-inf')")),

@@ -77,7 +77,7 @@ impl BenchmarkCommand<'_> {
         let folder = OutputFolder::open(self.out, Command::Eval)?;
         let seed = 0;
         let settings = ModelSettings::plain(self.llm, seed);
-        let model = if settings.has_server() { Some(settings.connect(context).await?.into()) } else { None };
+        let model = if settings.has_server() { Some(settings.connect(self.out, context).await?.into()) } else { None };
         let runner = ProgramRunner::start_local(self.exec, &context.telemetry).await?;
 
         let result = unless_stopped(&context.stop, self.score(model.as_ref(), &runner, &folder)).await;

@@ -3,7 +3,6 @@
 //! Formats 1 and 2 have no field `format`, so they are recognised by their other fields. Journals are never rewritten.
 //! After an upgrade they hold lines of several formats.
 
-use llm::store::AnswerStore;
 use reward::DEFAULT_TOLERANCE;
 use runtime::error::Failure;
 use serde::Deserialize;
@@ -44,28 +43,6 @@ pub(crate) fn upgrade_summary(summary: &mut Value) {
 /// Returns the outcome in a row of `verdicts.jsonl`. The rows of release 0.6.0 have none, so their verdict decides.
 pub(crate) fn outcome_in(row: &Value, verdict: &Verdict) -> Outcome {
     Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| verdict.outcome())
-}
-
-/// If scoring began in format 1, the model was asked about all items of that `identity`. But the format does not record
-/// the requests that got no answer. This records them, so that they are not sent again. `keys` has `per_item` keys for
-/// each item.
-pub(crate) fn record_unanswered(
-    identity: &Value,
-    keys: impl Iterator<Item = String>,
-    per_item: u32,
-    store: &AnswerStore,
-) -> Result<(), Failure> {
-    if identity.get("format").is_some() {
-        return Ok(());
-    }
-
-    let items = identity["items"].as_u64().unwrap_or(0) as usize;
-    for key in keys.take(items.saturating_mul(per_item as usize)) {
-        if store.get(&key)?.is_none() {
-            store.put(&key, None)?;
-        }
-    }
-    Ok(())
 }
 
 /// Format 1 hashed the answers in another way. If the `saved` identity has that old hash of these `completions`, it gets

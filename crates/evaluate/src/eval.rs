@@ -179,7 +179,7 @@ impl EvalCommand<'_> {
     /// Opens the file of `--completions`, or else connects to the model. Also returns the number of answers to each task.
     async fn answers_to_tasks(&self, tasks: &[Sample], context: &Context) -> Result<(ScoredModel, u32), Failure> {
         let Some(path) = self.completions else {
-            let connected = ModelSettings::plain(self.model.llm, self.model.seed).connect(context).await?;
+            let connected = ModelSettings::plain(self.model.llm, self.model.seed).connect(self.out, context).await?;
             return Ok((connected.into(), self.attempts));
         };
 
@@ -237,13 +237,15 @@ impl EvalCommand<'_> {
         let answers_per_item = self.attempts;
         evaluation.scoring.check(answers_per_item as usize)?;
 
-        let connected = self.model.connect(context).await?;
+        let connected = self.model.connect(self.out, context).await?;
+        evaluation.continues_asking = format::read_generation(self.out)?.is_some();
         let Evaluation { items, data_hash, .. } = evaluation;
         let (completions, refused) =
             generate(items, data_hash, answers_per_item, &connected, self.out, &context.stop).await?;
 
         evaluation.model = connected.model.name().to_owned();
         evaluation.completions = completions;
+        evaluation.asked_answers = Some(answers_per_item as usize);
         evaluation.refused = refused;
         evaluation.old_answers = connected.model.old_answers();
         note_old_answers(evaluation.old_answers, folder);

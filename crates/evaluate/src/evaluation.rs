@@ -11,7 +11,7 @@ use runtime::{
     error::Failure,
     output_folder::OutputFolder,
     progress::ProgressDisplay,
-    saved_state::Journal,
+    saved_state::{self, Journal},
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde_json::{Value, json};
@@ -43,10 +43,10 @@ struct AnswerPositions<'a> {
 }
 
 impl<'a> AnswerPositions<'a> {
-    fn new(items: &[Item], completions: &'a [Completion]) -> Self {
+    fn new(items: &[Item], completions: &'a [Completion], asked_answers: Option<usize>) -> Self {
         let by_item = completion::indices_by_item(completions);
         let most_answers = items.iter().filter_map(|item| by_item.get(item.id.as_str())).map(Vec::len).max();
-        Self { by_item, per_item: most_answers.unwrap_or(1) }
+        Self { by_item, per_item: asked_answers.or(most_answers).unwrap_or(1) }
     }
 
     fn of(&self, item: &Item) -> &[usize] {
@@ -65,6 +65,10 @@ pub struct Evaluation {
     pub items: Vec<Item>,
     /// The ids of further items, whose prompts the server has refused.
     pub refused: BTreeSet<String>,
+    /// How many answers to each item a model was asked for. `None` for a file of answers.
+    pub asked_answers: Option<usize>,
+    /// Whether an earlier process has asked the same model. The answers that it did not get may have come since.
+    pub continues_asking: bool,
     /// How many answers were stored already, so that the model was not asked for them.
     pub old_answers: u64,
     /// The hash of the test set's file.
@@ -87,19 +91,27 @@ impl Evaluation {
         folder: &OutputFolder,
         stop: &CancellationToken,
     ) -> Result<Summary, Failure> {
-        let answers = AnswerPositions::new(&self.items, &self.completions);
+        let answers = AnswerPositions::new(&self.items, &self.completions, self.asked_answers);
         self.scoring.check(answers.per_item)?;
         let unknown = self.completions.len() - self.items.iter().map(|item| answers.of(item).len()).sum::<usize>();
         if unknown > 0 {
             tracing::warn!(unknown, "ignoring completions that belong to no item of the test set");
         }
-        self.warn_of_missing_answers(&answers);
+        if self.asked_answers.is_none() {
+            self.warn_of_missing_answers(&answers);
+        }
 
         let identity = self.identity(runner)?;
         let before = format::read_identity(folder.path())?.map(|saved| {
             compat::upgrade_identity(saved, &identity, &self.completions, self.completions_file_hash.as_deref())
         });
-        let (mut journal, stored) = Journal::open_records::<JudgedItem>(&folder.state_file("items.jsonl"))?;
+        let journal_file = folder.state_file("items.jsonl");
+        let has_other_answers =
+            |before: &Value| ["completions", "items"].iter().any(|key| before[key] != identity[key]);
+        if self.continues_asking && before.as_ref().is_some_and(has_other_answers) {
+            saved_state::replace(&journal_file, b"")?;
+        }
+        let (mut journal, stored) = Journal::open_records::<JudgedItem>(&journal_file)?;
         // The settings may change until an item is judged. Only from then on must they equal the saved ones.
         let binding_identity = if stored.is_empty() { None } else { before };
         format::save(folder.path(), format::IDENTITY_FILE, binding_identity, &identity)?;
@@ -113,11 +125,31 @@ impl Evaluation {
         let judged: Vec<&JudgedItem> = self.items.iter().filter_map(|item| judged.get(&item.id)).collect();
         let result = self.write_verdicts(&judged, &answers, folder)?.totals(self.old_answers);
         let sandbox = runner.environment().sandbox.clone();
-        let summary = Summary::new(&judged, self.model.clone(), result, identity, sandbox, unknown, &self.scoring);
+        let complete = self.items_for_pass_at_k(&judged, &answers)?;
+        let summary = Summary::new(&complete, self.model.clone(), result, identity, sandbox, unknown, &self.scoring);
 
         let page = html_report::render(&self.title, &summary, &self.items, &self.completions, &judged)?;
         results::save(folder, &summary, &page)?;
         Ok(summary)
+    }
+
+    /// Leaves out the items on which a request to the model has failed. Fails if none is left.
+    fn items_for_pass_at_k<'j>(
+        &self,
+        judged: &[&'j JudgedItem],
+        answers: &AnswerPositions,
+    ) -> Result<Vec<&'j JudgedItem>, Failure> {
+        let is_complete = |item: &Item| self.asked_answers.is_none_or(|asked| answers.of(item).len() == asked);
+        let complete = Vec::from_iter(
+            self.items.iter().zip(judged).filter(|(item, _)| is_complete(item)).map(|(_, judged)| *judged),
+        );
+
+        if complete.is_empty() && !judged.is_empty() {
+            return Err(Failure::Unavailable(
+                "no item has all its answers; the same command asks for them again".into(),
+            ));
+        }
+        Ok(complete)
     }
 
     /// Warns if an item has some answers, but fewer than another item.

@@ -12,7 +12,6 @@ use runtime::{
 };
 
 use super::{
-    compat,
     completion::Completion,
     format,
     item::Item,
@@ -41,14 +40,11 @@ pub async fn generate(
     format::begin_generation(out, &identity)?;
 
     let store = AnswerStore::open(&out.join(".state/completions.jsonl"))?;
-    if let Some(saved) = format::read_identity(out)? {
-        compat::record_unanswered(&saved, attempts(items, n).map(|(_, key)| key), n, &store)?;
-    }
 
     let refused = ask_all(items, n, model, &store, stop).await?;
     let mut completions = Vec::new();
     for (item, key) in attempts(items, n).filter(|(item, _)| !refused.contains(&item.id)) {
-        if let Ok(answer) = answered(store.get(&key)?.flatten()) {
+        if let Ok(answer) = answered(store.get(&key)?) {
             completions.push(Completion::new(&item.id, &answer, without_reasoning(&answer.text)));
         }
     }

@@ -63,13 +63,14 @@ impl<'a> ModelSettings<'a> {
     }
 
     /// Connects to the servers, with a budget of which nothing is used yet.
-    pub(crate) async fn connect(self, context: &Context) -> Result<Model, Failure> {
-        self.connect_with(self.llm.budget(Usage::default())?, context).await
+    pub(crate) async fn connect(self, out: &Path, context: &Context) -> Result<Model, Failure> {
+        self.connect_with(self.llm.budget(Usage::default())?, out, context).await
     }
 
-    /// Connects to the servers. The model's usage counts against `budget`.
-    pub async fn connect_with(self, budget: Budget, context: &Context) -> Result<Model, Failure> {
-        let Self { llm, seed, .. } = self;
+    /// Connects to the servers. The model's usage counts against `budget`, and the folder `out` keeps its dialect.
+    pub async fn connect_with(self, budget: Budget, out: &Path, context: &Context) -> Result<Model, Failure> {
+        let seed = self.seed;
+        let llm = &LlmSettings { state: Some(runtime::output_folder::state_file(out, "")), ..self.llm.clone() };
         let template = self.template()?;
         if !self.has_server() {
             let message =

@@ -184,7 +184,7 @@ impl fmt::Display for Summary {
         if self.result.all != self.result.scored {
             writeln!(
                 f,
-                "As published, pass@k and the verdicts below count unanswered attempts as wrong. They leave out refused items."
+                "pass@k and the verdicts below leave out items with a failed request. As published, an answer that a file lacks is wrong."
             )?;
         }
 

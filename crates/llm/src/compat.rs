@@ -16,6 +16,7 @@ use crate::{
     },
     entry_files,
     protocol::{Choice, Reply, Request},
+    settings::SpendingLimits,
 };
 
 /// The order of a request's fields in format 1 of the cache. The fields of `--extra-body` came after these, and the
@@ -83,6 +84,27 @@ enum AnswerLine {
     /// Evaluations up to format 3 wrote this form. It has no flag for an answer that is cut off, because the text
     /// itself says so.
     Evaluation { gen_answer_id: String, index: u32, completions: Option<String> },
+}
+
+/// The limits of a run in any format. Before format 13, a run stored the flag of its last limit, such as `--max-cost 5`.
+/// That binds no restart, because the run kept it even after it had gone on without a limit.
+#[derive(Deserialize)]
+#[serde(untagged)]
+pub(crate) enum StoredLimits {
+    Current(SpendingLimits),
+    Flag(String),
+}
+
+impl From<StoredLimits> for SpendingLimits {
+    fn from(stored: StoredLimits) -> Self {
+        match stored {
+            StoredLimits::Current(limits) => limits,
+            StoredLimits::Flag(flag) => {
+                tracing::warn!("the run has had the limit {flag}, which holds only if this command names it");
+                Self::default()
+            }
+        }
+    }
 }
 
 /// Reads the key and the answer from a line of an [`crate::store::AnswerStore`], whichever release has written it.

@@ -1,67 +1,73 @@
-//! Adapts requests to what a server accepts.
-//!
-//! Requests are adapted only when they are sent, so their names in the cache do not depend on the server.
+//! How all requests of a run are adapted to its model. This *dialect* is decided once and stored, so that no request
+//! depends on what a process has seen.
 
-use std::collections::BTreeSet;
+use std::{cmp::Reverse, collections::BTreeSet};
 
-use crate::{
-    breakpoints::{self, BreakpointStyle},
-    protocol::Request,
-    schema,
-};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
-/// The fields that a run can do without. If a server accepts two of them only separately, it gets the one that is
-/// earlier in this list.
-pub(crate) const OPTIONAL_FIELDS: [&str; 6] = ["temperature", "top_p", "seed", "stop", "n", breakpoints::FIELD];
+/// Everything about a model and its servers that changes the requests of a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Dialect {
+    #[serde(flatten)]
+    pub(crate) fields: AcceptedFields,
+    /// Whether requests go without JSON schemas.
+    pub lacks_schemas: bool,
+    /// `None` if the model does not think.
+    pub(crate) thinking: Option<Thinking>,
+    /// Whether the server has failed the easy task. It may then be broken, and have hidden that the model thinks.
+    pub is_in_doubt: bool,
+}
 
-/// How the requests to one server differ from the usual ones. This *dialect* says which optional fields the server
-/// accepts, and what it calls the field for the token limit.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct RequestDialect {
+/// How a model thinks before it answers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Thinking {
+    /// Whether the chat template opens `<think>`, so that thoughts begin without a tag.
+    pub is_untagged: bool,
+    /// Each request begins with this multiple of its token limit.
+    pub limit_factor: u64,
+}
+
+impl Dialect {
+    /// The name under which a run stores the dialect of a model with these settings.
+    pub fn file_name(model: &str, answer_count: u32, sampling: &impl Serialize) -> String {
+        let hash = blake3::hash(json!([model, answer_count, sampling]).to_string().as_bytes());
+        format!("dialect-{}.json", &hash.to_hex()[..16])
+    }
+
+    /// Whether requests lack something that another server of the model may take.
+    pub fn omits_something(&self) -> bool {
+        self.lacks_schemas || !self.fields.omitted.is_empty()
+    }
+
+    /// Of the dialects that different servers have shown, returns the one that leaves out least. A server may lack what
+    /// the model has, or hide that it thinks.
+    pub fn fullest(dialects: impl Iterator<Item = Self>) -> Option<Self> {
+        dialects.min_by_key(|Self { fields, lacks_schemas, thinking, is_in_doubt }| {
+            (*is_in_doubt, fields.omitted.len(), *lacks_schemas, Reverse(*thinking))
+        })
+    }
+}
+
+/// Which optional fields the servers accept, and what they call the field for the token limit.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AcceptedFields {
     /// The optional fields that are left out.
-    pub omitted: BTreeSet<&'static str>,
+    pub omitted: BTreeSet<String>,
     /// Whether `max_tokens` is sent as `max_completion_tokens`.
     pub renames_limit: bool,
 }
 
-impl RequestDialect {
-    /// Returns the request as the server gets it. `removed_fields` are the fields that are `null` in `--extra-body`.
-    pub fn apply(&self, request: &Request, removed_fields: &[String]) -> Request {
-        let is_wanted = |name: &str| !removed_fields.iter().any(|field| field == name) && !self.omitted.contains(name);
-        let mut body = request.body.clone();
-
-        if self.renames_limit
-            && let Some(limit) = body.shift_remove("max_tokens")
-        {
-            body.entry("max_completion_tokens").or_insert(limit);
-        }
-
-        if let Some(style) = BreakpointStyle::of(request)
-            && is_wanted(breakpoints::FIELD)
-        {
-            style.mark(&mut body, request.fixed_bytes.unwrap_or_default());
-        }
-        body.retain(|name, value| !value.is_null() && is_wanted(name));
-
-        if let Some(format) = body.get_mut("response_format").and_then(|format| format.get_mut("json_schema")) {
-            let can_be_strict = schema::make_portable(&mut format["schema"]);
-            format["strict"] = can_be_strict.into();
-        }
-        Request { body, ..*request }
-    }
-
-    /// Whether a run can do without a field that the server does not support.
-    pub fn can_avoid(field: &str) -> bool {
-        field == "max_tokens" || optional_field_for(field).is_some()
-    }
-
-    /// Stops sending a field that the server does not support, if a run can do without it.
-    pub fn avoid(&mut self, field: &str) {
-        if field == "max_tokens" {
-            self.renames_limit = true;
-        } else if let Some(optional) = optional_field_for(field) {
-            self.omitted.insert(optional);
-        }
+impl AcceptedFields {
+    /// Returns one copy for each difference from the usual requests, without that difference.
+    pub fn with_one_change_less(&self) -> Vec<Self> {
+        let with_field = |field: &String| {
+            let mut fields = self.clone();
+            fields.omitted.remove(field);
+            fields
+        };
+        let with_usual_limit = self.renames_limit.then(|| Self { renames_limit: false, ..self.clone() });
+        self.omitted.iter().map(with_field).chain(with_usual_limit).collect()
     }
 
     /// Describes each difference from the usual requests.
@@ -72,13 +78,4 @@ impl RequestDialect {
         }
         changes
     }
-}
-
-/// Returns the optional field that has to be omitted so that a server no longer gets `field`.
-fn optional_field_for(field: &str) -> Option<&'static str> {
-    // Breakpoints use several fields, which are omitted together.
-    if field.contains("prompt_cache") {
-        return Some(breakpoints::FIELD);
-    }
-    OPTIONAL_FIELDS.into_iter().find(|name| *name == field)
 }

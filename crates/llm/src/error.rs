@@ -43,13 +43,12 @@ const TOO_LONG: &str = "says that the prompt and --max-tokens exceed the model's
 pub enum CallError {
     /// The servers work, but refuse this request. The text says how, without times or addresses.
     Refused(String),
-    /// The servers work, but time out or fail on this request.
-    Failed {
-        /// Says how the request has failed, without times or addresses.
-        reason: String,
-        /// Whether the last try has timed out. A simpler request would then be no quicker.
-        is_timeout: bool,
-    },
+    /// The servers work, but time out or fail on this request. The text says how, without times or addresses.
+    Failed(String),
+    /// The answer has filled the context of each server. Another token limit would not change that.
+    ContextFull(String),
+    /// The answer is unusable, which is so rare for this model that another worker should be asked.
+    Unusable,
     /// The content filters of all servers withhold the answer. Some send a reply all the same.
     Withheld(Option<Box<Reply>>),
     /// The model has used all its tokens for thinking. It would do so on any server.
@@ -61,9 +60,12 @@ pub enum CallError {
 impl From<CallError> for StageError {
     fn from(error: CallError) -> Self {
         match error {
-            CallError::Refused(reason) | CallError::OnlyThoughts(reason) => Self::Refused(reason),
+            CallError::Refused(reason) | CallError::ContextFull(reason) | CallError::OnlyThoughts(reason) => {
+                Self::Refused(reason)
+            }
             CallError::Withheld(_) => Self::Refused(WITHHELD.into()),
-            CallError::Failed { reason, .. } => Self::Unanswered(reason),
+            CallError::Failed(reason) => Self::Unanswered(reason),
+            CallError::Unusable => Self::Unanswered("the answer of the model is unusable".into()),
             CallError::Service(error) => error,
         }
     }
@@ -229,8 +231,7 @@ impl RequestError {
             );
         }
 
-        let reason = format!("the LLM server answers other requests, but not this one: {}", self.description);
-        CallError::Failed { reason, is_timeout: self.is_timeout }
+        CallError::Failed(format!("the LLM server answers other requests, but not this one: {}", self.description))
     }
 }
 

@@ -6,14 +6,14 @@
 //!    batches, [`batch`] keeps the request for the next batch.
 //! 2. `pool` chooses a server. [`Servers`] has the slots that all clients share, and `concurrency` decides how many
 //!    there are. `rate_limiter` keeps the limits that the user has set.
-//! 3. `dialect` adapts the request to that server, with the help of `schema` and `breakpoints`.
+//! 3. `optional_fields` adapts the request to the model's [`Dialect`], with the help of `schema` and `breakpoints`.
 //! 4. `http` sends it, and `protocol` reads the reply, with the help of `content_filter`.
 //! 5. `meter` adds the tokens to the [`budget`], which stops the work at a limit. [`price`] says what they cost,
 //!    and [`usage`] saves the total.
 //!
 //! If the request fails, `error` describes the failure. The client then decides whether the request or the server is at
-//! fault, and retries. For that, `traffic` follows what a server refuses, and `health` tests servers that fail, hang or
-//! answer with nonsense.
+//! fault, and retries. For that, `traffic` follows what a server refuses, and `health` tests servers that fail or
+//! hang.
 //!
 //! [`store`] keeps the answers of `eval` and `solve` in their output folders. [`salvage`] rescues paid answers from the
 //! work folder of a run, and `compat` reads what older releases have stored.
@@ -45,6 +45,7 @@ mod health;
 mod http;
 mod meter;
 mod metrics;
+mod optional_fields;
 mod pool;
 pub mod price;
 mod protocol;
@@ -60,10 +61,11 @@ mod traffic;
 pub mod usage;
 
 pub use answer::Answer;
-pub use client::{Check, Client, OTHER_MODEL, other_model};
+pub use client::{Check, Client, EasyTask, OTHER_MODEL, other_model};
 pub use content_filter::FILTER_REASONS;
+pub use dialect::Dialect;
 pub use error::CallError;
-pub use health::{EasyTask, is_same_model};
+pub use health::is_same_model;
 pub use metrics::Metrics;
 pub use protocol::{Choice, Reply, Request, request_seed};
 pub use recent::RecentReplies;

@@ -99,21 +99,17 @@ impl Servers {
     pub(crate) fn circuits(&self, model_name: &str, api: Api) -> Vec<Arc<Circuit>> {
         let _adding = self.adding_circuits.lock();
 
-        let model = match self.all.iter().find_map(|server| server.circuit(model_name, api)) {
-            Some(known_circuit) => Arc::clone(&known_circuit.model),
-            None => Arc::new(ServedModel::new(model_name, api)),
-        };
-
         let mut circuits = Vec::new();
         for server in &self.all {
-            circuits.push(server.circuit(model_name, api).unwrap_or_else(|| self.add_circuit(server, &model)));
+            circuits.push(server.circuit(model_name, api).unwrap_or_else(|| self.add_circuit(server, model_name, api)));
         }
         circuits
     }
 
-    fn add_circuit(&self, server: &SharedServer, model: &Arc<ServedModel>) -> Arc<Circuit> {
+    fn add_circuit(&self, server: &SharedServer, model_name: &str, api: Api) -> Arc<Circuit> {
+        let model = ServedModel { name: model_name.to_owned(), api };
         let prober = Prober::new(server.endpoint.for_another_client(), self.metrics.clone());
-        let circuit = Arc::new(Circuit::new(Arc::clone(model), prober, self.has_alternative));
+        let circuit = Arc::new(Circuit::new(model, prober, self.has_alternative));
 
         let mut task = JoinSet::new();
         task.spawn(Arc::clone(&circuit).keep_probing());

@@ -14,6 +14,7 @@ use serde_json::{Map, Value, json};
 use crate::{
     batch_mode::BatchMode,
     budget::{Budget, Usage},
+    dialect::Dialect,
     price::{Price, Prices},
 };
 
@@ -144,7 +145,11 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub leaves_batches: bool,
-    /// The folder in which a run remembers its batches.
+    /// The dialect, if the plan of a run has it.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub dialect: Option<Dialect>,
+    /// The folder in which a run remembers its batches and the dialect.
     #[arg(skip)]
     #[serde(skip)]
     pub state: Option<PathBuf>,
@@ -217,12 +222,11 @@ pub struct Sampling {
 }
 
 /// The budget. On a fleet, only the coordinator has one.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, Args)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Args)]
 pub struct SpendingLimits {
     /// Stop after this number of prompt and completion tokens. Answers to requests that are already sent are still
     /// used. Near the limit, `run` starts no further function, and finishes those in progress. It also counts the
-    /// tokens of earlier
-    /// processes with the same --out, and with --fleet those of all workers and parts
+    /// tokens of earlier processes with the same --out, and those of all workers and parts. A restart keeps the limit
     #[arg(long, value_name = "N", help_heading = "Cost")]
     pub max_tokens_total: Option<u64>,
     /// Stop at this cost, which is computed with --price. Works like --max-tokens-total

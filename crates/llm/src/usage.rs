@@ -2,20 +2,23 @@
 
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
-use runtime::{output_folder::state_file, saved_state};
+use runtime::{output_folder::state_file, print_note, saved_state};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     budget::{Budget, Usage},
-    settings::LlmSettings,
+    compat::StoredLimits,
+    settings::{LlmSettings, SpendingLimits},
 };
 
 /// The state file with the tokens that the run has used.
 pub const FILE: &str = "usage.json";
-/// The state file with the flag of the run's last limit, such as `--max-cost 5`.
+/// The state file with the run's limits.
 pub const LIMIT_FILE: &str = "limit.json";
 /// The state file that maps each price flag to the price that was last given with it.
 pub const PRICE_FILE: &str = "prices.json";
+/// The key of the main model's price in that file.
+const MAIN_PRICE: &str = "--price";
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reads the usage of earlier processes in the output folder `out`.
@@ -38,31 +41,39 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     save_total(to, &total)
 }
 
-/// Saves the command's limit. If the run had a limit and the command has none, the run continues without a limit. That
-/// may be a mistake, so a warning is logged.
-pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
+/// Gives the command each limit of the run in `out` that it does not name itself, and saves the limits.
+pub fn keep_limits(out: &Path, llm: &mut LlmSettings) -> anyhow::Result<()> {
     let file = state_file(out, LIMIT_FILE);
+    let saved = saved_state::read_json::<StoredLimits>(&file)?.map(SpendingLimits::from).unwrap_or_default();
 
-    let cost_limit = llm.limits.max_cost.map(|cost| format!("--max-cost {cost}"));
-    let token_limit = llm.limits.max_tokens_total.map(|tokens| format!("--max-tokens-total {tokens}"));
-    if let Some(limit) = cost_limit.or(token_limit) {
-        return saved_state::replace(&file, &serde_json::to_vec(&limit)?);
+    if let (None, Some(tokens)) = (llm.limits.max_tokens_total, saved.max_tokens_total) {
+        print_note!("the run keeps its limit --max-tokens-total {tokens}");
+        llm.limits.max_tokens_total = Some(tokens);
+    }
+    if let (None, Some(cost)) = (llm.limits.max_cost, saved.max_cost) {
+        print_note!("the run keeps its limit --max-cost {cost}");
+        llm.limits.max_cost = Some(cost);
+        llm.price = llm.price.take().or(saved_prices(out)?.remove(MAIN_PRICE));
     }
 
-    if let Some(limit) = saved_state::read_json::<String>(&file)? {
-        tracing::warn!("the run goes on without a limit; to keep it, repeat {limit}");
+    // An invalid limit ends this command, and must not end the next one too.
+    if llm.limits != saved && llm.budget(Usage::default()).is_ok() {
+        saved_state::replace(&file, &serde_json::to_vec(&llm.limits)?)?;
     }
     Ok(())
+}
+
+fn saved_prices(out: &Path) -> anyhow::Result<BTreeMap<String, String>> {
+    Ok(saved_state::read_json(&state_file(out, PRICE_FILE))?.unwrap_or_default())
 }
 
 /// Saves the command's prices, and warns if one has changed. A run stores tokens and computes their cost, so a new
 /// price also applies to the tokens that were used earlier.
 pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
-    let file = state_file(out, PRICE_FILE);
-    let saved_prices: BTreeMap<String, String> = saved_state::read_json(&file)?.unwrap_or_default();
+    let saved_prices = saved_prices(out)?;
 
     let role_prices = budget.prices().of_roles.iter().map(|(role, price)| (format!("--price of --{role}"), *price));
-    let main_price = ("--price".to_owned(), budget.prices().main);
+    let main_price = (MAIN_PRICE.to_owned(), budget.prices().main);
 
     let mut prices = saved_prices.clone();
     for (flag, price) in role_prices.chain([main_price]) {
@@ -81,7 +92,7 @@ pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
     }
 
     if prices != saved_prices {
-        saved_state::replace(&file, &serde_json::to_vec(&prices)?)?;
+        saved_state::replace(&state_file(out, PRICE_FILE), &serde_json::to_vec(&prices)?)?;
     }
     Ok(())
 }

@@ -149,7 +149,7 @@ reasons! {
     WriteInputs NoExamples "no_examples",
     /// Every LLM server refused a request with a 4xx status, usually because it is too long.
     WriteInputs RequestRefused "request_refused",
-    /// Every LLM server timed out or failed on a request, while it answered others.
+    /// Every LLM server timed out or failed on a request, while it answered others. Or the model gave no usable answer.
     WriteInputs RequestFailed "request_failed",
     /// The builtin writer, which uses no model, found no parameter that can be passed by name.
     WriteInputs NoInputsInferred "no_inputs_inferred",

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use super::{
     Meta, Origin,
     reason::Reason,
-    review::{Attempt, Judgements},
+    review::judgement::{Attempt, Judgements},
 };
 
 /// One row of training data. Usually the prompt shows examples of a function and the answer is the function.

@@ -10,6 +10,14 @@ pub const MAX_ATTEMPTS: u32 = 3;
 tokio::task_local! {
     /// How long the current attempt has waited for a service.
     static WAITED: Cell<Duration>;
+    /// See [`may_go_elsewhere`].
+    pub static MAY_GO_ELSEWHERE: bool;
+}
+
+/// Whether the record of the current attempt can get a second opinion: a worker with other servers could take it, and it
+/// has not come from one. [`StageError::Unanswered`] sends it there.
+pub fn may_go_elsewhere() -> bool {
+    MAY_GO_ELSEWHERE.try_get().unwrap_or_default()
 }
 
 /// Notes that the current attempt has waited for a service, such as for a free slot of a server.

@@ -163,8 +163,8 @@ pub const CANARY_TIMEOUT: Timer = seconds(30);
 pub const FIRST_PROBE_PAUSE: Timer = seconds(1);
 /// The longest pause between pings, which cost nothing while they fail.
 pub const MAX_PING_PAUSE: Timer = seconds(10);
-/// The longest pause between the tests of a server that answers with nonsense.
-pub const MAX_TEST_PAUSE: Timer = seconds(30);
+/// After a server has loaded its model, a run waits this long for the offer of its worker.
+pub const LOADED_SERVER_WAIT: Timer = seconds(30);
 /// The longest pause of a run whose own requests fail on a server.
 pub const MAX_SETBACK_PAUSE: Timer = seconds(15);
 

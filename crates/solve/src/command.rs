@@ -180,12 +180,14 @@ impl SolveCommand<'_> {
         let folder = OutputFolder::open(out, Command::Solve)?;
         folder.ensure_continues(&identity)?;
 
-        let budget = self.model.llm.budget(usage::saved(out)?)?;
+        let mut llm = self.model.llm.clone();
+        usage::keep_limits(out, &mut llm)?;
+        let budget = llm.budget(usage::saved(out)?)?;
         usage::note_prices(out, &budget)?;
         let source = match answer_file {
             Some(file) => AnswerSource::File(file),
             None => {
-                let model = self.model.connect_with(budget.clone(), context).await?;
+                let model = self.model.connect_with(budget.clone(), out, context).await?;
                 identity = identity.with(&model.identity)?;
                 AnswerSource::Model(Box::new(model))
             }

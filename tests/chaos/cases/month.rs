@@ -199,7 +199,7 @@ impl Month<'_> {
                 return self.give_up(out);
             }
         }
-        match self.start(out, job, "").wait(DEADLINE) {
+        match self.start(out, job, crate::process::HIGH_LIMIT).wait(DEADLINE) {
             Some(0) => expected_output(self.work, job).compare(&self.folder.join(out))?,
             code => return Err(format!("exit code {code:?}")),
         }

@@ -39,7 +39,9 @@ fn check_bill(stage: &Stage) -> Result<(), String> {
     };
 
     let billed: u64 = stage.servers.iter().flat_map(Llm::bill).map(|answer| answer.tokens).sum();
-    if tokens_in(usage) > billed {
+    // A request that has timed out counts with an estimate.
+    let estimated: u64 = stage.servers.iter().map(Llm::hung_tokens).sum();
+    if tokens_in(usage) > billed + estimated {
         return Err(format!("the run has counted {} tokens, but the bill has only {billed}", tokens_in(usage)));
     }
 
@@ -56,7 +58,7 @@ fn tokens_that_workers_could_report(stage: &Stage) -> u64 {
     let mut tokens = 0;
     for (server, worker) in stage.servers.iter().zip(stage.schedule.worker_of_server) {
         let cut_off = times_of_unreported_answers(stage, worker);
-        for answer in server.bill().into_iter().filter(|answer| answer.is_about_function) {
+        for answer in server.bill().into_iter().filter(|answer| answer.function.is_some()) {
             let time = answer.time.saturating_duration_since(stage.begun);
             if !cut_off.iter().any(|span| span.contains(&time)) {
                 tokens += answer.tokens;

@@ -1,7 +1,7 @@
 //! The search for faults that overlap. A history is a run on a fleet whose timers go ten times as fast, with faults
 //! that its seed chooses. The same seed gives the same faults, but not the same order of events.
 //!
-//! - `schedule`: draws the fleet and its faults
+//! - `schedule`: draws the fleet, its model and its faults
 //! - `stage`: the processes and servers of a history, and how a fault strikes them
 //! - `watch`: checks, while the faults last, that the run goes on or `status` says why not
 //! - `audit`: checks the bill, the rate limit and the messages afterwards
@@ -20,7 +20,7 @@ use testing::script::Course;
 use self::{schedule::Schedule, stage::Stage, watch::Watch};
 use crate::{
     context::{BrokerNeeds, Case, CaseContext, CaseReport},
-    llm::Llm,
+    llm::{Condition, Llm},
     oracle::expected_output,
     work::{Job, Work},
 };
@@ -57,7 +57,12 @@ fn play(context: &mut CaseContext) -> Result<CaseReport, String> {
 
 fn play_schedule(context: &CaseContext, schedule: &Schedule) -> Result<CaseReport, String> {
     let job = Job { flags: "--mutants 0", ..Job::of_courses(&COURSES) };
-    let work = Work { job, neighbour: None, llm: Llm::start(Duration::ZERO), sandbox: testing::sandbox() };
+    let work = Work {
+        job,
+        neighbour: None,
+        llm: Llm::with_model(schedule.model, Duration::ZERO),
+        sandbox: testing::sandbox(),
+    };
     let expected = expected_output(&work, &work.job);
 
     let mut stage = Stage::start(context, schedule, &work);
@@ -71,7 +76,15 @@ fn play_schedule(context: &CaseContext, schedule: &Schedule) -> Result<CaseRepor
 
     let faults = format!("{} faults", schedule.faults.len());
     let report = context.finish_without_comparison(&mut stage.fleet, &work, &faults, &[])?;
-    expected.compare(&stage.fleet.out())?;
+    let answers = Vec::from_iter(stage.servers.iter().flat_map(Llm::bill));
+    expected.compare_requests(&answers)?;
+
+    let has_flapped = schedule.has_condition(Condition::Flapping);
+    if has_flapped || schedule.has_condition(Condition::Nonsense) {
+        expected.compare_after_bad_answers(&stage.fleet.out(), &answers, has_flapped)?;
+    } else {
+        expected.compare(&stage.fleet.out())?;
+    }
     audit::check(&stage)?;
     Ok(CaseReport { repeated_requests: stage.answers().len() - stage.distinct_answers(), ..report })
 }

@@ -5,7 +5,7 @@ use std::{fmt, time::Duration};
 use basics::random::Random;
 
 use super::clock::fleet_seconds;
-use crate::llm::Condition;
+use crate::{llm::Condition, model::Model};
 
 /// The worker that uses each LLM server. A fleet with one worker-llm lacks the last server.
 const WORKER_OF_SERVER: [&str; 3] = ["llm-0", "llm-0", "llm-1"];
@@ -14,18 +14,16 @@ const WORKER_OF_SERVER: [&str; 3] = ["llm-0", "llm-0", "llm-1"];
 const LONG_HISTORY_PERIOD: u64 = 25;
 const LONG_FAULT_S: u64 = 33 * 60;
 
-/// A server answers with nonsense for at least this long, so that it fails two health checks even under a rate limit.
-/// After a shorter fault, the run may take the nonsense for the model's own answers and reject their functions.
-/// docs/requests.md describes this limit.
-const MIN_NONSENSE_S: u64 = 70;
-
 /// The end of a fault that the run must do without.
 const NEVER_S: u64 = 1_000_000;
+
+const MODELS: [Model; 5] = [Model::Scripted, Model::Scripted, Model::Weak, Model::Looping, Model::Thinking];
 
 const FAMILIES: [Family; 6] =
     [Family::Server, Family::Outage, Family::Cut, Family::Kill, Family::Restart, Family::Pause];
 
-const SERVER_CONDITIONS: [Condition; 7] = [
+const SERVER_CONDITIONS: [Condition; 8] = [
+    Condition::Flapping,
     Condition::Failing,
     Condition::Hanging,
     Condition::Nonsense,
@@ -99,6 +97,8 @@ impl Fault {
 }
 
 pub struct Schedule {
+    /// The model of all LLM servers.
+    pub model: Model,
     /// The worker that uses each LLM server.
     pub worker_of_server: &'static [&'static str],
     /// The `--requests-per-minute` of the worker `llm-0`.
@@ -119,8 +119,10 @@ impl Schedule {
 
         let latency_s = *random.pick(&[10, 10, 45]);
         let begins_with_faults = random.chance(25);
+        let model = *random.pick(&MODELS);
 
-        let mut schedule = Self { worker_of_server, rate_limit, latency_s, begins_with_faults, faults: Vec::new() };
+        let mut schedule =
+            Self { model, worker_of_server, rate_limit, latency_s, begins_with_faults, faults: Vec::new() };
         if begins_with_faults {
             schedule.add_faults_of_starting_servers(&mut random);
         }
@@ -143,6 +145,11 @@ impl Schedule {
         schedule
     }
 
+    /// Whether some server is in this condition at some time.
+    pub fn has_condition(&self, wanted: Condition) -> bool {
+        self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Server(_, condition) if condition == wanted))
+    }
+
     /// When the last temporary fault ends. From then on, a sound server can be reached.
     pub fn end(&self) -> Duration {
         self.faults.iter().filter(|fault| fault.end_s < NEVER_S).map(Fault::end).max().unwrap_or_default()
@@ -162,7 +169,7 @@ impl Schedule {
         for server in 0..self.worker_of_server.len() {
             let conditions = [Condition::Loading, Condition::Nonsense, *random.pick(&SERVER_CONDITIONS)];
             let kind = FaultKind::Server(server, *random.pick(&conditions));
-            self.faults.push(Fault { kind, start_s: 0, end_s: draw_length_s(kind, random) });
+            self.faults.push(Fault { kind, start_s: 0, end_s: draw_length_s(random) });
         }
     }
 
@@ -181,18 +188,18 @@ impl Schedule {
             Family::Restart => FaultKind::Repeated(Blow::Restart(role), period_s),
             Family::Pause => *random.pick(&[FaultKind::Frozen(role), FaultKind::Absent(role)]),
         };
-        *self.faults.push_mut(Fault { kind, start_s, end_s: start_s + draw_length_s(kind, random) })
+        *self.faults.push_mut(Fault { kind, start_s, end_s: start_s + draw_length_s(random) })
     }
 }
 
-fn draw_length_s(kind: FaultKind, random: &mut Random) -> u64 {
-    let length_s = *random.pick(&[10, 70, 130, 130, 220]);
-    if matches!(kind, FaultKind::Server(_, Condition::Nonsense)) { length_s.max(MIN_NONSENSE_S) } else { length_s }
+fn draw_length_s(random: &mut Random) -> u64 {
+    *random.pick(&[10, 70, 130, 130, 220])
 }
 
 impl fmt::Display for Schedule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { worker_of_server, rate_limit, latency_s, .. } = self;
+        let Self { model, worker_of_server, rate_limit, latency_s, .. } = self;
+        writeln!(f, "  the model is {model:?}")?;
         write!(f, "  servers of {worker_of_server:?} answer in {latency_s} s, and llm-0 has the limit {rate_limit:?}")?;
         for Fault { kind, start_s, end_s } in &self.faults {
             write!(f, "\n  from {start_s} to {end_s} s: {kind:?}")?;

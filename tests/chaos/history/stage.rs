@@ -20,7 +20,7 @@ use crate::{
 
 /// The exit code of a coordinator that has got a signal.
 const STOPPED: i32 = 130;
-/// The exit code of a coordinator whose servers all answer with nonsense.
+/// The exit code of a coordinator whose servers all answer with nonsense or refuse its requests.
 const NO_SERVICE: i32 = 3;
 
 pub struct Stage<'a> {
@@ -41,7 +41,8 @@ pub struct Stage<'a> {
 impl<'a> Stage<'a> {
     pub fn start(context: &'a CaseContext<'a>, schedule: &'a Schedule, work: &Work) -> Self {
         let latency = fleet_seconds(schedule.latency_s);
-        let servers = Vec::from_iter(schedule.worker_of_server.iter().map(|_| Llm::start(latency)));
+        let servers =
+            Vec::from_iter(schedule.worker_of_server.iter().map(|_| Llm::with_model(schedule.model, latency)));
         if schedule.begins_with_faults {
             set_conditions(&servers, schedule, Duration::ZERO);
         }
@@ -57,12 +58,12 @@ impl<'a> Stage<'a> {
         let fleet = Fleet::start(plan, &[]);
 
         fleet.allow_exit_code(STOPPED);
-        if schedule.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Server(_, Condition::Nonsense))) {
+        if schedule.has_condition(Condition::Nonsense) || schedule.has_condition(Condition::Flapping) {
             fleet.allow_exit_code(NO_SERVICE);
         }
 
         if !schedule.begins_with_faults {
-            let has_answered = |server: &Llm| server.bill().iter().any(|answer| answer.is_about_function);
+            let has_answered = |server: &Llm| server.bill().iter().any(|answer| answer.function.is_some());
             wait_until("a function has an answer", DEADLINE, || servers.iter().any(has_answered));
         }
 
@@ -144,7 +145,7 @@ impl<'a> Stage<'a> {
 
     /// The sound answers about functions that all servers have given so far.
     pub fn answers(&self) -> Vec<BilledAnswer> {
-        self.servers.iter().flat_map(Llm::bill).filter(|answer| answer.is_about_function && answer.is_sound).collect()
+        self.servers.iter().flat_map(Llm::bill).filter(|answer| answer.function.is_some() && answer.is_sound).collect()
     }
 
     /// How many different requests have got such an answer.
@@ -180,10 +181,7 @@ fn flags_of(worker: &str, servers: &[Llm], schedule: &Schedule) -> String {
 fn set_conditions(servers: &[Llm], schedule: &Schedule, now: Duration) {
     let mut conditions = vec![Condition::Sound; servers.len()];
     for fault in schedule.faults.iter().filter(|fault| fault.is_active_at(now)) {
-        // Another fault does not cut nonsense short. `schedule::MIN_NONSENSE_S` says why.
-        if let FaultKind::Server(server, condition) = fault.kind
-            && conditions[server] != Condition::Nonsense
-        {
+        if let FaultKind::Server(server, condition) = fault.kind {
             conditions[server] = condition;
         }
     }

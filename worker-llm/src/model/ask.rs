@@ -35,7 +35,7 @@ pub(super) struct InputsQuestion<'t, 'a> {
 impl ModelWriter {
     /// Asks for JSON if the question has a schema and the server accepts it, and otherwise for Python code.
     pub(super) async fn ask<'t>(&self, question: &InputsQuestion<'t, '_>) -> Result<Vec<InputsAnswer<'t>>, CallError> {
-        if question.schema.is_some() && !self.refuses_all_schemas() {
+        if question.schema.is_some() {
             let json = AnswerFormat { template: question.json_template, schema: question.schema, opens_block: false };
             match self.ask_until_complete(question, json).await {
                 Ok(answers) => return Ok(answers),
@@ -57,7 +57,7 @@ impl ModelWriter {
     ) -> Result<Vec<InputsAnswer<'t>>, CallError> {
         let mut best_answers = Vec::new();
         for attempt in 0..question.max_attempts {
-            let answers = self.ask_once(question, format, question.seed + attempt).await?;
+            let answers = self.ask_once(question, format, attempt).await?;
 
             if answers.iter().any(InputsAnswer::has_complete_inputs) {
                 return Ok(with_tokens_of(&best_answers, answers));
@@ -90,15 +90,16 @@ impl ModelWriter {
         &self,
         question: &InputsQuestion<'t, '_>,
         format: AnswerFormat<'t, '_>,
-        attempt_seed: u64,
+        attempt: u64,
     ) -> Result<Vec<InputsAnswer<'t>>, CallError> {
         let has_usable_answer = |reply: &Reply| reply.clone().split().any(|single| format.read(single).inputs.is_ok());
 
         let mut answers = Vec::new();
         while answers.len() < question.answer_count {
             let missing = question.answer_count - answers.len();
-            let seed = attempt_seed + SEEDS_PER_ANSWER * answers.len() as u64;
-            let request = self.build_request(question.function, question.variables, format, seed, missing)?;
+            let seed = question.seed + attempt + SEEDS_PER_ANSWER * answers.len() as u64;
+            let mut request = self.build_request(question.function, question.variables, format, seed, missing)?;
+            request.prefers_other_server = attempt % 2 == 1;
 
             let reply = self.client.ask(&request, Some(&has_usable_answer), question.deadline).await?;
             answers.extend(reply.split().take(missing).map(|single| format.read(single)));

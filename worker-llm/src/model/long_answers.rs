@@ -22,17 +22,16 @@ impl ModelWriter {
         long_request.change_limit(|limit| limit.saturating_mul(limit_factor));
 
         let refusal = match self.ask_under_schema(&long_request, schema, Some(&check), deadline).await {
-            Err(refusal @ CallError::Refused(_)) => refusal,
+            Err(CallError::Refused(reason)) => reason,
             result => return result,
         };
 
         // The higher limit may be more than the model's context holds, so the usual limit gets a try.
         let reply = self.client.reply_to(request, Some(&check), deadline).await?;
 
-        // If the usual limit cuts the answer off, the refusal is reported after all. The task can then go to another
-        // worker, whose server may have a context that is large enough for the higher limit.
-        if reply.finish_reason == "length" && self.client.has_other_workers() {
-            return Err(refusal);
+        // If the usual limit cuts the answer off, the refusal counts after all. Another server may have a larger context.
+        if reply.finish_reason == "length" {
+            return Err(CallError::ContextFull(refusal));
         }
         Ok(reply)
     }

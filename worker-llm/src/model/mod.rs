@@ -5,7 +5,7 @@
 //! - `write`: gets the inputs of one function, in one or more rounds
 //! - `repair`: shows the model what went wrong, and asks for better inputs
 //! - `ask`: sends one question for inputs, and repeats it while the answers are unusable
-//! - `schemas`: sends a request again without its JSON schema if the server refuses that
+//! - `schemas`: sends a request again without its JSON schema if the servers refuse that
 //! - `answer`: extracts the inputs from an answer, and adds them to the record
 //!
 //! `long_answers` sends the questions of a review and of `--derive`, whose answers need more tokens.
@@ -17,19 +17,18 @@ mod repair;
 mod schemas;
 mod write;
 
-use llm::{Client, budget::Budget};
+use llm::{Client, Dialect, budget::Budget};
+use queue::stage::StageError;
 use records::{Function, GeneratedInputs, Generation, WriteMethod};
 use runtime::error::Failure;
-use tokio::sync::OnceCell;
 
 pub use crate::prompts::Prompts;
 use crate::{
-    easy_task::EASY_TASK,
-    fitness::Fitness,
+    easy_task::easy_task,
     metrics::Metrics,
     prompt::{PromptVariables, easy_function},
     servers::SharedServers,
-    settings::WriterSettings,
+    settings::{Structured, WriterSettings},
 };
 
 // Each request about a function has its own seed: the function's seed plus an offset. A further attempt at the same
@@ -63,9 +62,6 @@ pub struct ModelWriter {
     client: Client,
     prompts: Prompts,
     metrics: Metrics,
-    /// Whether the server accepts JSON schemas. This stays unknown until a request with a schema gets no answer.
-    accepts_schemas: OnceCell<bool>,
-    fitness: Fitness,
 }
 
 impl ModelWriter {
@@ -83,19 +79,10 @@ impl ModelWriter {
 
         let client = servers.connect(&settings.llm, &metrics.client, budget).await?;
         let easy_prompt = prompts.python.render(&easy_function(), PromptVariables::default()).unwrap_or_default();
-        let client = client
-            .with_rising_limit(&easy_prompt)
-            .with_easy_task(EASY_TASK)
-            .repeating_unusable(settings.output.is_retry);
+        let task = easy_task(easy_prompt, settings.output.structured != Structured::Off);
+        let client = client.with_easy_task(task).repeating_unusable(settings.output.is_retry);
 
-        Ok(Self {
-            settings: settings.clone(),
-            client,
-            prompts,
-            metrics: metrics.clone(),
-            accepts_schemas: OnceCell::new(),
-            fitness: Fitness::default(),
-        })
+        Ok(Self { settings: settings.clone(), client, prompts, metrics: metrics.clone() })
     }
 
     /// The name of the model.
@@ -110,11 +97,7 @@ impl ModelWriter {
 
     /// Describes how the requests were changed to suit the servers. See [`Client::adaptations`].
     pub fn adaptations(&self) -> Vec<String> {
-        let mut adaptations = Vec::from_iter(self.client.adaptations());
-        if self.refuses_all_schemas() {
-            adaptations.push("response_format is left out".to_owned());
-        }
-        adaptations
+        self.client.adaptations()
     }
 
     /// The number of functions that must be in progress at once to keep the servers busy. It can change over time.
@@ -135,6 +118,15 @@ impl ModelWriter {
     /// The templates of all questions.
     pub fn prompts(&self) -> &Prompts {
         &self.prompts
+    }
+
+    /// Returns the model's dialect, which is found out if it is not decided yet.
+    ///
+    /// # Errors
+    /// [`Failure::Unavailable`] if no server works.
+    pub async fn dialect(&self) -> Result<Dialect, Failure> {
+        let dialect = self.client.dialect(self.client.deadline()).await;
+        dialect.cloned().map_err(|error| Failure::Unavailable(StageError::from(error).to_string()))
     }
 
     /// The value of `--repair`.

@@ -5,7 +5,8 @@ use std::{borrow::Cow, time::Instant};
 use llm::CallError;
 use python::{entries, literals::Literal};
 use queue::stage::{StageDecision, StageError};
-use records::{GeneratedInputs, RepairRequest, WriteMethod};
+use records::{GeneratedInputs, Rejection, RepairRequest, WriteMethod, reason::Reason};
+use runtime::attempt::may_go_elsewhere;
 
 use super::{
     ModelWriter, SANDBOX_REPAIR_SEED_OFFSET,
@@ -30,7 +31,8 @@ pub(super) struct FailedInputs<'a> {
 impl ModelWriter {
     /// Asks for new inputs. They replace the old ones if all of those failed to run. With `keep`, they are added to the
     /// old ones, which ran but exercised too little of the function.
-    /// Without a usable answer, the inputs stay as they are.
+    /// Without a usable answer, the inputs stay as they are. If none of them works and no repair is left, the function has
+    /// failed.
     ///
     /// # Errors
     /// See [`Self::write`].
@@ -51,7 +53,11 @@ impl ModelWriter {
         old.repairs_left = old.repairs_left.saturating_sub(1);
         repaired.repairs_left = old.repairs_left;
 
-        Ok(StageDecision::Pass(if repaired.examples.is_empty() { old } else { repaired }))
+        match (repaired.examples.is_empty(), old.repairs_left) {
+            (true, 0) => fail_without_inputs(&old, &format!("it has not repaired its inputs. {problem}")),
+            (true, _) => Ok(StageDecision::Pass(old)),
+            (false, _) => Ok(StageDecision::Pass(repaired)),
+        }
     }
 
     /// Returns a new record for the function of `old`. It has no inputs, but counts the tokens that were spent so far.
@@ -117,6 +123,20 @@ impl ModelWriter {
         }
         !record.wants_review && has_only_json_arguments(failed_text)
     }
+}
+
+/// Ends a function for which no answer was usable. That says nothing about the function, so another worker tries it, or it
+/// counts as failed.
+pub(super) fn fail_without_inputs(
+    record: &GeneratedInputs,
+    problem: &str,
+) -> Result<StageDecision<GeneratedInputs>, StageError> {
+    if may_go_elsewhere() {
+        return Err(CallError::Unusable.into());
+    }
+
+    let detail = format!("the model has given no usable answer: {problem}");
+    Ok(Rejection::of(&record.function, Reason::RequestFailed, detail).with_tokens_of(&record.generation).into())
 }
 
 /// Cuts a text off after [`MAX_SHOWN_CHARS`] characters.

@@ -3,7 +3,6 @@
 use std::time::Instant;
 
 use llm::{CallError, Check, Reply, Request};
-use queue::stage::StageError;
 use records::Function;
 use serde_json::Value;
 
@@ -19,11 +18,6 @@ impl ModelWriter {
         InputsSchema::of_function(function)
     }
 
-    /// Whether the server is known to accept no schema at all.
-    pub(super) fn refuses_all_schemas(&self) -> bool {
-        self.accepts_schemas.get() == Some(&false)
-    }
-
     /// Sends a request with the schema, if there is one and the server accepts it. Otherwise sends it without.
     pub(super) async fn ask_under_schema(
         &self,
@@ -32,8 +26,9 @@ impl ModelWriter {
         check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        let uses_schemas = self.settings.output.structured != Structured::Off && !self.refuses_all_schemas();
-        if uses_schemas && let Some(schema) = schema {
+        if self.settings.output.structured != Structured::Off
+            && let Some(schema) = schema
+        {
             let mut with_schema = request.clone();
             with_schema.set_schema(schema);
             match self.client.reply_to(&with_schema, check, deadline).await {
@@ -48,32 +43,23 @@ impl ModelWriter {
     /// Takes the `error` of a request with a schema. Returns `Ok` if the request should be sent again without the
     /// schema, and otherwise the error.
     ///
-    /// The error does not tell whether the server objects to all schemas, to this one, or to the function. So the first
-    /// call probes whether the server accepts any schema.
+    /// That is so if the dialect has no schemas, or if the servers refuse only this one. Servers that take none, although
+    /// the dialect has them, leave the request to others.
     pub(super) async fn allow_request_without_schema(&self, error: CallError) -> Result<(), CallError> {
-        let (reason, is_timeout) = match &error {
-            CallError::Refused(reason) | CallError::OnlyThoughts(reason) => (reason, false),
-            CallError::Failed { reason, is_timeout } => (reason, *is_timeout),
-            CallError::Withheld(_) | CallError::Service(_) => return Err(error),
-        };
-        if !is_timeout {
-            self.metrics.schemas_refused.inc();
+        if !matches!(error, CallError::Refused(_) | CallError::Failed(_) | CallError::OnlyThoughts(_)) {
+            return Err(error);
         }
 
-        let probed = self.accepts_schemas.get_or_try_init(|| self.probe_for_schemas(reason)).await;
-        let accepts_schemas = *probed.map_err(CallError::Service)?;
-
-        // If the request has only timed out, a quicker server can answer it as it is. Dropping the schema would give
-        // another sample, which would then depend on the speed of the server.
-        if is_timeout && accepts_schemas { Err(error) } else { Ok(()) }
-    }
-
-    /// Finds out whether the server accepts any schema. `reason` says why a request with a schema has failed.
-    async fn probe_for_schemas(&self, reason: &str) -> Result<bool, StageError> {
-        let accepts_schemas = self.client.accepts_schemas(self.client.deadline()).await?;
-        if !accepts_schemas {
-            tracing::warn!(reason, "the LLM server accepts no JSON schema; asking without one");
+        let deadline = self.client.deadline();
+        if self.client.dialect(deadline).await?.lacks_schemas {
+            return Ok(());
         }
-        Ok(accepts_schemas)
+        // After a timeout or a crash, another try may succeed.
+        if matches!(error, CallError::Failed(_)) || !self.client.accepts_schemas(deadline).await? {
+            return Err(error);
+        }
+
+        self.metrics.schemas_refused.inc();
+        Ok(())
     }
 }

@@ -14,14 +14,9 @@ use super::{
     ANSWER_REPAIR_SEED_OFFSET, ModelWriter, SEEDS_PER_ROUND,
     answer::{InputsAnswer, UnusableAnswer, add_answers},
     ask::InputsQuestion,
-    repair::FailedInputs,
+    repair::{FailedInputs, fail_without_inputs},
 };
-use crate::{
-    fitness::{NoInputs, WriteResult},
-    prompt::{PromptVariables, easy_function},
-    settings::Structured,
-    structured::InputsSchema,
-};
+use crate::{prompt::PromptVariables, settings::Structured, structured::InputsSchema};
 
 /// The maximum number of times that a question is sent if its answers are cut short or unusable.
 const MAX_ATTEMPTS: u64 = 3;
@@ -36,30 +31,11 @@ struct RoundSettings {
 }
 
 impl ModelWriter {
-    /// Writes inputs for a function, or rejects the function if the model gives none.
+    /// Asks once in each round, and merges the inputs of all answers. If the model gives none, the function has failed.
     ///
     /// # Errors
-    /// A server fails, or the model has not given usable inputs for any function. A single unusable answer is not an
-    /// error.
+    /// A server fails, or another worker should try the function.
     pub async fn write(&self, function: Function, seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
-        let written = self.write_in_rounds(function, seed).await?;
-
-        let easy_seed = 1;
-        let try_easy_function = || self.write_in_rounds(easy_function(), easy_seed);
-        if let Some(objection) = self.fitness.objection(&written, try_easy_function).await? {
-            self.client.budget().halt(&objection);
-            return Err(StageError::Unavailable(objection));
-        }
-
-        match written {
-            Ok(inputs) => Ok(StageDecision::Pass(inputs)),
-            Err(no_inputs) if no_inputs.is_refused => Err(StageError::Refused(no_inputs.rejection.detail)),
-            Err(no_inputs) => Ok(no_inputs.rejection.into()),
-        }
-    }
-
-    /// Asks once in each round, and merges the inputs of all answers.
-    async fn write_in_rounds(&self, function: Function, seed: u64) -> Result<WriteResult, StageError> {
         let wants_json = self.settings.output.structured == Structured::Json;
         let schema = if wants_json { self.schema_for(&function) } else { None };
         let rounds = RoundSettings { seed, schema, deadline: self.client.deadline() };
@@ -71,7 +47,10 @@ impl ModelWriter {
                 Ok(answers) => answers,
                 // The inputs of the earlier rounds are enough.
                 Err(CallError::OnlyThoughts(_)) if !record.examples.is_empty() => break,
-                Err(error) => return no_inputs_after(error, &record.function).map(Err),
+                Err(CallError::OnlyThoughts(detail)) => {
+                    return Ok(Rejection::of(&record.function, Reason::RequestRefused, detail).into());
+                }
+                Err(error) => return Err(error.into()),
             };
 
             let unusable = add_answers(&mut record, answers);
@@ -81,7 +60,7 @@ impl ModelWriter {
         record.repairs_left = self.max_repairs();
         match first_unusable {
             Some(unusable) => self.repair_until_there_are_inputs(record, &unusable, &rounds).await,
-            None => Ok(Ok(record)),
+            None => Ok(StageDecision::Pass(record)),
         }
     }
 
@@ -111,22 +90,18 @@ impl ModelWriter {
         self.ask(&question).await
     }
 
-    /// While `record` has no inputs, asks the model to repair its `unusable` answer. Rejects the function when no
+    /// While `record` has no inputs, asks the model to repair its `unusable` answer. The function has failed when no
     /// repair is left.
     async fn repair_until_there_are_inputs(
         &self,
         mut record: GeneratedInputs,
         unusable: &UnusableAnswer,
         rounds: &RoundSettings,
-    ) -> Result<WriteResult, StageError> {
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
         while record.examples.is_empty() {
             let problem = unusable.problem();
             if record.repairs_left == 0 {
-                let rejection =
-                    Rejection::of(&record.function, unusable.reason, problem).with_tokens_of(&record.generation);
-                let is_cut_off = unusable.reply.finish_reason == "length";
-                let answer = without_reasoning(&unusable.reply.text).to_string();
-                return Ok(Err(NoInputs { rejection, answer, is_cut_off, is_refused: false }));
+                return fail_without_inputs(&record, &problem);
             }
 
             let seed = rounds.seed + ANSWER_REPAIR_SEED_OFFSET + u64::from(record.repairs_left);
@@ -135,19 +110,6 @@ impl ModelWriter {
             self.ask_for_repair(&mut record, failed, seed, rounds.deadline).await?;
             record.repairs_left -= 1;
         }
-        Ok(Ok(record))
-    }
-}
-
-/// Turns a refused request, or an answer that has only reasoning text, into a rejection of the function. Any other
-/// error is passed on.
-fn no_inputs_after(error: CallError, function: &Function) -> Result<NoInputs, StageError> {
-    let is_refused = matches!(error, CallError::Refused(_));
-    match error {
-        CallError::Refused(detail) | CallError::OnlyThoughts(detail) => {
-            let rejection = Rejection::of(function, Reason::RequestRefused, detail);
-            Ok(NoInputs { rejection, answer: String::new(), is_cut_off: false, is_refused })
-        }
-        error => Err(error.into()),
+        Ok(StageDecision::Pass(record))
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A *decision* is what is parsed from an answer, such as a verdict or a list of calls to drop.
 
-use llm::Request;
+use llm::{CallError, Reply, Request, batch::TEST_STEP};
 use markup::without_reasoning;
 use queue::stage::StageError;
 use records::{Function, review::Listing};
@@ -73,6 +73,7 @@ pub struct Conversation<'a> {
     pub is_cut_off: bool,
     /// Whether the last answer was usable.
     pub is_usable: bool,
+    has_asked: bool,
 }
 
 impl<'a> Conversation<'a> {
@@ -88,6 +89,7 @@ impl<'a> Conversation<'a> {
             completion_tokens: 0,
             is_cut_off: false,
             is_usable: false,
+            has_asked: false,
         }
     }
 
@@ -160,8 +162,15 @@ impl<'a> Conversation<'a> {
         schema: Option<&Value>,
         is_usable: &(dyn Fn(&str) -> bool + Sync),
     ) -> Result<Option<String>, StageError> {
-        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await?;
+        let reply = match self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await {
+            // The prompts of the review test are short, so only a loop fills the context.
+            Err(CallError::ContextFull(_)) if self.step == TEST_STEP => {
+                Reply { finish_reason: "length".into(), ..Reply::default() }
+            }
+            result => result?,
+        };
 
+        self.has_asked = true;
         self.seed = (self.seed + 1) & SEED_MASK;
         self.prompt_tokens += reply.prompt_tokens;
         self.completion_tokens += reply.completion_tokens;
@@ -176,6 +185,7 @@ impl<'a> Conversation<'a> {
         Request {
             step: Some(self.step),
             affinity: Some(self.affinity),
+            prefers_other_server: self.has_asked && !self.is_usable,
             fixed_bytes: Some(self.fixed_bytes),
             ..self.model.client().request(prompt, self.seed)
         }

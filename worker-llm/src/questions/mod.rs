@@ -6,13 +6,14 @@
 mod conversation;
 pub mod exam;
 
-use llm::request_seed;
+use llm::{CallError, request_seed};
 use queue::stage::StageError;
 use records::{
     ExecutedFunction,
     review::{Asked, Fix, Judgement, Judgements, Listing, Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
 };
 use replies::{generator_in, program_in};
+use runtime::attempt::may_go_elsewhere;
 
 use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables, prompts::Prompts, role::Role};
 
@@ -68,8 +69,19 @@ pub async fn answer(
         return Ok(ReviewReply { executed, answer: ReviewAnswer::Judge(Some(opinion)), phase });
     }
 
+    // A reviewer that can judge nothing is no blind reader either.
+    let can_judge_nothing = executed.review.as_ref().is_some_and(|review| review.untrusted == Judgements::ALL);
+    if matches!(question, Question::Attempt(_)) && can_judge_nothing && model.role_name() != Some(Role::Reader.name()) {
+        return Ok(ReviewReply { executed, answer: ReviewAnswer::Attempt(None), phase });
+    }
+
     let mut conversation = Conversation::new(model, step, &id, request_seed(run_seed, &format!("{id}/review")));
     let answer = ask(&mut conversation, model.prompts(), &executed, &question, untrusted).await?;
+
+    // Without a verdict, the function would fail.
+    if matches!((&phase, &answer), (Asked::Review, ReviewAnswer::Judge(None))) && may_go_elsewhere() {
+        return Err(CallError::Unusable.into());
+    }
 
     let generation = &mut executed.generation;
     match role_of(&question) {

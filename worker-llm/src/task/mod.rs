@@ -7,7 +7,6 @@ mod kinds;
 mod review_test;
 
 use std::{
-    collections::BTreeSet,
     path::{Path, PathBuf},
     sync::{Arc, OnceLock, atomic::AtomicBool},
 };
@@ -56,7 +55,6 @@ impl Stage for LlmWorker {
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
     async fn process(&self, task: LlmTask, seed: u64) -> Result<StageDecision<LlmResult>, StageError> {
-        self.tell_client_about_other_workers(&task);
         self.carry_out(task, seed).await
     }
 
@@ -151,16 +149,6 @@ impl LlmWorker {
     fn refuse_to_derive(&self, objection: String) -> StageError {
         let first_objection = self.deriving_refusal.get_or_init(|| objection);
         StageError::Unavailable(first_objection.clone())
-    }
-
-    /// Tells the task's client whether a worker with other servers could take over a request.
-    fn tell_client_about_other_workers(&self, task: &LlmTask) {
-        if let Some(model) = self.writer.model(task.role())
-            && let Some(servers) = self.servers_for(task)
-        {
-            let tried_servers = BTreeSet::new();
-            model.client().note_other_workers(servers.has_others(&tried_servers));
-        }
     }
 
     /// If a standing worker has permanently stopped working on this run, returns the reason. Such a worker has no

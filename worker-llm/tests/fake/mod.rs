@@ -94,11 +94,12 @@ async fn list_models(State(script): State<Arc<Script>>) -> Response {
 async fn complete(State(script): State<Arc<Script>>, body: String) -> Response {
     let request: serde_json::Value = serde_json::from_str(&body).expect("a JSON request");
     let is_chat = request.get("prompt").is_none();
-    if request["max_tokens"] == 1 {
+    if request["max_tokens"] == 1 || (script.startup_status != 200 && body.contains("Say yes.")) {
         return StatusCode::from_u16(script.startup_status).expect("a status").into_response();
     }
     // Probes use no prepared reply and are not recorded.
-    let is_probe = body.contains("Say yes. (") || body.contains("Write three example inputs");
+    let is_trial_of_dialect = body.contains("Say yes.") && (request["seed"] == 1 << 30 || body.contains("json_schema"));
+    let is_probe = is_trial_of_dialect || body.contains("Say yes. (") || body.contains("Write three example inputs");
     if !is_probe {
         script.requests.lock().expect("no test panics in here").push(request);
     }

@@ -92,21 +92,21 @@ fn a_limit_is_reached_at_exactly_its_value() {
 #[tokio::test]
 async fn no_request_is_sent_after_the_limit() {
     let (url, script) = serve(ONE_MODEL, &[Reply::RateLimit("0")]).await;
-    let settings = settings(&["--llm-url", &url, "--max-tokens-total", "360"]);
+    let settings = settings(&["--llm-url", &url, "--max-tokens-total", "600"]);
     let budget = settings.budget(Usage::default()).expect("the limit is valid");
     let writer = Writer::start(&settings, budget).await.expect("the server runs");
     for id in ["x", "y"] {
         writer.process(WriteTask::Write(function(id)), 7).await.expect("an answer");
     }
     let usage = writer.budget().total();
-    // The test request at the start, the easy task, one request that hits the rate limit, and two that are answered.
-    assert_eq!((usage.calls, usage.retries, usage.prompt_tokens), (5, 1, 300), "{usage:?}");
-    assert_eq!((usage.completion_tokens, usage.cached_tokens), (60, 192), "{usage:?}");
+    // The test request at the start, three that find the dialect, one request that hits the rate limit, and two that are answered.
+    assert_eq!((usage.calls, usage.retries, usage.prompt_tokens), (7, 1, 500), "{usage:?}");
+    assert_eq!((usage.completion_tokens, usage.cached_tokens), (100, 320), "{usage:?}");
     let inputs = llm::budget::StepUsage { answers: 2, prompt_tokens: 200, cached_tokens: 128, completion_tokens: 40 };
     assert_eq!(usage.steps, [("inputs".to_owned(), inputs)].into());
     assert!(writer.budget().exhausted().is_cancelled());
     match writer.process(WriteTask::Write(function("z")), 7).await {
-        Err(StageError::Unavailable(reason)) => assert!(reason.contains("--max-tokens-total 360"), "{reason}"),
+        Err(StageError::Unavailable(reason)) => assert!(reason.contains("--max-tokens-total 600"), "{reason}"),
         other => panic!("{other:?}"),
     }
     assert_eq!(script.requests.lock().expect("no test panicked").len(), 3, "another request was sent");

@@ -237,7 +237,7 @@ async fn several_answers_are_stored_and_metrics_count_the_hit() {
         r#"llm_cache_total{outcome="miss"} 1"#,
         r#"llm_price{kind="prompt"} 1"#,
         r#"llm_price{kind="completion"} 2"#,
-        &format!(r#"llm_first_byte_seconds_count{{endpoint="{url}"}} 1"#),
+        &format!(r#"llm_first_byte_seconds_count{{endpoint="{url}"}} 4"#),
         "writer_mutated_inputs_total 10",
         r#"writer_written_total{method="plain+mutated"} 2"#,
     ] {

@@ -228,9 +228,10 @@ async fn fail_half(reply: Reply, refused: Option<u16>) {
 /// A busy server may take long to answer the test question, but other answers show as well that it works.
 #[tokio::test]
 async fn a_request_that_fails_on_a_busy_server_counts_as_failed() {
-    let faults = [("POISONED", Reply::Status(500, "")), ("Say yes.", Reply::Hang)];
+    // The request that finds the dialect is answered. It has this seed.
+    let faults = [("POISONED", Reply::Status(500, "")), ("1073741824", Reply::Text("Yes.")), ("Say yes.", Reply::Hang)];
     let (url, _) = serve_failing_on(&faults).await;
-    let writer = start_writer(&url, &[]).await.expect("the server runs");
+    let writer = start_writer(&url, &["--structured", "off"]).await.expect("the server runs");
     let mut poisoned = function("poisoned");
     poisoned.code.push_str("# POISONED\n");
     let others = async {
@@ -304,13 +305,18 @@ async fn a_function_that_comes_back_keeps_its_answers() {
 }
 
 #[tokio::test]
-async fn answers_without_inputs_reject_the_function() {
+async fn a_function_without_a_usable_answer_has_failed() {
     let cases = [("No idea, sorry.", Reason::UnparsableCompletion), ("x = 1", Reason::NoExamples)];
     for (text, reason) in cases {
         let (result, script) = write_with(&[Reply::Text(text); 3], &["--repair", "0"]).await;
         assert_eq!(request_count(&script), 3);
-        assert_matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason);
+        assert_has_failed(&result, reason);
     }
+}
+
+fn assert_has_failed(result: &Result<StageDecision<GeneratedInputs>, StageError>, problem: Reason) {
+    let Ok(StageDecision::Reject(rejection)) = result else { panic!("{result:?}") };
+    assert!(rejection.reason.is_failure() && rejection.detail.contains(problem.describe()), "{rejection:?}");
 }
 
 /// A server that fails may give empty answers with HTTP status 200.
@@ -323,7 +329,7 @@ async fn only_a_server_that_works_can_give_an_empty_answer() {
     let (url, _) = serve_failing_on(&[("def f", Reply::Text(""))]).await;
     let result = start_writer(&url, &["--repair", "0"]).await.expect("the server runs").process(task("x"), 7).await;
     let reason = Reason::EmptyCompletion;
-    assert_matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason);
+    assert_has_failed(&result, reason);
 }
 
 /// Whether later functions are asked for with a schema depends on the server alone.
@@ -393,7 +399,7 @@ async fn errors_at_the_start_name_the_setting_to_change() {
     let (url, _) = serve_with_startup_status(TWO, 404, &[]).await;
     let failure = start_writer(&url, &["--model", "medium"]).await.expect_err("there is no such model");
     assert!(failure.exit_code() == 2 && failure.to_string().contains("small, large"), "{failure}");
-    let (url, _) = serve_with_startup_status(ONE_MODEL, 400, &[Reply::Status(400, ""); 3]).await;
+    let (url, _) = serve_with_startup_status(ONE_MODEL, 400, &[]).await;
     let failure = start_writer(&url, &[]).await.expect_err("the server refuses all requests");
     assert!(failure.exit_code() == 3 && failure.to_string().contains("--top-p"), "{failure}");
     // One working server of two is enough.

@@ -80,12 +80,25 @@ async fn a_prompt_that_is_too_long_costs_one_call() {
     for id in ["x", "y"] {
         assert!(refusal_of(writer.process(task(id), 7).await).contains("maximum context length"));
     }
-    assert_eq!(calls.load(Ordering::SeqCst), 2 + 4, "four requests test the server");
+    let calls_before = calls.load(Ordering::SeqCst);
+    refusal_of(writer.process(task("z"), 7).await);
+    assert_eq!(calls.load(Ordering::SeqCst), calls_before + 1);
     assert!(writer.budget().failure().is_none());
+}
 
-    let result = writer.process(task("z"), 7).await;
-    assert!(matches!(result, Err(StageError::Unavailable(_))), "not even the prompt for an easy function fits");
-    assert!(writer.budget().failure().expect("the run stops").to_string().contains("maximum context length"));
+#[tokio::test]
+async fn an_answer_that_fills_the_context_is_the_limit_of_the_server() {
+    // The server lists its context, or has one of a usual size. In the last case, it only counts badly.
+    for (listed, used, is_full) in [(Some(3000), 3000, true), (None, 4095, true), (None, 3000, false)] {
+        let cut = move |tokens: u64, _| {
+            let (status, mut body) = answer("other", if tokens > 200 { used - 12 } else { tokens }, 12);
+            body["choices"][0]["finish_reason"] = if tokens > 200 { "length" } else { "stop" }.into();
+            (status, body)
+        };
+        let (url, _) = serve(json!({ "data": [{ "id": "m", "max_model_len": listed }] }), cut).await;
+        let result = start_writer(&url, &[]).await.expect("it starts").process(task("x"), 7).await;
+        assert_eq!(matches!(&result, Err(StageError::Refused(why)) if why.contains("has cut the answer")), is_full);
+    }
 }
 
 #[tokio::test]
@@ -124,5 +137,5 @@ async fn the_counts_of_any_server_show_a_cut() {
     for id in ["x", "y", "z"] {
         record_of(writer.process(task(id), 7).await);
     }
-    assert_eq!(calls.load(Ordering::SeqCst), 3 + 3, "three requests test the server");
+    assert_eq!(calls.load(Ordering::SeqCst), 3 + 4, "four requests test the server");
 }

@@ -77,11 +77,24 @@ async fn only_refused_fields_are_left_out() {
 }
 
 #[tokio::test]
+async fn a_gateway_that_refuses_in_turns_loses_no_field() {
+    for (period, refused) in [(2, 1), (3, 2), (4, 2), (4, 3)] {
+        let turn = std::sync::atomic::AtomicUsize::new(0);
+        let flap = move || turn.fetch_add(1, std::sync::atomic::Ordering::SeqCst) % period < refused;
+        let flap = Arc::new(flap);
+        let (url, _) = serve(move |_| refuse_if(flap())).await;
+
+        let Ok(writer) = start_writer(&url, &MODEL).await else { continue };
+        assert_eq!(writer.adaptations(), [""; 0], "{refused} of {period}");
+    }
+}
+
+#[tokio::test]
 async fn the_cache_keeps_what_was_sent() {
     let (url, requests) = serve(|body| refuse_if(body["temperature"].is_number() && body["top_p"].is_number())).await;
     let folder = tempfile::tempdir().expect("a folder");
     let flags = ["--model", "any", "--cache", folder.path().to_str().expect("UTF-8")];
-    for expected_requests in [2, 0] {
+    for expected_requests in [1, 0] {
         let writer = start_writer(&url, &flags).await.expect("it starts");
         let generation = record_of(writer.process(task("x"), 7).await).generation;
         assert_eq!(json!([generation.temperature, generation.top_p]), json!([0.2, 1.0]));
@@ -158,9 +171,9 @@ async fn a_quota_that_ends_stops_the_run() {
 #[tokio::test]
 async fn thinking_raises_the_limit_or_stops_the_run() {
     let cases: [(u64, u64, &[u64], bool); 3] = [
-        (2000, u64::MAX, &[1024, 4096, 4096], true),
-        (2000, 3000, &[1024, 4096, 4096, 2048, 2048], true),
-        (u64::MAX, u64::MAX, &[1024, 4096, 16384, 1024, 4096, 16384], false),
+        (2000, u64::MAX, &[4096, 4096], true),
+        (2000, 3000, &[2048, 2048], true),
+        (u64::MAX, u64::MAX, &[16384, 1024, 4096, 16384], false),
     ];
     for (needed, allowed, expected, passes) in cases {
         let (url, requests) = serve(move |body| match body["max_tokens"].as_u64().expect("a limit") {

@@ -129,7 +129,7 @@ impl FleetCoordinator<'_> {
 
         self.monitor.show_usage(&budget);
         self.leave_fleet(link, phase_after(&result), &cursor_file).await;
-        result.map_err(|failure| with_share_of_budget(failure, destination.part.count))
+        result
     }
 
     /// Shows the run in the terminal, in the metrics, and on the broker, where `case2code status` finds it.
@@ -326,15 +326,5 @@ fn phase_after(result: &Result<CompletedWork, Failure>) -> RunPhase {
         Ok(_) => RunPhase::Finished,
         Err(Failure::Limit(_)) => RunPhase::OutOfBudget,
         Err(_) => RunPhase::Stopped,
-    }
-}
-
-/// If one of several parts has reached a limit, adds to `failure` that a part has only its share of the budget.
-fn with_share_of_budget(failure: Failure, parts: u64) -> Failure {
-    match failure {
-        Failure::Limit(reason) if parts > 1 => {
-            Failure::Limit(format!("this part has 1/{parts} of the run's budget, and {reason}"))
-        }
-        other => other,
     }
 }

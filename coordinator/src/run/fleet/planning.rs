@@ -1,5 +1,5 @@
 //! Finalizes ("fixes") the plan of a run, which all its workers must follow. The flags give a draft with gaps. The
-//! workers fill in what only they know: the names of the models, the version of Python, and the reviewer's grade. A
+//! workers fill in what only they know: the models and their dialects, the version of Python, and the reviewer's grade. A
 //! worker replies to a draft with an offer, which says which models or which Python it has.
 //!
 //! If `--parts` divides the run, all parts use the first complete plan that one of them stores. Messages carry the
@@ -10,6 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use llm::Dialect;
 use records::fleet::{Plan, WorkerState};
 use runtime::{error::Failure, failpoint, manifest::Identity, output_folder::state_file, saved_state, timers};
 use serde_json::json;
@@ -46,10 +47,12 @@ pub async fn fix(
     derives: bool,
 ) -> Result<RunPlan, Failure> {
     let destination = link.destination;
-    let grade_file = state_file(&destination.folder, GRADE_FILE);
+    let state_folder = state_file(&destination.folder, "");
+    let grade_file = state_folder.join(GRADE_FILE);
 
     if let Some(saved) = saved {
         fill_from_identity(&mut draft, saved);
+        draft.writing.read_dialects(&state_folder)?;
         if draft.writing.needs_test() {
             draft.writing.grade = saved_state::read_json(&grade_file)?;
         }
@@ -66,13 +69,15 @@ pub async fn fix(
 
     // Another part may have stored its plan meanwhile. The stored plan fills the gaps first, so it wins over the proposal.
     let mut plan = draft;
+    plan.writing.forget_doubtful_dialects();
     fill_from_plan(&mut plan, &stored);
     fill_from_plan(&mut plan, &proposal);
     if saved.is_none() {
         ensure_same_plan(stored, &plan)?;
     }
 
-    // The work folder keeps the grade too, because the run may go on without the fleet.
+    // The work folder keeps the findings too, because the run may go on without the fleet.
+    plan.writing.save_dialects(&state_folder)?;
     if let Some(grade) = &plan.writing.grade {
         grade.log();
         saved_state::replace(&grade_file, &serde_json::to_vec(grade)?)?;
@@ -88,15 +93,20 @@ async fn propose(link: &FleetLink<'_>, mut plan: RunPlan, has_begun: bool) -> Re
         fill_from_plan(&mut plan, &stored);
     }
 
+    // Parts have to agree, so they keep even such a dialect.
+    if link.destination.part.count == 1 && !is_budget_overrun(link) {
+        plan.writing.forget_doubtful_dialects();
+    }
+
     // A round leaves gaps if a worker fails meanwhile.
     let mut failed_tests = FailedTests::default();
     while has_gaps(&plan) {
         fill_from_offers(link, &mut plan, &failed_tests).await;
-        if plan.writing.needs_test() {
+        if plan.writing.needs_test() && plan.writing.has_models() {
             try_review_test(link, &mut plan, &mut failed_tests).await?;
         }
 
-        if plan.writing.needs_test() && is_budget_overrun(link) {
+        if (plan.writing.needs_test() || !plan.writing.has_models()) && is_budget_overrun(link) {
             link.wait_for_last_requests().await;
             return Err(link.budget.failure().unwrap_or(Failure::Interrupted));
         }
@@ -135,6 +145,7 @@ fn fill_from_identity(draft: &mut RunPlan, saved: &Identity) {
 fn fill_from_plan(draft: &mut RunPlan, complete: &RunPlan) {
     draft.execution.adopt_python(complete.execution.python());
     draft.writing.name_models(|role| complete.writing.model_of(role).map(str::to_owned));
+    draft.writing.choose_dialects(|role, name| complete.writing.dialect_of(role, name));
 
     let has_same_reviewer = draft.writing.model_of(Role::Reviewer) == complete.writing.model_of(Role::Reviewer);
     if draft.writing.needs_test() && has_same_reviewer {
@@ -142,10 +153,10 @@ fn fill_from_plan(draft: &mut RunPlan, complete: &RunPlan) {
     }
 }
 
-/// Announces the draft, and fills in the models and the version of Python that the workers offer.
+/// Announces the draft, and fills in the models, their dialects and the version of Python that the workers offer.
 async fn fill_from_offers(link: &FleetLink<'_>, draft: &mut RunPlan, failed_tests: &FailedTests) {
     announce(link, draft, PlanStage::Draft { examiner: None });
-    while link.missing_workers().is_some() {
+    while link.missing_workers().is_some() && (draft.writing.has_models() || !is_budget_overrun(link)) {
         sleep(CHECK_INTERVAL).await;
     }
 
@@ -155,6 +166,32 @@ async fn fill_from_offers(link: &FleetLink<'_>, draft: &mut RunPlan, failed_test
     sleep(time_for_offers).await;
     draft.execution.adopt_python(link.roster().python().as_deref());
     draft.writing.name_models(|role| link.roster().model(role));
+
+    // The quickest worker must not decide if its server is broken or takes little.
+    loop {
+        let mut writing = draft.writing.clone();
+        writing.choose_dialects(|role, name| link.roster().dialect(role, name));
+
+        if writing == draft.writing || !may_get_better_dialect(link, &writing) {
+            draft.writing = writing;
+            return;
+        }
+        sleep(CHECK_INTERVAL).await;
+    }
+}
+
+/// Whether a further worker is worth waiting for. One whose server is still loading is so only if a dialect is in doubt.
+fn may_get_better_dialect(link: &FleetLink<'_>, writing: &WritingPlan) -> bool {
+    if is_budget_overrun(link) {
+        return false;
+    }
+    if writing.dialects().any(|dialect| dialect.is_in_doubt) {
+        return link.expects_more_workers();
+    }
+
+    let roster = link.roster();
+    let is_another_trying = roster.has_starting_worker() && roster.failing_servers().is_empty();
+    is_another_trying && writing.dialects().any(Dialect::omits_something)
 }
 
 /// The review tests that went wrong through the fault of a server. The test is taken again on other servers, if there are any.

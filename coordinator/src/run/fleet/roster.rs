@@ -7,6 +7,7 @@ use std::{
     time::Instant,
 };
 
+use llm::Dialect;
 use records::{
     RecordType,
     fleet::{MAX_TRIED_GROUPS, Report, ServersByRole, WorkerState},
@@ -164,6 +165,13 @@ impl Roster {
     /// The model that most workers offer for a role.
     pub fn model(&self, role: Role) -> Option<String> {
         most_common(self.llm_offers().filter_map(|(_, mut offer)| offer.models.remove(&role)))
+    }
+
+    /// The fullest dialect that the workers with this model offer for a role.
+    pub fn dialect(&self, role: Role, model: &str) -> Option<Dialect> {
+        let with_model =
+            self.llm_offers().filter(|(_, offer)| offer.models.get(&role).is_some_and(|name| name == model));
+        Dialect::fullest(with_model.filter_map(|(_, mut offer)| offer.dialects.remove(&role)))
     }
 
     /// The version of Python that most workers offer.

@@ -43,7 +43,11 @@ impl<Q: Queue> ItemFlow<'_, Q> {
         let has_end =
             |progress: &QuotaProgress| progress.cut.or(input_end.get().filter(|end| progress.complete_below >= *end));
         let end = tokio::select! {
-            Err(failure) = publishing => return Err(failure),
+            // The function that fills the quota may also spend the budget.
+            Err(failure) = publishing => match (&failure, self.count(quota)?.cut) {
+                (Failure::Limit(_), Some(cut)) => cut,
+                _ => return Err(failure),
+            },
             end = self.close_shards_until(quota, &closed_below, has_end) => end?,
         };
 

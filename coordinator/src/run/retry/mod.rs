@@ -1,7 +1,8 @@
 //! `case2code retry OUT --out NEW`: tries the failed functions of a run again, and writes a complete output.
 //!
 //! 1. `failed` reads those functions from `OUT/rejected/`.
-//! 2. They go through an ordinary run in a work folder. Its shards are numbered after those of OUT.
+//! 2. They go through an ordinary run, the *inner run*. Its shards are numbered after those of OUT. If NEW is a URL, its
+//!    output is a hidden folder there, so that the paid work outlives the work folder.
 //! 3. `joining` links the shards of both runs into NEW. It leaves out the rows of the functions that were tried again.
 
 mod failed;
@@ -24,7 +25,13 @@ use runtime::{
     settings::defaults,
 };
 use serde_json::{Map, Value, json};
-use store::{identity::derive_run_id, part::Part, restart::Places, sink::finish};
+use store::{
+    destination::remote::{Remote, unavailable},
+    identity::derive_run_id,
+    part::Part,
+    restart::Places,
+    sink::finish,
+};
 use worker_llm::{
     roles::RoleArgs,
     settings::{ReviewMode, WriterSettings},
@@ -46,6 +53,34 @@ const RETRY_OF: &str = "retry_of";
 /// The key of an identity that lists, for each retry, the settings in which it has differed from the run.
 const RETRIES: &str = "retries";
 
+/// The output of the inner run below a URL.
+const INNER_OUTPUT: &str = ".retry";
+
+/// Where the inner run works and writes.
+struct InnerPlaces {
+    work_folder: PathBuf,
+    out: PathBuf,
+}
+
+impl InnerPlaces {
+    fn of(out: &Path, work_dir: Option<&Path>) -> Self {
+        let work_folder = folder_of_retry(out, work_dir);
+        let is_url = folder_of_output(out, work_dir) != out;
+        Self { out: if is_url { out.join(INNER_OUTPUT) } else { work_folder.clone() }, work_folder }
+    }
+
+    async fn delete(&self) -> Result<(), Failure> {
+        // The error is ignored because the folder is gone already if it was in the state of the output.
+        let _ = fs::remove_dir_all(&self.work_folder);
+        if self.out == self.work_folder {
+            return Ok(());
+        }
+
+        let remote = Remote::new(&self.out)?;
+        remote.delete_all().await.map_err(|error| unavailable(&remote, error))
+    }
+}
+
 impl RetryArgs {
     /// Carries out the command.
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
@@ -55,7 +90,7 @@ impl RetryArgs {
         let retry_of = derive_run_id(&run).0;
 
         let out = self.out.clone();
-        let inner_folder = folder_of_retry(&out, self.work_dir.as_deref());
+        let inner_places = InnerPlaces::of(&out, self.work_dir.as_deref());
         let work_folder = folder_of_output(&out, self.work_dir.as_deref());
         ensure_is_apart(&out, &self.from)?;
         ensure_is_apart(&work_folder, &self.from)?;
@@ -79,11 +114,10 @@ impl RetryArgs {
                 };
                 run_blocking(read, &context.stop).await?
             };
-            let inner_run = self.run_failed(&run, &from, &failed, &retry_of, &inner_folder, context).await?;
-            let identity = joined_identity(&run.identity, inner_run.as_ref(), &retry_of)?;
+            let inner = self.run_failed(&run, &from, &failed, &retry_of, &inner_places, context).await?;
+            let identity = joined_identity(&run.identity, inner.as_ref().map(|(_, inner_run)| inner_run), &retry_of)?;
 
             places.take_over().await?;
-            let inner = inner_run.map(|inner_run| (inner_folder.clone(), inner_run));
             let joining = Joining { from, run, failed, inner };
             let destination = out.clone();
             let write = move || {
@@ -96,8 +130,7 @@ impl RetryArgs {
 
         let still_failed = read_manifest::<RunCounts>(&work_folder)?.counts.failed();
         places.destination.finish_after(Ok(())).await?;
-        // The error is ignored because the folder is gone already if it was in the state of `out`.
-        let _ = fs::remove_dir_all(&inner_folder);
+        inner_places.delete().await?;
 
         if still_failed > 0 {
             let has_parts = false;
@@ -106,16 +139,16 @@ impl RetryArgs {
         Ok(())
     }
 
-    /// Makes a run of the failed functions in `folder`, and returns its `run.json`. Returns `None` if there are none.
+    /// Makes a run of the failed functions, and returns its folder and its `run.json`. Returns `None` if there are none.
     async fn run_failed(
         self,
         run: &RunManifest,
         from: &Path,
         failed: &FailedFunctions,
         retry_of: &str,
-        folder: &Path,
+        places: &InnerPlaces,
         context: &Context,
-    ) -> Result<Option<RunManifest>, Failure> {
+    ) -> Result<Option<(PathBuf, RunManifest)>, Failure> {
         let count = failed.count();
         let lost = run.counts.failed().saturating_sub(count);
         if lost > 0 {
@@ -130,17 +163,22 @@ impl RetryArgs {
             identity: identity_of_items(&run.identity, retry_of)?,
             functions: failed.file.clone(),
             count,
+            work_folder: places.work_folder.clone(),
             earlier_output: from.to_owned(),
             first_shard: failed.next_shard,
         };
         let has_stages = from.join(dataset::stages::OUTCOMES).exists();
-        let mut inner_run = self.into_run(&run.identity, retry, folder, has_stages)?;
+        let mut inner_run = self.into_run(&run.identity, retry, &places.out, has_stages)?;
         inner_run.writer.earlier_grade = serde_json::from_value(run.usage["review_test"].clone())?;
         inner_run.run(context).await?;
-        Ok(Some(read_manifest(folder)?))
+
+        let mut folder = places.out.clone();
+        download([&mut folder], remote::Needed::All, context).await?;
+        let manifest = read_manifest(&folder)?;
+        Ok(Some((folder, manifest)))
     }
 
-    fn into_run(self, run: &Identity, retry: RetryInput, folder: &Path, has_stages: bool) -> Result<RunArgs, Failure> {
+    fn into_run(self, run: &Identity, retry: RetryInput, out: &Path, has_stages: bool) -> Result<RunArgs, Failure> {
         let assemble = sample_settings(run, self.wording)?;
         ensure_has_roles(run, &self.writer, &self.roles)?;
         let mut writer = self.writer;
@@ -148,7 +186,7 @@ impl RetryArgs {
 
         Ok(RunArgs {
             inputs: InputArgs { paths: Vec::new() },
-            out: folder.to_owned(),
+            out: out.to_owned(),
             work_dir: None,
             dry_run: false,
             max_samples: None,

@@ -184,6 +184,14 @@ impl fmt::Display for Totals {
         if unscored > 0 {
             writeln!(f, "  at least    {}, if the {unscored} attempts without a score had failed", self.all)?;
         }
+
+        let missing: u64 = [Outcome::Unanswered, Outcome::Refused].iter().filter_map(|it| self.attempts.get(it)).sum();
+        if missing > 0 {
+            writeln!(
+                f,
+                "  incomplete  {missing} attempts have no answer. `eval` with a model asks again if it is repeated"
+            )?;
+        }
         Ok(())
     }
 }

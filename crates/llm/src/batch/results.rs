@@ -19,7 +19,7 @@ use super::{
     saved::{Batch, BatchOutcome},
     stored_answer::StoredAnswer,
 };
-use crate::{budget::Usage, dialect::RequestDialect, entry_files, error::RequestError, protocol::Reply};
+use crate::{budget::Usage, dialect::AcceptedFields, entry_files, error::RequestError, protocol::Reply};
 
 /// How much of an error in the results is kept for messages.
 const MAX_PROBLEM_CHARS: usize = 1_000;
@@ -158,7 +158,7 @@ fn record_error(hash: &str, result: &Value, outcome: &mut BatchOutcome) {
     let error = RequestError::of_response(status, &message, None);
 
     if let Some(field) = &error.unsupported_field
-        && RequestDialect::can_avoid(field)
+        && AcceptedFields::can_avoid(field)
     {
         outcome.unsupported_fields.insert(field.clone());
         return;

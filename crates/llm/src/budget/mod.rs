@@ -123,7 +123,11 @@ impl Budget {
     /// The budget of one of `parts` equal parts.
     pub fn divided(self, parts: u64) -> Self {
         let max_tokens_total = self.max_tokens_total.map(|limit| limit / parts);
-        Self { max_tokens_total, max_cost: self.max_cost.map(|limit| limit / parts as f64), ..self }
+        let budget = Self { max_tokens_total, max_cost: self.max_cost.map(|limit| limit / parts as f64), ..self };
+        if budget.why().is_some() {
+            budget.exhausted.cancel();
+        }
+        budget
     }
 
     /// Which share of a limit this usage takes, where 1 means all of it. With two limits, the larger share counts.

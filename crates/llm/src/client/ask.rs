@@ -1,7 +1,4 @@
 //! The first step of a request: reuses a reply from the cache or from memory, or else gets a new reply and stores it.
-//!
-//! If a model's thoughts use up the token limit, the reply has no answer. A client may be set up to raise the limit in
-//! that case.
 
 use std::time::Instant;
 
@@ -10,7 +7,7 @@ use crate::{budget::Usage, cache::Cache};
 
 impl Client {
     /// Returns the answer to a request, from the cache, from memory or from a server. After
-    /// [`Self::with_rising_limit`], a reply with nothing but thoughts is an error.
+    /// [`Self::with_easy_task`], a reply with nothing but thoughts is an error.
     ///
     /// # Errors
     /// See [`CallError`].
@@ -27,31 +24,54 @@ impl Client {
     /// # Errors
     /// See [`CallError`].
     pub async fn reply_to(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
-        let key_in_memory = self.key_in_memory(request);
         let stored_reply = match &self.cache {
             Some(cache) => self.cached_reply(cache, request, check, deadline).await?,
-            None => self.recent().get(&key_in_memory).filter(|reply| is_final(reply, check)),
+            None => self.recent().get(&self.key_in_memory(request)).filter(|reply| is_final(reply, check)),
         };
         if let Some(reply) = stored_reply {
             self.budget.spend(&Usage { cache_hits: 1, ..Usage::default() });
             return Ok(reply);
         }
 
-        let mut reply = match &self.easy_request {
-            Some(easy_request) => self.ask_with_rising_limit(request, easy_request, check, deadline).await?,
-            None => self.ask_servers(request, check, deadline).await?,
-        };
-        // A reply with nothing but thoughts goes to the caller without being stored.
-        if self.lacks_answer(&reply) {
-            return Ok(reply);
+        let dialect = self.dialect_at_hand(deadline).await?;
+        if request.has_schema() && dialect.is_some_and(|dialect| dialect.lacks_schemas) {
+            return Err(CallError::Refused("the LLM server accepts no JSON schema".into()));
         }
 
-        reply.is_models_fault = !passes(check, &reply);
-        match &self.cache {
-            Some(cache) => cache.put(request, &reply).await,
-            None => self.recent().put(key_in_memory, &reply),
+        let mut reply = match &self.easy_task {
+            Some(task) => self.ask_with_rising_limit(request, task, check, deadline).await?,
+            None => self.ask_servers(request, check, deadline).await?,
+        };
+        if !self.lacks_answer(&reply) {
+            reply.is_models_fault = !passes(check, &reply);
+            self.note_for_withdrawal(request, &reply);
+            self.store(request, &reply).await;
         }
         Ok(reply)
+    }
+
+    async fn store(&self, request: &Request, reply: &Reply) {
+        match &self.cache {
+            Some(cache) => cache.put(request, reply).await,
+            None => self.recent().put(self.key_in_memory(request), reply),
+        }
+    }
+
+    fn note_for_withdrawal(&self, request: &Request, reply: &Reply) {
+        let mut last_unusable = self.last_unusable.lock();
+        if reply.is_models_fault {
+            last_unusable.push((request.clone(), reply.clone()));
+        } else {
+            last_unusable.clear();
+        }
+    }
+
+    /// The last unusable replies have turned out to be a server's nonsense. Without their mark, they are not used again.
+    pub(super) async fn withdraw_unusable_replies(&self) {
+        let last_unusable = std::mem::take(&mut *self.last_unusable.lock());
+        for (request, reply) in last_unusable {
+            self.store(&request, &Reply { is_models_fault: false, ..reply }).await;
+        }
     }
 
     /// With `true`, a request is sent again if its answer in the cache is unusable.
@@ -99,11 +119,11 @@ impl Client {
     }
 
     fn may_raise_limit(&self) -> bool {
-        self.easy_request.is_some()
+        self.easy_task.is_some()
     }
 }
 
-/// Whether a stored reply may be used again. Older releases have also stored what a broken server or a filter has said.
+/// Whether a stored reply may be used again. It may be what a broken server or a filter has said.
 fn is_final(reply: &Reply, check: Check<'_>) -> bool {
     reply.is_models_fault || check.is_none() || (passes(check, reply) && !reply.is_withheld(|| true))
 }

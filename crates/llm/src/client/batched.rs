@@ -11,7 +11,11 @@ use serde_json::Value;
 
 use super::{CallError, Client, Reply, Request, pauses, unavailable};
 use crate::{
-    batch::TEST_STEP, batch_mode::BatchMode, budget::Allowance, dialect::RequestDialect, error::RequestError,
+    batch::{Batches, TEST_STEP},
+    batch_mode::BatchMode,
+    budget::Allowance,
+    dialect::AcceptedFields,
+    error::RequestError,
     http::Endpoint,
 };
 
@@ -28,6 +32,12 @@ impl Client {
         self.batches.as_ref().is_some_and(|batches| batches.mode.is_some())
     }
 
+    /// Whether even the requests that test the model have to wait for a batch.
+    pub(super) fn sends_only_batches(&self) -> bool {
+        let mode = self.batches.as_ref().and_then(|batches| batches.mode.as_ref());
+        mode.is_some_and(|mode| *mode != BatchMode::Api || self.takes_only_batches.load(Ordering::Relaxed))
+    }
+
     /// Returns the result of a request from an earlier batch, or else defers the request. Returns `None` if the caller
     /// should send the request to a server directly.
     pub(super) async fn ask_batches(&self, request: &Request) -> Option<Result<Reply, CallError>> {
@@ -35,16 +45,15 @@ impl Client {
         if let Some(result) = batches.answer(request).await {
             return Some(result);
         }
-        let mode = batches.mode.as_ref()?;
+        batches.mode.as_ref()?;
 
         // All other requests wait for the few that test the model, so these are sent directly where that is possible.
         let is_test = request.step.is_none_or(|step| step == TEST_STEP);
-        let can_send_directly = *mode == BatchMode::Api && !self.takes_only_batches.load(Ordering::Relaxed);
-        if is_test && can_send_directly {
+        if is_test && !self.sends_only_batches() {
             return None;
         }
 
-        let adapted = self.dialect_of_batches().apply(request, &self.removed_fields);
+        let adapted = self.fields_of_batches().apply(request, &self.removed_fields);
         let error = match batches.defer(request, &adapted) {
             Ok(()) => CallError::Service(StageError::Deferred),
             Err(error) => unavailable(format!("cannot save a request for the next batch: {error}")),
@@ -63,11 +72,11 @@ impl Client {
     pub fn write_batches(&self, allowance: &mut Allowance, first_steps: &[&str]) -> Result<usize, Failure> {
         let Some(batches) = &self.batches else { return Ok(0) };
 
-        let dialect = self.dialect_of_batches();
+        let fields = self.fields_of_batches();
         let canary_with_seed = |seed: u64| {
             let mut canary = self.canary.clone();
             canary.body.insert("seed".into(), Value::from(seed));
-            dialect.apply(&canary, &self.removed_fields)
+            fields.apply(&canary, &self.removed_fields)
         };
         Ok(batches.write_round(allowance, first_steps, canary_with_seed)?)
     }
@@ -99,14 +108,12 @@ impl Client {
     }
 
     /// The form of requests that the provider accepts, judging by its direct answers and by earlier batches.
-    pub(super) fn dialect_of_batches(&self) -> RequestDialect {
-        let mut dialect = self.provider().map(Endpoint::dialect).unwrap_or_default();
-        if let Some(batches) = &self.batches {
-            for field in batches.unsupported_fields() {
-                dialect.avoid(&field);
-            }
+    pub(super) fn fields_of_batches(&self) -> AcceptedFields {
+        let mut fields = self.fields();
+        for field in self.batches.iter().flat_map(Batches::unsupported_fields) {
+            fields.avoid(&field);
         }
-        dialect
+        fields
     }
 
     /// The server that gets the batches. There is none with `--batch-dir`.

@@ -31,10 +31,6 @@ use crate::{
 /// server.
 pub(super) const MAX_FAILURES: u32 = 6;
 
-/// A request is given up after only this many refusals if the caller has a *fallback*: a simpler request without the
-/// schema, or with a lower token limit.
-const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
-
 /// One try of a request that has got no answer.
 pub(super) struct FailedTry<'a> {
     pub server: &'a PooledServer,
@@ -53,8 +49,6 @@ struct BlameEvidence {
     /// server refuses this request far more often than all others.
     answers_others: bool,
     earlier_failures: u32,
-    /// Whether the caller has a simpler request.
-    has_fallback: bool,
     took: Duration,
     time_left: Duration,
 }
@@ -78,13 +72,12 @@ fn decide_blame(error: &RequestError, evidence: BlameEvidence) -> Blame {
     // The server has room for other prompts but not for this one, or its rate limit keeps hitting only this request.
     // Repeating the request on this server would help in neither case.
     let is_certain = error.is_too_long || error.is_rate_limit();
-    let falls_back = evidence.has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
     // Another try that takes as long would miss the deadline. But time may also be short just because the request has
     // waited for a free server. So the request is blamed only if the try itself took at least `timers::SLOW_FAILURE`.
     let is_too_slow =
         !error.is_refusal() && evidence.took >= timers::SLOW_FAILURE.get() && evidence.took >= evidence.time_left;
 
-    if is_certain || falls_back || is_too_slow || failures >= MAX_FAILURES {
+    if is_certain || is_too_slow || failures >= MAX_FAILURES {
         return Blame::RequestOnThisServer;
     }
     Blame::Undecided
@@ -102,13 +95,23 @@ impl Client {
 
         // The stored records never include the server's error message, because its wording may change. So this warning
         // is the only place where the user sees the message.
-        let leads_to_fallback = evidence.has_fallback && error.is_about_body();
-        let is_expected = error.is_too_long || leads_to_fallback;
+        let is_expected = error.is_too_long || self.may_fall_back(failed.request, error);
         if blame == Blame::RequestOnThisServer && !is_expected && self.refusal_warnings.allows("request") {
             let endpoint = &failed.server.endpoint.url;
             tracing::warn!(endpoint, %error, "the LLM server answers other requests, but not this one");
         }
+
+        let refuses_schema = failed.request.has_schema() && failed.request.step.is_some() && error.is_about_body();
+        if refuses_schema && blame == Blame::Undecided && self.refusal_warnings.allows("schema") {
+            let endpoint = &failed.server.endpoint.url;
+            tracing::warn!(endpoint, %error, "an LLM server refuses a request with a JSON schema; others get it first");
+        }
         Ok(blame)
+    }
+
+    /// Whether the error may be due to the request's schema or its raised token limit, which the caller can do without.
+    pub(super) fn may_fall_back(&self, request: &Request, error: &RequestError) -> bool {
+        error.is_about_body() && (request.has_schema() || self.has_raised_limit(request))
     }
 
     async fn gather_evidence(&self, failed: &FailedTry<'_>) -> Result<BlameEvidence, CallError> {
@@ -128,7 +131,6 @@ impl Client {
         Ok(BlameEvidence {
             answers_others,
             earlier_failures,
-            has_fallback: request.body.contains_key("response_format") || self.has_raised_limit(request),
             took: sent_at.elapsed(),
             time_left: deadline.saturating_duration_since(Instant::now()),
         })
@@ -198,10 +200,6 @@ impl Client {
             () = server.wait_for_answer_to_request_after(request_sent_at) => return true,
         };
 
-        if error.is_about_body() {
-            // Another model or version may be behind the address now.
-            server.endpoint.doubt_dialect();
-        }
         self.blame_server_or_run(server, &error).await;
         false
     }
@@ -215,9 +213,9 @@ impl Client {
         deadline: Instant,
     ) -> Result<(), RequestError> {
         let sent_at = Instant::now();
-        let dialect = server.endpoint.dialect();
+        let fields = self.fields();
         let reply = tokio::select! {
-            result = self.send_reserved(&dialect, &server.endpoint, canary, reservation) => result?,
+            result = self.send_reserved(&fields, &server.endpoint, canary, reservation) => result?,
             () = wait_until_canary_is_overdue(&server.endpoint, deadline) => return Err(RequestError::new("timed out")),
         };
 
@@ -292,7 +290,6 @@ mod tests {
             (status(500), first, Undecided),
             (status(500), last, RequestOnThisServer),
             (status(400), BlameEvidence { earlier_failures: 1, ..first }, Undecided),
-            (status(400), BlameEvidence { earlier_failures: 1, has_fallback: true, ..first }, RequestOnThisServer),
             (status(429), first, RequestOnThisServer),
             (RequestError::too_long(400), first, RequestOnThisServer),
             (timeout(), after(100), Undecided),

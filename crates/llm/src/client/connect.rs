@@ -17,6 +17,7 @@ use crate::{
     batch::Batches,
     budget::Budget,
     cache::Cache,
+    dialect::AcceptedFields,
     error::RequestError,
     health::is_same_model,
     http::{Endpoint, ListedModel},
@@ -94,6 +95,7 @@ impl Client {
         let mut client = Self::new(&model.name, servers, endpoints, settings, metrics, budget)?;
         client.cache = cache;
         client.account = account.map(str::to_owned);
+        client.adopt_dialect(settings)?;
 
         // A run with a cache skips the test, because it may need no server at all. A run with batches never skips it,
         // because a batch with a field that the server refuses would lose hours.
@@ -129,19 +131,22 @@ impl Client {
             canary,
             full_canary,
             removed_fields,
-            easy_request: None,
+            easy_task: None,
+            dialect: OnceCell::new(),
+            fields: OnceCell::new(),
+            lacks_schemas: OnceCell::new(),
+            dialect_file: None,
             pool: ServerPool::new(servers, endpoints, circuits),
             max_wait: settings.max_wait.unwrap_or(timers::MAX_SERVER_WAIT.get()),
             is_in_fleet: settings.is_in_fleet,
-            has_other_workers: false.into(),
             cache: None,
             account: None,
             batches: Batches::open(settings, budget)?,
             takes_only_batches: false.into(),
             repeats_unusable: false,
+            last_unusable: Default::default(),
             thinking: ThinkingObservations::default(),
             context: ContextObservations::default(),
-            baseline: OnceCell::new(),
             refusal_warnings: LogThrottle::default(),
             metrics: metrics.clone(),
             budget: budget.clone(),
@@ -150,32 +155,42 @@ impl Client {
     }
 
     /// Sends a short test request to all servers at once, because some servers list their models even with a wrong API
-    /// key. A server that is only busy or failing passes the test.
+    /// key. A server that is only busy or failing passes the test, and so does one that refuses fields which another takes.
     async fn check_servers(&self) -> Result<(), RequestError> {
-        let mut request = self.full_canary.clone();
-        request.change_limit(|_| 1);
-        let results = join_all(self.pool.endpoints().map(|endpoint| self.check_server(endpoint, &request))).await;
+        let results = join_all(self.pool.endpoints().map(|endpoint| self.check_server(endpoint))).await;
+        let refuses_body = |result: &Result<(), RequestError>| result.as_ref().is_err_and(RequestError::is_about_body);
+        let do_all_refuse = results.iter().all(refuses_body);
 
-        for error in results.into_iter().filter_map(Result::err) {
-            if error.is_refusal() || self.must_stop_for_quota() {
-                return Err(error);
-            }
+        let mut errors = Vec::from_iter(results.into_iter().filter_map(Result::err));
+        if do_all_refuse && let Some(endpoint) = self.pool.endpoints().next() {
+            errors = Vec::from_iter(self.examine_refusal(endpoint).await.err());
+        } else {
+            errors.retain(|error| !error.is_about_body());
         }
-        Ok(())
+        errors.into_iter().find(|error| error.is_refusal() || self.must_stop_for_quota()).map_or(Ok(()), Err)
     }
 
-    async fn check_server(&self, endpoint: &Endpoint, request: &Request) -> Result<(), RequestError> {
+    async fn check_server(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
         if self.sends_batches() {
             return self.check_batch_provider(endpoint).await;
         }
 
-        let Ok(result) = timeout(STARTUP_TIMEOUT, self.send(endpoint, request)).await else {
+        let mut request = self.full_canary.clone();
+        request.change_limit(|_| 1);
+        let Ok(result) = timeout(STARTUP_TIMEOUT, self.send(endpoint, &request)).await else {
             return Ok(()); // the server is busy
         };
-        match result {
-            Ok(_) => Ok(()),
-            Err(error) if error.is_about_body() => self.negotiate(endpoint).await,
-            Err(error) => Err(error),
+
+        result?;
+        self.fields.get_or_init(async || AcceptedFields::default()).await;
+        Ok(())
+    }
+
+    /// After a server has refused the body of the test request, fails if it refuses the requests of the run too.
+    async fn examine_refusal(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
+        match self.fields.get() {
+            Some(fields) => self.refusal_of(endpoint, fields).await?.map_or(Ok(()), Err),
+            None => self.negotiate(endpoint).await,
         }
     }
 }

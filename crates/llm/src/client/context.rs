@@ -1,6 +1,7 @@
 //! Finds out that a request does not fit into the model's context.
 //!
-//! Most servers refuse such a request. Ollama answers it, but the model has then seen only a part of the prompt.
+//! Some servers refuse such a request. vLLM and llama.cpp end the answer early, and Ollama shows the model only a part of
+//! the prompt.
 
 use std::{
     hash::{BuildHasher as _, RandomState},
@@ -12,10 +13,13 @@ use runtime::timers;
 use tokio::time::timeout;
 
 use super::{CallError, Client, Reply, Request, unavailable};
-use crate::{error::RequestError, http::Endpoint, pool::PooledServer};
+use crate::{error::RequestError, health::is_same_model, http::Endpoint, pool::PooledServer};
 
 /// The usual sizes of a context are multiples of this number of tokens.
 const CONTEXT_SIZE_STEP: u64 = 256;
+
+/// An answer that has filled the context ends at most this many tokens before the context does.
+const MAX_UNUSED_TOKENS: u64 = 2;
 
 const ADVICE: &str = "start the server with a larger context (vLLM: --max-model-len; Ollama: OLLAMA_CONTEXT_LENGTH, or \
                       num_ctx in the Modelfile; llama.cpp: --ctx-size)";
@@ -79,6 +83,38 @@ impl Client {
 
         let size = context_size.map(|tokens| format!(" of {tokens} tokens")).unwrap_or_default();
         let problem = format!("the LLM server has cut the prompt to fit the model's maximum context length{size}");
+        self.warn_of_context(&problem);
+        Some(problem)
+    }
+
+    /// If the answer has ended before its token limit because the context was full, warns the user and returns a
+    /// description of the problem.
+    pub(super) async fn detect_full_context(
+        &self,
+        endpoint: &Endpoint,
+        request: &Request,
+        reply: &Reply,
+    ) -> Option<String> {
+        let answer_tokens = reply.completion_tokens / reply.texts().count() as u64;
+        let are_all_cut = reply.has_reached_limit() && reply.further.iter().all(|it| it.finish_reason == "length");
+        let has_ended_early = are_all_cut && (1..request.limit()?).contains(&answer_tokens);
+        if !has_ended_early {
+            return None;
+        }
+
+        // Some servers count badly, so the sum must also be the size of a context.
+        let used = reply.prompt_tokens + answer_tokens;
+        let models = endpoint.models().await.ok().flatten().unwrap_or_default();
+        let listed =
+            models.iter().find(|model| is_same_model(&model.name, &self.model)).and_then(|model| model.context);
+        let context_size = listed.unwrap_or(used.next_multiple_of(CONTEXT_SIZE_STEP));
+        if used + MAX_UNUSED_TOKENS < context_size {
+            return None;
+        }
+
+        let problem = format!(
+            "the LLM server has cut the answer to fit the model's maximum context length of {context_size} tokens"
+        );
         self.warn_of_context(&problem);
         Some(problem)
     }

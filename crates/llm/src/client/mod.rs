@@ -6,24 +6,25 @@
 //! A request then passes these modules, in this order:
 //!
 //! 1. `ask` looks for the reply in the cache or in memory, and stores a new reply there.
-//! 2. `thinking` raises the token limit if the model uses it up for thoughts. `untagged` helps to recognise thoughts.
-//! 3. `batched` takes the request instead of a server, if the run sends batches.
-//! 4. `retries` waits for a free server, and repeats the request until it is answered or every server has failed on it.
-//! 5. `send` sends the request once, and counts its tokens.
+//! 2. `deciding` finds the model's [`Dialect`] before the first request. `negotiation` tries the optional fields for it.
+//! 3. `thinking` raises the token limit if the model uses it up for thoughts. `untagged` helps to recognise thoughts.
+//! 4. `batched` takes the request instead of a server, if the run sends batches.
+//! 5. `retries` waits for a free server, and repeats the request until it is answered or every server has failed on it.
+//! 6. `send` sends the request once, and counts its tokens.
 //!
 //! When a try goes wrong, `retries` turns to these modules:
 //!
-//! - `negotiation` finds out which fields the server accepts.
-//! - `context` finds out whether the prompt fits into the model's context.
+//! - `context` finds out whether the prompt and the answer fit into the model's context.
 //! - `blame` finds the cause of any other failure.
 //! - `replies` decides whether a reply goes to the caller.
-//! - `soundness` finds out whether an unusable answer comes from the model or from a broken server.
+//! - `soundness` lets other servers answer in place of one that may be broken.
 
 mod ask;
 mod batched;
 mod blame;
 mod connect;
 mod context;
+mod deciding;
 mod loading;
 mod negotiation;
 mod replies;
@@ -34,6 +35,7 @@ mod thinking;
 mod untagged;
 
 use std::{
+    path::PathBuf,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -42,16 +44,21 @@ use std::{
 };
 
 use backon::ExponentialBuilder;
+use parking_lot::Mutex;
 use records::fleet::ServerLoad;
 use runtime::{attempt::StageError, log_throttle::LogThrottle, timers};
 use tokio::sync::OnceCell;
 
-pub use self::connect::{OTHER_MODEL, other_model};
+pub use self::{
+    connect::{OTHER_MODEL, other_model},
+    soundness::EasyTask,
+};
 use self::{context::ContextObservations, thinking::ThinkingObservations};
 use crate::{
     batch::Batches,
     budget::Budget,
     cache::Cache,
+    dialect::{AcceptedFields, Dialect},
     error::CallError,
     meter::UsageMeter,
     metrics::Metrics,
@@ -60,8 +67,7 @@ use crate::{
     recent::RecentReplies,
 };
 
-/// A caller's function that says whether a reply is usable. The client returns an unusable reply only after it has made
-/// sure that the server is not at fault.
+/// A caller's function that says whether a reply is usable. With it, the client notices a broken server.
 pub type Check<'a> = Option<&'a (dyn Fn(&Reply) -> bool + Sync)>;
 
 /// Whether a reply passes a check. Without a check, every reply does.
@@ -85,20 +91,27 @@ pub struct Client {
     full_canary: Request,
     /// The fields that the user has removed from all requests, by setting them to `null` in `--extra-body`.
     removed_fields: Vec<String>,
-    /// A request that every usable model answers. It is set only if the token limit may rise; see
-    /// [`Self::with_rising_limit`].
-    easy_request: Option<Request>,
+    /// Set for a model that writes or reviews functions. Only such a model gets schemas and more tokens for thoughts.
+    easy_task: Option<EasyTask>,
+
+    dialect: OnceCell<Dialect>,
+    /// The part of the dialect that is decided first, because the requests that find the rest need it.
+    fields: OnceCell<AcceptedFields>,
+    /// The part that is decided next.
+    lacks_schemas: OnceCell<bool>,
+    /// Where the dialect is kept for later processes.
+    dialect_file: Option<PathBuf>,
 
     pool: ServerPool,
     /// How long the requests for one function may wait for a server that works.
     max_wait: Duration,
     is_in_fleet: bool,
-    /// Whether a worker with other servers could take a request.
-    has_other_workers: AtomicBool,
 
     cache: Option<Cache>,
     /// See [`Self::repeating_unusable`].
     repeats_unusable: bool,
+    /// The unusable replies that were stored since the last usable one.
+    last_unusable: Mutex<Vec<(Request, Reply)>>,
     /// Identifies the run. Runs that share their [`crate::Servers`] also share the replies in memory. This id is part
     /// of the key, so that one run never gets another run's reply.
     account: Option<String>,
@@ -109,8 +122,6 @@ pub struct Client {
 
     thinking: ThinkingObservations,
     context: ContextObservations,
-    /// Set once the servers have been asked whether the model solves the [`crate::EasyTask`].
-    baseline: OnceCell<()>,
 
     /// Limits the warnings about requests that a server does not answer.
     refusal_warnings: LogThrottle,
@@ -142,18 +153,17 @@ impl Client {
 
     /// Describes how the requests that are sent differ from what the settings say.
     pub fn adaptations(&self) -> Vec<String> {
-        let mut changes: Vec<_> = self.pool.endpoints().flat_map(|endpoint| endpoint.dialect().changes()).collect();
-        changes.extend(self.dialect_of_batches().changes());
+        let mut changes = self.fields_of_batches().changes();
+        let Some(dialect) = self.dialect.get() else { return changes };
 
-        let factor = self.thinking.limit_factor();
-        if factor > 1
+        if dialect.lacks_schemas {
+            changes.push("response_format is left out".to_owned());
+        }
+        if let Some(thinking) = dialect.thinking.filter(|thinking| thinking.limit_factor > 1)
             && let Some(limit) = self.canary.limit()
         {
-            changes.push(format!("--max-tokens is raised to {}", limit.saturating_mul(factor)));
+            changes.push(format!("--max-tokens is raised to {}", limit.saturating_mul(thinking.limit_factor)));
         }
-
-        changes.sort();
-        changes.dedup();
         changes
     }
 
@@ -185,7 +195,7 @@ impl Client {
         self.pool.has_working_server()
     }
 
-    /// Whether the servers have lately timed out or failed on all requests of this step.
+    /// Whether the servers have lately failed on or refused all requests of this step.
     pub fn is_too_slow_for(&self, step: &str) -> bool {
         self.pool.is_too_slow_for(step)
     }
@@ -206,17 +216,6 @@ impl Client {
     /// Whether this is a worker of a fleet that should leave its work to others, because none of its servers works.
     pub fn is_down(&self) -> bool {
         self.is_in_fleet && self.pool.downtime().is_some_and(|downtime| downtime > timers::MAX_DOWNTIME.get())
-    }
-
-    /// Notes whether a worker with other servers could take a request. If there is such a worker, an answer that a
-    /// small context has cut off counts as a refusal, so that the other worker can try.
-    pub fn note_other_workers(&self, has_other_workers: bool) {
-        self.has_other_workers.store(has_other_workers, Ordering::Relaxed);
-    }
-
-    /// See [`Self::note_other_workers`].
-    pub fn has_other_workers(&self) -> bool {
-        self.has_other_workers.load(Ordering::Relaxed)
     }
 
     /// Whether the quota is used up on all servers, and this ends the run. A worker of a fleet waits instead.

@@ -1,20 +1,13 @@
-//! Finds out by trial which optional fields a server accepts. The result is the server's [`RequestDialect`], and takes
-//! about ten short requests.
-//!
-//! Each trial sends the canary in one dialect.
+//! Finds out by trial which optional fields a server accepts. Each trial sends the canary with some of them.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use backon::Retryable;
-use runtime::{attempt::StageError, timers};
-use serde_json::json;
+use runtime::timers;
 
-use super::{CallError, Client, blame::MAX_FAILURES, pauses};
+use super::{Client, blame::MAX_FAILURES, pauses};
 use crate::{
-    breakpoints,
-    dialect::{OPTIONAL_FIELDS, RequestDialect},
-    error::RequestError,
-    http::Endpoint,
+    breakpoints, dialect::AcceptedFields, error::RequestError, http::Endpoint, optional_fields::OPTIONAL_FIELDS,
 };
 
 /// Time for all trials together. It includes pauses for rate limits.
@@ -23,76 +16,68 @@ const TRIALS_TIMEOUT: Duration = Duration::from_secs(180);
 /// The token limit of the trial that shows whether a server refuses `max_tokens` only because its value is too high.
 const LOW_LIMIT: u64 = 64;
 
+/// A finding is confirmed in this many rounds. In each, the server must refuse every field that is left out several times
+/// in a row, and then accept several requests without them. A gateway that takes sound and broken back ends in turn does
+/// neither.
+const CONFIRMATION_ROUNDS: usize = 2;
+const REFUSALS_IN_ROUND: usize = 2;
+const ANSWERS_IN_ROUND: usize = 3;
+
 impl Client {
-    /// Whether the servers accept JSON schemas.
-    ///
-    /// # Errors
-    /// No server works.
-    pub async fn accepts_schemas(&self, deadline: Instant) -> Result<bool, StageError> {
-        let mut canary = self.canary.clone();
-        canary.set_schema(&json!({
-            "type": "object",
-            "properties": { "answer": { "type": "string", "enum": ["yes"] } },
-            "required": ["answer"],
-            "additionalProperties": false,
-        }));
-
-        match self.ask(&canary, None, deadline).await {
-            Ok(_) => Ok(true),
-            Err(CallError::Service(error)) => Err(error),
-            // Some servers fail on a schema instead of refusing it.
-            Err(_) => Ok(false),
-        }
-    }
-
-    /// Finds the dialect of a server, unless it is known. Fails if the server refuses every dialect.
+    /// Decides the fields of all requests on this server, unless they are decided. Fails if the server refuses every form,
+    /// or contradicts itself.
     pub(super) async fn negotiate(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
-        match tokio::time::timeout(TRIALS_TIMEOUT, self.negotiate_without_timeout(endpoint)).await {
-            Ok(result) => result,
+        let decide = async || {
+            let fields = self.find_fields(endpoint).await?;
+            if fields != AcceptedFields::default() {
+                self.confirm(&fields, endpoint).await?;
+                let changes = fields.changes().join(", ");
+                tracing::warn!(endpoint = endpoint.url, "adapting to what the LLM server accepts: {changes}");
+            }
+            Ok(fields)
+        };
+
+        match tokio::time::timeout(TRIALS_TIMEOUT, self.fields.get_or_try_init(decide)).await {
+            Ok(result) => result.map(drop),
             Err(_) => Err(RequestError::new("timed out")),
         }
     }
 
-    async fn negotiate_without_timeout(&self, endpoint: &Endpoint) -> Result<(), RequestError> {
-        let mut is_known = endpoint.is_dialect_known.lock().await;
-        if *is_known {
-            return Ok(());
-        }
-
-        let dialect = self.find_dialect(endpoint).await?;
-        if dialect != endpoint.dialect() {
-            let changes = dialect.changes().join(", ");
-            tracing::warn!(endpoint = endpoint.url, "adapting to what the LLM server accepts: {changes}");
-            endpoint.set_dialect(dialect);
-        }
-        *is_known = true;
-        Ok(())
-    }
-
     /// Leaves out all optional fields, and then adds them again one at a time.
-    ///
-    /// A field remains omitted only if the server has first accepted a request without the field, and then refuses a
-    /// request with the field. So a short outage, in which the server refuses everything, removes no field.
-    async fn find_dialect(&self, endpoint: &Endpoint) -> Result<RequestDialect, RequestError> {
-        if self.accepts(endpoint, &endpoint.dialect()).await? {
-            return Ok(endpoint.dialect());
+    async fn find_fields(&self, endpoint: &Endpoint) -> Result<AcceptedFields, RequestError> {
+        if self.accepts(endpoint, &AcceptedFields::default()).await? {
+            return Ok(AcceptedFields::default());
         }
 
-        let fields = self.optional_fields_in_use();
-        let mut dialect = self.find_dialect_without(&fields, endpoint).await?;
-        for field in fields {
-            dialect.omitted.remove(field);
-            if !self.accepts(endpoint, &dialect).await? {
-                dialect.omitted.insert(field);
+        let optional = self.optional_fields_in_use();
+        let mut fields = self.find_form_without(&optional, endpoint).await?;
+        for field in optional {
+            fields.omitted.remove(field);
+            if !self.accepts(endpoint, &fields).await? {
+                fields.omitted.insert(field.to_owned());
             }
         }
-        Ok(dialect)
+        Ok(fields)
+    }
+
+    /// Fails unless the refusals that have led to these fields repeat.
+    async fn confirm(&self, fields: &AcceptedFields, endpoint: &Endpoint) -> Result<(), RequestError> {
+        let refused_forms = fields.with_one_change_less();
+        let refusals = refused_forms.iter().flat_map(|form| [(form, false); REFUSALS_IN_ROUND]);
+        let round = Vec::from_iter(refusals.chain([(fields, true); ANSWERS_IN_ROUND]));
+
+        for (form, must_be_accepted) in round.repeat(CONFIRMATION_ROUNDS) {
+            if self.accepts(endpoint, form).await? != must_be_accepted {
+                return Err(RequestError::new("the LLM server refuses some requests, whatever their fields"));
+            }
+        }
+        Ok(())
     }
 
     /// The optional fields that the requests of this run have.
     fn optional_fields_in_use(&self) -> Vec<&'static str> {
-        // A dialect changes the messages only to add a cache breakpoint.
-        let usual_form = RequestDialect::default().apply(&self.full_canary, &self.removed_fields);
+        // The messages change only to get a cache breakpoint.
+        let usual_form = AcceptedFields::default().apply(&self.full_canary, &self.removed_fields);
         let has_breakpoint = usual_form.body.get("messages") != self.full_canary.body.get("messages");
 
         let mut fields = OPTIONAL_FIELDS.to_vec();
@@ -103,46 +88,37 @@ impl Client {
         fields
     }
 
-    /// Returns an accepted dialect that omits all `fields`. Servers know the token limit under one of two field names,
-    /// and the dialect uses the name that this server accepts.
-    async fn find_dialect_without(
-        &self,
-        fields: &[&'static str],
-        endpoint: &Endpoint,
-    ) -> Result<RequestDialect, RequestError> {
-        let bare = RequestDialect { omitted: fields.iter().copied().collect(), renames_limit: false };
+    /// Returns an accepted form that omits all `fields`. Servers know the token limit under one of two field names, and
+    /// the form has the name that this server accepts.
+    async fn find_form_without(&self, fields: &[&str], endpoint: &Endpoint) -> Result<AcceptedFields, RequestError> {
+        let bare = AcceptedFields { omitted: fields.iter().map(ToString::to_string).collect(), renames_limit: false };
         let Some(refusal) = self.refusal_of(endpoint, &bare).await? else { return Ok(bare) };
 
-        let renamed = RequestDialect { renames_limit: true, ..bare.clone() };
+        let renamed = AcceptedFields { renames_limit: true, ..bare.clone() };
         if let Some(second_refusal) = self.refusal_of(endpoint, &renamed).await? {
             return Err(refusal.with_message_of(&second_refusal));
-        }
-
-        // The first refusal may have come from a short outage.
-        if self.accepts(endpoint, &bare).await? {
-            return Ok(bare);
         }
 
         // The server may refuse only the high value of `max_tokens`, and ignore the other name. Renamed requests would
         // then have no limit at all.
         let mut with_low_limit = self.full_canary.clone();
         with_low_limit.change_limit(|limit| limit.min(LOW_LIMIT));
-        if self.send_in_dialect(&bare, endpoint, &with_low_limit).await.is_ok() {
+        if self.send_with_fields(&bare, endpoint, &with_low_limit).await.is_ok() {
             return Err(RequestError { is_too_long: true, ..refusal });
         }
         Ok(renamed)
     }
 
-    async fn accepts(&self, endpoint: &Endpoint, dialect: &RequestDialect) -> Result<bool, RequestError> {
-        Ok(self.refusal_of(endpoint, dialect).await?.is_none())
+    async fn accepts(&self, endpoint: &Endpoint, fields: &AcceptedFields) -> Result<bool, RequestError> {
+        Ok(self.refusal_of(endpoint, fields).await?.is_none())
     }
 
     /// Makes one trial, and repeats it after a rate limit. Returns the server's refusal, or `None` if the server
-    /// accepts the dialect. Fails if the trial shows neither.
-    async fn refusal_of(
+    /// accepts the fields. Fails if the trial shows neither.
+    pub(super) async fn refusal_of(
         &self,
         endpoint: &Endpoint,
-        dialect: &RequestDialect,
+        fields: &AcceptedFields,
     ) -> Result<Option<RequestError>, RequestError> {
         let send_trial = || async {
             if let Some(reason) = self.budget.why() {
@@ -152,7 +128,7 @@ impl Client {
                 return Err(RequestError::new("the run is stopped"));
             }
 
-            match self.send_in_dialect(dialect, endpoint, &self.full_canary).await {
+            match self.send_with_fields(fields, endpoint, &self.full_canary).await {
                 Ok(_) => Ok(None),
                 Err(error) if error.is_about_body() => Ok(Some(error)),
                 Err(error) => Err(error),

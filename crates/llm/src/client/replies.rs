@@ -1,5 +1,5 @@
 //! Decides whether a reply goes to the caller. It does not if it says nothing about the model: a filter has withheld
-//! it, the prompt was cut, or the server is broken or has another model.
+//! it, the context has cut it, or the server is broken or has another model.
 
 use std::time::Instant;
 
@@ -28,7 +28,7 @@ impl Client {
         let PendingRequest { request, check, deadline, .. } = *pending;
         let server = lease.server;
         let is_usable = passes(check, &reply);
-        let is_trusted = check.is_none() || server.is_trusted();
+        let is_trusted = check.is_none() || self.easy_task.is_none() || server.has_made_sense();
 
         // A broken server may also give an unknown finish reason, so that means a filter only on one that has made
         // sense.
@@ -53,30 +53,44 @@ impl Client {
             return Ok(AfterTry::RetryAtOnce);
         }
 
-        if is_usable && check.is_some() {
-            server.record_usable(sent_at);
+        if let Some(problem) = self.detect_full_context(&server.endpoint, request, &reply).await {
+            pending.give_up_on(server, CallError::ContextFull(problem));
+            return Ok(AfterTry::RetryAtOnce);
+        }
+
+        self.pool.opinion_credit.lock().record_answer();
+        let makes_sense = if check.is_some() { is_usable } else { self.solves_easy_task(&reply) };
+        if makes_sense {
+            server.record_usable();
         }
         // The request of a reply that thinking has cut off is repeated with a higher limit.
-        if !is_usable && !is_trusted && !reply.is_cut_by_thinking(request) {
-            self.count_retry(server);
-            return self.test_new_server(lease, pending).await;
+        let is_in_doubt = !is_usable && !self.needs_higher_limit(request, &reply);
+        if is_in_doubt && !is_trusted {
+            let after_test = self.test_new_server(lease, pending).await?;
+            if !server.has_made_sense() {
+                self.count_retry(server);
+                return Ok(after_test);
+            }
+        } else {
+            // The next check may wait for a ping. Another request can use the server's slot meanwhile.
+            drop(lease);
         }
-        // The remaining checks may wait for a probe. Another request can use the server's slot meanwhile.
-        drop(lease);
 
         let listing = server.circuit.listing_for_reply(reply.model.as_deref()).await;
-        let has_other_model = matches!(listing, ModelListing::Replaced(_));
-        if has_other_model || !(is_usable || self.is_model_to_blame(server, sent_at, deadline).await) {
+        if matches!(listing, ModelListing::Replaced(_)) {
             self.count_retry(server);
             return Ok(AfterTry::RetryAtOnce);
         }
 
         self.record_model_name(request, &reply, listing);
-        Ok(AfterTry::Return(Box::new(reply)))
+        if is_in_doubt {
+            self.examine_unusable(reply, server, pending).await
+        } else {
+            Ok(AfterTry::Return(Box::new(reply)))
+        }
     }
 
-    /// Tests a server that has not given a usable answer yet. The pending request is sent again in any case, because
-    /// the server may have recovered since its reply.
+    /// Tests a server that has not given a usable answer yet. Returns how the pending request goes on if it fails.
     async fn test_new_server<'a>(
         &self,
         lease: SlotLease<'a>,
@@ -84,12 +98,11 @@ impl Client {
     ) -> Result<AfterTry, CallError> {
         let server = lease.server;
         let sent_at = Instant::now();
-        let dialect = server.endpoint.dialect();
 
         // The box keeps this rare work out of the future of every request.
         match Box::pin(self.look_for_sense(lease, pending.request.limit())).await {
             Ok(()) => Ok(AfterTry::RetryAtOnce),
-            Err(error) => Box::pin(self.examine_error(&error, server, &dialect, sent_at, pending)).await,
+            Err(error) => Box::pin(self.examine_error(&error, server, sent_at, pending)).await,
         }
     }
 

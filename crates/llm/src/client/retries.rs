@@ -15,7 +15,6 @@ use super::{
 };
 use crate::{
     budget::Usage,
-    dialect::RequestDialect,
     error::RequestError,
     pool::{PooledServer, ServerPool, SlotLease},
     rate_limiter::Reservation,
@@ -36,6 +35,8 @@ pub(super) struct PendingRequest<'a> {
     /// Why the servers in `given_up` cannot answer.
     cause: Option<CallError>,
     pub last_error: Option<String>,
+    /// An unusable reply on which another server is asked for its opinion.
+    pub doubted_reply: Option<Reply>,
 }
 
 /// The right to send one request now.
@@ -77,13 +78,6 @@ impl Client {
         }
 
         let check = if self.sends_batches() { None } else { check };
-        let is_running = || self.budget.why().is_none() && !self.budget.permit().is_revoked();
-        if check.is_some() && is_running() {
-            // An unusable answer can be blamed on its server only if the model is known to solve the easy task. So that
-            // is established first.
-            let _ = timeout_at(deadline.into(), self.take_baseline()).await;
-        }
-
         self.try_until_answered(PendingRequest::new(request, check, deadline)).await
     }
 
@@ -95,7 +89,11 @@ impl Client {
         loop {
             // If the wait fails, the caller later restarts its work on the Python function that the request is about,
             // and reuses the answers that it has received so far.
-            let turn = self.wait_for_turn(&mut pending).await?;
+            let turn = match self.wait_for_turn(&mut pending).await {
+                Ok(turn) => turn,
+                Err(error @ CallError::Service(_)) => return Err(error),
+                Err(error) => return pending.doubted_reply.ok_or(error),
+            };
             self.record_usage(&turn.lease.server.endpoint, &Usage::waited(waiting_since.elapsed()));
             note_waiting(waiting_since.elapsed());
 
@@ -134,7 +132,7 @@ impl Client {
                 // A server has failed on the request, and the deadline has passed before another one answered.
                 // `Unavailable` would not count as a failed attempt, so the caller would start again with the same
                 // servers, perhaps forever. So the failure is returned instead.
-                Some(failure @ CallError::Failed { .. }) if Instant::now() >= pending.deadline => Err(failure),
+                Some(failure @ CallError::Failed(_)) if Instant::now() >= pending.deadline => Err(failure),
                 _ => Err(unavailable(reason)),
             },
         }
@@ -147,7 +145,7 @@ impl Client {
                 sleep(POLL_INTERVAL).await;
             }
 
-            let lease = self.pool.lease(pending.request, |server| pending.may_go_to(server)).await;
+            let lease = self.pool.lease(pending.request, |server| pending.is_next_for(server, &self.pool)).await;
             let reservation = lease.server.wait_for_rate_limiter(pending.request).await;
 
             // The permit may have expired while the request waited, or the server may have asked for a pause.
@@ -207,27 +205,28 @@ impl Client {
         server.circuit.prober.charge_to(&self.meter);
 
         let sent_at = Instant::now();
-        let dialect = server.endpoint.dialect();
-        match server.unless_hung(self.send_reserved(&dialect, &server.endpoint, pending.request, reservation)).await {
+        match server
+            .unless_hung(self.send_reserved(&self.fields(), &server.endpoint, pending.request, reservation))
+            .await
+        {
             Some(Ok(reply)) => self.examine_reply(reply, lease, sent_at, pending).await,
-            Some(Err(error)) => self.examine_error(&error, server, &dialect, sent_at, pending).await,
+            Some(Err(error)) => self.examine_error(&error, server, sent_at, pending).await,
             None => Ok(AfterTry::RetryAtOnce),
         }
     }
 
-    /// After a server has refused the body of a request, finds out which fields the server accepts. The client may not
-    /// know that yet, because the test request at the start was left out or came before the server was ready.
+    /// After a server has refused the body of a request, decides the fields. They may still be open, because the test
+    /// request at the start was left out or came before the server was ready.
     ///
-    /// Returns true if the next try will differ: it has other fields, or this server gets no more requests because it
+    /// Returns true if the next try may differ: the fields are decided, or this server gets no more requests because it
     /// has no room for `--max-tokens`.
     async fn adapt_after_refusal(
         &self,
         server: &PooledServer,
         error: &RequestError,
-        used_dialect: &RequestDialect,
         deadline: Instant,
     ) -> Result<bool, CallError> {
-        let other_fields_may_help = error.is_about_body() && !error.is_too_long;
+        let other_fields_may_help = error.is_about_body() && !error.is_too_long && !self.fields.initialized();
         if !other_fields_may_help || server.is_resting() {
             return Ok(false);
         }
@@ -236,7 +235,7 @@ impl Client {
             return Ok(false); // the deadline has passed
         };
         match negotiated {
-            Ok(()) => Ok(server.endpoint.dialect() != *used_dialect),
+            Ok(()) => Ok(true),
             Err(refusal) if refusal.is_too_long => {
                 self.exclude_server(server, &refusal.to_string())?;
                 Ok(true)
@@ -250,7 +249,6 @@ impl Client {
         &self,
         error: &RequestError,
         server: &'a PooledServer,
-        used_dialect: &RequestDialect,
         sent_at: Instant,
         pending: &mut PendingRequest<'a>,
     ) -> Result<AfterTry, CallError> {
@@ -259,7 +257,7 @@ impl Client {
             self.give_up_after_filter(server, None, pending);
             return Ok(AfterTry::RetryAtOnce);
         }
-        if self.adapt_after_refusal(server, error, used_dialect, deadline).await? {
+        if self.adapt_after_refusal(server, error, deadline).await? {
             return Ok(AfterTry::RetryAtOnce);
         }
 
@@ -268,13 +266,22 @@ impl Client {
 
         match self.find_blame(FailedTry { server, request, error, sent_at, earlier_failures, deadline }).await? {
             Blame::ServerOrRun => {}
-            Blame::Undecided => pending.failures.push(server),
-            Blame::RequestOnThisServer => {
-                let cause = error.blamed_on_request();
-                if matches!(cause, CallError::Failed { .. }) {
-                    server.record_step_failure(request.step);
+            Blame::Undecided => {
+                pending.failures.push(server);
+                // Waiting does not help against a refusal, and the caller may have a simpler request.
+                if self.may_fall_back(request, error) {
+                    self.count_retry(server);
+                    return Ok(AfterTry::RetryAtOnce);
                 }
-                pending.give_up_on(server, cause);
+            }
+            Blame::RequestOnThisServer => {
+                let is_about_size = error.is_too_long
+                    || error.is_rate_limit()
+                    || (error.is_refusal() && self.has_raised_limit(request));
+                if !is_about_size {
+                    server.record_step_failure(request.step, error.to_string());
+                }
+                pending.give_up_on(server, error.blamed_on_request());
                 return Ok(AfterTry::RetryAtOnce);
             }
         }
@@ -290,11 +297,29 @@ impl Client {
 
 impl<'a> PendingRequest<'a> {
     fn new(request: &'a Request, check: Check<'a>, deadline: Instant) -> Self {
-        Self { request, check, deadline, failures: Vec::new(), given_up: Vec::new(), cause: None, last_error: None }
+        Self {
+            request,
+            check,
+            deadline,
+            failures: Vec::new(),
+            given_up: Vec::new(),
+            cause: None,
+            last_error: None,
+            doubted_reply: None,
+        }
     }
 
-    fn may_go_to(&self, server: &PooledServer) -> bool {
+    pub fn may_go_to(&self, server: &PooledServer) -> bool {
         !self.given_up.iter().any(|given_up| std::ptr::eq(*given_up, server))
+    }
+
+    /// Whether the next try may go to this server. It does not while one that works has failed on the request less often.
+    fn is_next_for(&self, server: &PooledServer, pool: &ServerPool) -> bool {
+        let failures = self.count_failures_on(server);
+        let is_better = |other: &PooledServer| {
+            self.count_failures_on(other) < failures && self.may_go_to(other) && other.works() && other.takes_requests()
+        };
+        self.may_go_to(server) && !pool.members().any(is_better)
     }
 
     fn count_failures_on(&self, server: &PooledServer) -> u32 {
@@ -305,7 +330,7 @@ impl<'a> PendingRequest<'a> {
         self.given_up.push(server);
 
         // A timeout or a crash stays the cause even if another server refuses, because a later attempt may succeed.
-        let has_failed_before = matches!(self.cause, Some(CallError::Failed { .. }));
+        let has_failed_before = matches!(self.cause, Some(CallError::Failed(_)));
         if !has_failed_before {
             self.cause = Some(cause);
         }

@@ -6,39 +6,42 @@ use std::{
 };
 
 use super::{Client, Reply, Request};
-use crate::{budget::Usage, dialect::RequestDialect, error::RequestError, http::Endpoint, rate_limiter::Reservation};
+use crate::{budget::Usage, dialect::AcceptedFields, error::RequestError, http::Endpoint, rate_limiter::Reservation};
 
 impl Client {
-    /// Sends a request once, in the form that the server is known to accept.
+    /// Sends a request once, with the fields of the dialect.
     pub(super) async fn send(&self, endpoint: &Endpoint, request: &Request) -> Result<Reply, RequestError> {
-        self.send_in_dialect(&endpoint.dialect(), endpoint, request).await
+        self.send_with_fields(&self.fields(), endpoint, request).await
     }
 
-    /// Sends a request once, in the form that `dialect` gives it.
-    pub(super) async fn send_in_dialect(
+    /// Sends a request once, with these fields.
+    pub(super) async fn send_with_fields(
         &self,
-        dialect: &RequestDialect,
+        fields: &AcceptedFields,
         endpoint: &Endpoint,
         request: &Request,
     ) -> Result<Reply, RequestError> {
-        self.send_reserved(dialect, endpoint, request, endpoint.reserve(request).await).await
+        self.send_reserved(fields, endpoint, request, endpoint.reserve(request).await).await
     }
 
-    /// Like [`Self::send_in_dialect`], for a request that has waited for the rate limits already.
+    /// Like [`Self::send_with_fields`], for a request that has waited for the rate limits already.
     pub(super) async fn send_reserved(
         &self,
-        dialect: &RequestDialect,
+        fields: &AcceptedFields,
         endpoint: &Endpoint,
         request: &Request,
         reservation: Reservation,
     ) -> Result<Reply, RequestError> {
-        let adapted = dialect.apply(request, &self.removed_fields);
+        let adapted = fields.apply(request, &self.removed_fields);
 
         self.record_usage(endpoint, &Usage { calls: 1, ..Usage::default() });
         let _under_way = self.budget.begin_request();
         let sent_at = Instant::now();
         let result = endpoint.send(&adapted, reservation, |timeout| self.with_time_to_think(request, timeout)).await;
         self.record_refusal(endpoint, result.as_ref().err());
+        if result.as_ref().is_err_and(|error| error.is_timeout && !error.is_unreachable) {
+            self.record_usage(endpoint, &usage_of_timeout(request));
+        }
 
         let (mut reply, time_to_first_byte) = result?;
         reply.sent = Some(adapted.sampling());
@@ -68,4 +71,10 @@ impl Client {
         self.metrics.first_byte_s.with_label_values(&[&endpoint.url]).observe(time_to_first_byte.as_secs_f64());
         self.metrics.answer_s.with_label_values(&[&endpoint.url]).observe(sent_at.elapsed().as_secs_f64());
     }
+}
+
+/// A provider may bill a request that has timed out, so it counts as if its answer had reached the token limit.
+fn usage_of_timeout(request: &Request) -> Usage {
+    let completion_tokens = request.limit().unwrap_or_default().saturating_mul(request.answer_count());
+    Usage { prompt_tokens: request.estimated_tokens(), completion_tokens, ..Usage::default() }
 }

@@ -1,8 +1,7 @@
 //! Raises the token limit for models that use it up for thinking.
 //!
-//! A *factor* in this module is a multiple of `--max-tokens`.
-//!
-//! The *easy request* is a prompt that every usable model can answer. The canary's token limit is `--max-tokens`.
+//! A *factor* in this module is a multiple of a request's token limit. Each request begins with the factor in the dialect,
+//! and only its own replies raise it.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -12,23 +11,24 @@ use std::{
 use runtime::timers;
 use tokio::sync::OnceCell;
 
-use super::{CallError, Check, Client, Reply, Request, unavailable};
-use crate::recent::RecentReplies;
+use super::{CallError, Check, Client, EasyTask, Reply, Request, unavailable, untagged::has_only_closing_tag};
+use crate::{dialect::Thinking, recent::RecentReplies};
 
-/// Each raise multiplies the limit by `GROWTH`, up to `MAX_FACTOR` times `--max-tokens`.
+/// Each raise multiplies the limit by `GROWTH`, up to `MAX_FACTOR`.
 const GROWTH: u64 = 4;
 const MAX_FACTOR: u64 = 16;
 
-/// What a client has learnt about the thinking of its model.
+/// A model thinks if it has this many tokens of thoughts about the easy task. A lower count may be an error of estimation.
+const MIN_THOUGHT_TOKENS: u64 = 16;
+
+/// Prose about the easy task that has not ended after this many bytes is a loop, and not thoughts.
+const MAX_PROSE_BYTES: usize = 16_000;
+
+/// What a client has seen of the thinking of its model. None of it changes a request.
 #[derive(Debug, Default)]
 pub(super) struct ThinkingObservations {
-    /// The highest factor with which the model has answered. It is 0 until the first answer.
-    limit_factor: AtomicU64,
-    /// Whether the model answers the client's easy request. This is asked only after another request has got nothing
-    /// but thoughts.
-    answers_easy_request: OnceCell<bool>,
-    /// Whether the chat template opens `<think>`, so that thoughts begin without a tag.
-    pub template_opens_thoughts: OnceCell<bool>,
+    /// Whether the model answers the easy task. This is asked only after another request has got nothing but thoughts.
+    answers_easy_task: OnceCell<bool>,
     /// The number of answers that were not cut off because the thoughts used up the token limit.
     uncut_answers: AtomicU64,
     /// The tokens that the model has used for thinking before those answers.
@@ -39,10 +39,19 @@ pub(super) struct ThinkingObservations {
     cut_replies: RecentReplies,
 }
 
-impl ThinkingObservations {
-    pub fn limit_factor(&self) -> u64 {
-        self.limit_factor.load(Ordering::Relaxed)
-    }
+/// What the easy task has shown about a model.
+#[derive(Default)]
+pub(super) struct ThinkingTrial {
+    pub thinking: Option<Thinking>,
+    pub makes_sense: bool,
+}
+
+/// Whether a text that is cut off within prose counts as thoughts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CutProse {
+    AsDialectSays,
+    /// The dialect is not decided yet, so the limit rises to see how the text ends.
+    MayBeThoughts,
 }
 
 /// How far raising the limit has got for one request.
@@ -50,93 +59,126 @@ impl ThinkingObservations {
 struct RaisedReply {
     /// The reply to the highest limit that was answered. Its token counts include those of the lower limits.
     reply: Reply,
-    /// The highest factor that was too low, or 0.
-    too_low_factor: u64,
+    /// The factor of that limit, or 0.
+    factor: u64,
+    /// Whether one of the replies has had thoughts that are marked as such.
+    has_marked_thoughts: bool,
     /// Set if the reply is cut off, and the servers have refused a higher limit.
     refusal: Option<String>,
 }
 
 impl RaisedReply {
-    fn replace_reply(&mut self, mut reply: Reply) {
+    fn replace_reply(&mut self, mut reply: Reply, factor: u64) {
         reply.prompt_tokens += self.reply.prompt_tokens;
         reply.completion_tokens += self.reply.completion_tokens;
         self.reply = reply;
+        self.factor = factor;
     }
 }
 
 impl Client {
-    /// Lets the token limit rise for a model that thinks. `easy_prompt` must resemble the real prompts, and be so easy
-    /// that every usable model answers it.
-    pub fn with_rising_limit(self, easy_prompt: &str) -> Self {
-        Self { easy_request: Some(self.request(easy_prompt, 1)), ..self }
+    /// Finds out whether and how the model thinks.
+    pub(super) async fn try_thinking(&self, task: &EasyTask, deadline: Instant) -> Result<ThinkingTrial, CallError> {
+        let request = Request { affinity: Some(0), ..self.request(&(task.prompt)(self.canary.api, 1), 1) };
+        let trial = self.try_thinking_once(&request, deadline).await?;
+        if trial.makes_sense || self.pool.members().count() < 2 {
+            return Ok(trial);
+        }
+
+        // A broken server must not decide for the others.
+        let request = self.request(&(task.prompt)(self.canary.api, 2), 2);
+        self.try_thinking_once(&Request { affinity: Some(0), prefers_other_server: true, ..request }, deadline).await
+    }
+
+    async fn try_thinking_once(&self, request: &Request, deadline: Instant) -> Result<ThinkingTrial, CallError> {
+        let ask = async |factor| match self.raise_limit(request, factor, CutProse::MayBeThoughts, None, deadline).await
+        {
+            Err(error @ CallError::Service(_)) => Err(error),
+            result => Ok(result.unwrap_or_default()),
+        };
+
+        let RaisedReply { reply, mut factor, has_marked_thoughts, .. } = ask(1).await?;
+        let makes_sense = self.solves_easy_task(&reply);
+        let is_untagged = has_only_closing_tag(&reply.text);
+        if !is_untagged && !has_marked_thoughts {
+            return Ok(ThinkingTrial { thinking: None, makes_sense });
+        }
+
+        // Real requests need longer thoughts than the easy task, if the context has room for them.
+        if factor < GROWTH {
+            factor = factor.max(ask(GROWTH).await?.factor);
+        }
+        if let Some(limit) = request.limit().filter(|_| factor > 1) {
+            tracing::warn!("the model thinks, so --max-tokens is raised to {}", limit.saturating_mul(factor));
+        }
+        Ok(ThinkingTrial { thinking: Some(Thinking { is_untagged, limit_factor: factor }), makes_sense })
     }
 
     /// Gets an answer with as many tokens as the model needs. If no limit is enough, the reply has only thoughts.
     ///
-    /// If not even `easy_request` gets an answer, the model is at fault, and the run stops.
+    /// If not even the easy task gets an answer, the model is at fault, and the run stops.
     pub(super) async fn ask_with_rising_limit(
         &self,
         request: &Request,
-        easy_request: &Request,
+        task: &EasyTask,
         check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        let RaisedReply { reply, too_low_factor, refusal } = self.raise_limit(request, check, deadline).await?;
-        let has_other_workers = self.has_other_workers();
+        let first_factor = self.first_factor(request).await;
+        let RaisedReply { reply, factor, refusal, .. } =
+            self.raise_limit(request, first_factor, CutProse::AsDialectSays, check, deadline).await?;
 
-        if reply.has_only_thoughts() && !self.model_can_answer(easy_request, deadline).await? {
-            let highest_limit = request.limit().map(|limit| limit.saturating_mul(too_low_factor).to_string());
+        if reply.has_only_thoughts() && !self.model_can_answer(task, deadline).await? {
+            let highest_limit = request.limit().map(|limit| limit.saturating_mul(factor).to_string());
             let reason = only_thoughts(highest_limit.as_deref().unwrap_or("its"));
             self.budget.halt(&reason);
             return Err(unavailable(reason));
         }
 
-        match refusal {
-            // Another worker may have a server with a larger context, which has room for the whole answer.
-            Some(reason) if has_other_workers => Err(CallError::Refused(reason)),
-            _ => Ok(reply),
-        }
+        // A server with a larger context would have room for the whole answer.
+        refusal.map_or(Ok(reply), |reason| Err(CallError::ContextFull(reason)))
     }
 
     /// Whether the model ever gets past its thoughts.
-    async fn model_can_answer(&self, easy_request: &Request, deadline: Instant) -> Result<bool, CallError> {
-        let has_answered = self.thinking.limit_factor() > 0;
-        if has_answered {
+    async fn model_can_answer(&self, task: &EasyTask, deadline: Instant) -> Result<bool, CallError> {
+        if self.thinking.uncut_answers.load(Ordering::Relaxed) > 0 {
             return Ok(true);
         }
 
         // This process has seen no answer yet. That proves nothing, because all answers so far may have come from
-        // storage or the cache. So the easy request decides.
-        let ask_easy_request = async || {
-            let raised = self.raise_limit(easy_request, None, deadline).await?;
+        // storage or the cache. So the easy task decides.
+        let ask_easy_task = async || {
+            let request = self.request(&task.prompt_of_run, 1);
+            let raised = self.raise_limit(&request, 1, CutProse::AsDialectSays, None, deadline).await?;
             Ok(!raised.reply.has_only_thoughts())
         };
-        self.thinking.answers_easy_request.get_or_try_init(ask_easy_request).await.copied()
+        self.thinking.answers_easy_task.get_or_try_init(ask_easy_task).await.copied()
     }
 
     /// Sends a request, and repeats it with a higher limit while thinking leaves no room for the answer.
     async fn raise_limit(
         &self,
         request: &Request,
+        mut factor: u64,
+        cut_prose: CutProse,
         check: Check<'_>,
         deadline: Instant,
     ) -> Result<RaisedReply, CallError> {
-        let mut factor = self.first_factor(request).await;
         let mut max_factor = if request.limit().is_some() { MAX_FACTOR } else { 1 };
         let mut so_far = RaisedReply::default();
 
         // The loop ends when `max_factor` allows no factor above one that was too low already.
-        while factor > so_far.too_low_factor {
+        while factor > so_far.factor {
             let raised_request = request.with_limit_times(factor);
             match self.reuse_cut_reply_or_ask(&raised_request, check, deadline).await {
                 Ok(mut reply) => {
-                    let is_cut = self.examine_thoughts(&raised_request, &mut reply, deadline).await?;
-                    so_far.replace_reply(reply);
+                    so_far.has_marked_thoughts |= reply.is_cut_by_thinking(&raised_request)
+                        || reply.marked_thinking_tokens() >= MIN_THOUGHT_TOKENS;
+                    let is_cut = self.examine_thoughts(&raised_request, &mut reply, cut_prose, deadline).await?;
+                    so_far.replace_reply(reply, factor);
                     if !is_cut {
-                        self.remember_sufficient_factor(factor, &raised_request);
                         return Ok(RaisedReply { refusal: None, ..so_far });
                     }
-                    so_far.too_low_factor = factor;
                 }
                 // The raised limit may be more than the model's context holds, so half of it is tried next.
                 Err(CallError::Refused(reason)) if factor > 1 => {
@@ -150,8 +192,8 @@ impl Client {
         Ok(so_far)
     }
 
-    /// The factor to begin with. This is usually the one that was enough for earlier requests. But if a batch has
-    /// answered this request already, its factor is used, so that the answer is found.
+    /// The factor to begin with. This is the one in the dialect. But if a batch has answered this request before that was
+    /// decided, its factor is used, so that the answer is found.
     async fn first_factor(&self, request: &Request) -> u64 {
         if let Some(batches) = &self.batches {
             let powers_of_two = (0..=MAX_FACTOR.ilog2()).map(|exponent| 1 << exponent);
@@ -161,7 +203,11 @@ impl Client {
                 }
             }
         }
-        self.thinking.limit_factor().max(1)
+        self.decided_thinking().map_or(1, |thinking| thinking.limit_factor)
+    }
+
+    fn decided_thinking(&self) -> Option<Thinking> {
+        self.dialect.get()?.thinking
     }
 
     async fn reuse_cut_reply_or_ask(
@@ -182,31 +228,36 @@ impl Client {
         &self,
         request: &Request,
         reply: &mut Reply,
+        cut_prose: CutProse,
         deadline: Instant,
     ) -> Result<bool, CallError> {
-        if let Err(error) = self.tag_thoughts(reply, deadline).await {
-            // The reply is paid for, so the next attempt reuses it.
-            self.thinking.cut_replies.put(request.hash(), reply);
-            return Err(error);
+        match cut_prose {
+            CutProse::AsDialectSays => self.tag_thoughts(reply, deadline).await?,
+            CutProse::MayBeThoughts if reply.text.len() < MAX_PROSE_BYTES => self.tag_all_prose(reply),
+            CutProse::MayBeThoughts => {}
         }
 
-        if reply.is_cut_by_thinking(request) {
-            self.thinking.cut_replies.put(request.hash(), reply);
-            return Ok(true);
+        if !reply.is_cut_by_thinking(request) {
+            self.thinking.uncut_answers.fetch_add(1, Ordering::Relaxed);
+            self.thinking.thinking_tokens.fetch_add(reply.thinking_tokens(), Ordering::Relaxed);
+            return Ok(false);
         }
 
-        self.thinking.uncut_answers.fetch_add(1, Ordering::Relaxed);
-        self.thinking.thinking_tokens.fetch_add(reply.thinking_tokens(), Ordering::Relaxed);
-        Ok(false)
+        self.thinking.cut_replies.put(request.hash(), reply);
+        if cut_prose == CutProse::AsDialectSays {
+            // A run that has only batches needs the dialect from now on. Its requests join the next batch.
+            let _ = self.dialect(deadline).await;
+        }
+        Ok(true)
     }
 
-    /// Lets later requests begin with a factor that was enough.
-    fn remember_sufficient_factor(&self, factor: u64, raised_request: &Request) {
-        let earlier_factor = self.thinking.limit_factor.fetch_max(factor, Ordering::Relaxed);
-        if factor > earlier_factor.max(1) {
-            let limit = raised_request.limit().unwrap_or_default();
-            tracing::warn!("the model uses up --max-tokens for thinking; the limit is now {limit}");
+    /// Whether thoughts have cut a reply off, so that its request is repeated with a higher limit.
+    pub(super) fn needs_higher_limit(&self, request: &Request, reply: &Reply) -> bool {
+        let mut tagged = reply.clone();
+        if self.decided_thinking().is_some_and(|thinking| thinking.is_untagged) {
+            self.tag_all_prose(&mut tagged);
         }
+        tagged.is_cut_by_thinking(request)
     }
 
     /// The tokens that the model has used for thinking before an answer, on average.

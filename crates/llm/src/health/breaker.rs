@@ -1,22 +1,14 @@
 //! The circuit breaker of one model on one server. Its callers report the results of requests, and ask whether a probe
 //! is due.
 //!
-//! A server that fails a probe is *ejected*: its circuit is open, and it gets only probes.
-//!
-//! A failed test counts only for a *proven* model, which has passed a test before. A *baseline* is a test that is sent
-//! without any suspicion, to prove the model. A *doubt* arises when a request fails, and leads to a ping. A *suspicion*
-//! arises when an answer is unusable, and leads to a test. A later answer that makes sense *clears* the server of the
-//! suspicion.
+//! A server that fails a ping is *ejected*: its circuit is open, and it gets only pings. A *doubt* arises when a request
+//! fails, and leads to a ping.
 //!
 //! Many times here are `Option<Instant>`. `None` means "never", and compares as earlier than any time.
 
 use std::time::{Duration, Instant};
 
 use runtime::{backoff::Backoff, timers};
-
-/// The bounds of [`Breaker::max_tries`].
-const MIN_TRIES: u32 = 2;
-const MAX_TRIES: u32 = 8;
 
 /// A key or a quota that is refused this many times in a row will not come back by itself. The four pauses between
 /// these probes add up to 15 seconds (1 + 2 + 4 + 8).
@@ -40,25 +32,10 @@ pub(crate) enum PingResult {
     Failed(String),
 }
 
-/// The result of a test. Each text describes the problem to the user.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum TestResult {
-    Passed,
-    Failed(String),
-    /// The server does not take such a request, so it cannot be tested.
-    Refused,
-    /// The test has met a rate limit.
-    Postponed,
-    /// The server refuses the key, or the quota is used up.
-    NoAccount(String),
-    Unreachable(String),
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ServerFault {
     Outage,
     Account,
-    Nonsense,
     OtherModel,
 }
 
@@ -104,20 +81,6 @@ pub(crate) struct Breaker {
     max_silence: Duration,
     /// When the server was last found to hang.
     hung_at: Option<Instant>,
-
-    /// When the last unusable answer came.
-    suspected_at: Option<Instant>,
-    /// When the last request was sent whose answer made sense.
-    cleared_at: Option<Instant>,
-    /// When the server was last found to answer with nonsense.
-    nonsense_at: Option<Instant>,
-    /// How many tests have failed in a row.
-    failed_tries: u32,
-    /// The server is ejected when this many tests have failed in a row. The number grows for a weak model, which fails
-    /// some tests by chance.
-    max_tries: u32,
-    wants_baseline: bool,
-    usable_answers: u64,
 }
 
 /// Whether the circuit is open.
@@ -133,13 +96,6 @@ impl Breaker {
             silent_since: now,
             max_silence: timers::MIN_SERVER_SILENCE.get(),
             hung_at: None,
-            suspected_at: None,
-            cleared_at: None,
-            nonsense_at: None,
-            failed_tries: 0,
-            max_tries: MIN_TRIES,
-            wants_baseline: false,
-            usable_answers: 0,
         }
     }
 
@@ -148,19 +104,14 @@ impl Breaker {
         self.ejection.as_ref()
     }
 
-    /// Whether the server has given usable answers, and does not fail now.
+    /// Whether the server has answered a request, and does not fail now.
     pub fn is_serving(&self) -> bool {
-        self.ejection.is_none() && self.cleared_at.is_some()
+        self.ejection.is_none() && self.has_answered
     }
 
-    /// Whether the server has ever given a usable answer, to any request or test.
-    pub fn has_made_sense(&self) -> bool {
-        self.usable_answers > 0
-    }
-
-    /// Whether the server has ever answered a request or passed a test.
+    /// Whether the server has ever answered a request.
     pub fn has_worked(&self) -> bool {
-        self.has_answered || self.cleared_at.is_some()
+        self.has_answered
     }
 
     /// Makes the next probe of an open circuit due at once. A new run calls this, so that it need not wait for the
@@ -183,9 +134,8 @@ impl Breaker {
             _ => 0,
         };
 
-        let max_pause =
-            if fault == ServerFault::Nonsense { timers::MAX_TEST_PAUSE.get() } else { timers::MAX_PING_PAUSE.get() };
-        let pause = Backoff::new(timers::FIRST_PROBE_PAUSE.get(), max_pause).pause_after(earlier_failures);
+        let backoff = Backoff::new(timers::FIRST_PROBE_PAUSE.get(), timers::MAX_PING_PAUSE.get());
+        let pause = backoff.pause_after(earlier_failures);
         self.ejection =
             Some(Ejection { problem, since, fault, failures: earlier_failures + 1, next_probe: now + pause });
     }
@@ -223,10 +173,6 @@ impl Breaker {
             shrunk_silence.max(2 * latency).clamp(timers::MIN_SERVER_SILENCE.get(), timers::LONGEST_REQUEST.get());
     }
 
-    pub fn max_silence(&self) -> Duration {
-        self.max_silence
-    }
-
     /// Whether the server was found to hang after a request was sent. That request should then go to another server.
     pub fn has_hung_since(&self, sent_at: Instant) -> bool {
         self.hung_at > Some(sent_at)
@@ -256,9 +202,7 @@ impl Breaker {
     }
 
     pub fn wants_ping(&self, now: Instant) -> bool {
-        if let Some(ejection) = &self.ejection
-            && ejection.fault != ServerFault::Nonsense
-        {
+        if let Some(ejection) = &self.ejection {
             return now >= ejection.next_probe;
         }
 
@@ -293,107 +237,7 @@ impl Breaker {
             // round.
             self.max_silence = (4 * self.max_silence).min(timers::LONGEST_REQUEST.get());
         }
-
-        // An ejection for nonsense keeps its fault, because only a test may end it.
-        if !self.is_ejected_for(ServerFault::Nonsense) {
-            self.eject(now, fault, problem);
-        }
-    }
-}
-
-/// Tests, which show whether the answers make sense.
-impl Breaker {
-    /// Asks for a test of a model that has never passed one.
-    pub fn ask_for_baseline(&mut self) {
-        self.wants_baseline = true;
-    }
-
-    pub fn awaits_baseline(&self) -> bool {
-        self.wants_baseline && self.ejection.is_none()
-    }
-
-    /// Records that the answer to an ordinary request has made sense.
-    pub fn record_usable(&mut self, sent_at: Instant) {
-        self.cleared_at = self.cleared_at.max(Some(sent_at));
-        self.failed_tries = 0;
-        self.usable_answers += 1;
-
-        // The first baseline may have failed because of an outage or by chance. So it is repeated, ever more rarely.
-        if self.usable_answers.is_power_of_two() {
-            self.wants_baseline = true;
-        }
-    }
-
-    /// Records that the answer to an ordinary request was unusable.
-    pub fn record_unusable(&mut self, now: Instant) {
-        self.suspected_at = Some(now);
-    }
-
-    /// Decides what has caused an unusable answer: `Some(true)` means the model, and `Some(false)` means that the
-    /// server may be at fault. Returns `None` until that is known.
-    pub fn is_cleared(&self, sent_at: Instant, received_at: Instant) -> Option<bool> {
-        if self.ejection.is_some() || self.nonsense_at >= Some(sent_at) {
-            return Some(false);
-        }
-        if self.cleared_at >= Some(received_at) {
-            return Some(true);
-        }
-        None
-    }
-
-    /// Whether an unusable answer has come, and no later request has had a usable one.
-    fn is_under_suspicion(&self) -> bool {
-        self.suspected_at > self.cleared_at
-    }
-
-    pub fn wants_test(&self, now: Instant, is_proven: bool) -> bool {
-        match &self.ejection {
-            Some(ejection) => ejection.fault == ServerFault::Nonsense && now >= ejection.next_probe,
-            None if is_proven => self.is_under_suspicion(),
-            None => self.wants_baseline,
-        }
-    }
-
-    pub fn record_test(&mut self, sent_at: Instant, now: Instant, result: TestResult, is_proven: bool) {
-        let was_only_baseline = self.awaits_baseline() && !self.is_under_suspicion();
-        self.wants_baseline = false;
-        self.usable_answers += u64::from(result == TestResult::Passed);
-
-        match result {
-            TestResult::Postponed => {}
-            TestResult::NoAccount(problem) => self.eject(now, ServerFault::Account, problem),
-            TestResult::Unreachable(problem) => self.eject(now, ServerFault::Outage, problem),
-            // An unproven model may be too weak for the task, and a baseline has no suspicion to confirm.
-            TestResult::Failed(_) if !is_proven || was_only_baseline => {}
-            TestResult::Failed(problem) => self.record_failed_test(now, problem),
-            // A server that cannot be tested gets the benefit of the doubt.
-            TestResult::Passed | TestResult::Refused => self.record_passed_test(sent_at),
-        }
-    }
-
-    fn record_failed_test(&mut self, now: Instant, problem: String) {
-        self.failed_tries += 1;
-        if self.failed_tries >= self.max_tries || self.is_ejected_for(ServerFault::Nonsense) {
-            self.nonsense_at = Some(now);
-            self.eject(now, ServerFault::Nonsense, problem);
-        }
-    }
-
-    fn record_passed_test(&mut self, sent_at: Instant) {
-        // A real fault lasts longer than a few tests. So a few failures before this success show a weak model,
-        // which gets one more try from now on. That holds even if they have just ejected the server.
-        let has_failed_by_chance = self.failed_tries > 0 && self.failed_tries <= self.max_tries + 1;
-        if has_failed_by_chance {
-            self.max_tries = (self.max_tries + 1).min(MAX_TRIES);
-        }
-        self.failed_tries = 0;
-        self.cleared_at = self.cleared_at.max(Some(sent_at));
-
-        if self.is_ejected_for(ServerFault::Nonsense) {
-            self.ejection = None;
-            // Requests that were sent before this test may still have met the fault.
-            self.nonsense_at = Some(sent_at);
-        }
+        self.eject(now, fault, problem);
     }
 }
 
@@ -407,14 +251,10 @@ mod tests {
         (Breaker::new(zero, true), move |seconds| zero + Duration::from_secs(seconds))
     }
 
-    fn nonsense() -> TestResult {
-        TestResult::Failed("nonsense".into())
-    }
-
     #[test]
     fn only_a_failed_ping_opens_the_circuit() {
         let (mut breaker, at) = start();
-        assert!(!breaker.wants_ping(at(999)) && !breaker.wants_test(at(999), true));
+        assert!(!breaker.wants_ping(at(999)));
         breaker.doubt(at(1));
         assert!(breaker.wants_ping(at(1)) && breaker.has_answered_since(at(1)).is_none());
         breaker.record_ping(at(1), at(2), PingResult::Answered);
@@ -447,62 +287,10 @@ mod tests {
         breaker.begin_request(at(100));
         assert!(!breaker.wants_ping(at(129)) && breaker.wants_ping(at(130)));
         breaker.record_ping(at(130), at(145), PingResult::Silent);
-        assert!(breaker.has_hung_since(at(100)) && breaker.max_silence() == 4 * timers::MIN_SERVER_SILENCE.get());
+        assert!(breaker.has_hung_since(at(100)) && breaker.max_silence == 4 * timers::MIN_SERVER_SILENCE.get());
         breaker.record_answer(at(200), Duration::from_secs(100));
-        assert!(breaker.ejection().is_none() && breaker.max_silence() == Duration::from_secs(200));
+        assert!(breaker.ejection().is_none() && breaker.max_silence == Duration::from_secs(200));
         (0..40).for_each(|_| breaker.record_answer(at(201), Duration::from_secs(1)));
-        assert_eq!(breaker.max_silence(), timers::MIN_SERVER_SILENCE.get());
-    }
-
-    #[test]
-    fn an_unusable_answer_waits_for_a_later_good_one() {
-        let (mut breaker, at) = start();
-        breaker.record_unusable(at(5));
-        breaker.record_usable(at(4));
-        assert!(breaker.is_cleared(at(3), at(5)).is_none() && breaker.wants_test(at(5), true));
-        breaker.record_usable(at(6));
-        assert!(breaker.is_cleared(at(3), at(5)) == Some(true) && !breaker.wants_test(at(7), true));
-    }
-
-    #[test]
-    fn nonsense_voids_all_answers_until_a_test_passes() {
-        let (mut breaker, at) = start();
-        breaker.record_unusable(at(5));
-        for second in 5..15 {
-            breaker.record_test(at(second), at(second), nonsense(), true);
-        }
-        breaker.record_answer(at(16), Duration::ZERO);
-        breaker.record_ping(at(16), at(16), PingResult::Answered);
-        assert!(breaker.ejection().is_some() && breaker.wants_test(at(44), true));
-        breaker.record_test(at(44), at(45), TestResult::Passed, true);
-        assert!(breaker.ejection().is_none() && breaker.max_tries == MIN_TRIES);
-        assert_eq!([4, 43].map(|sent| breaker.is_cleared(at(sent), at(44))), [Some(false); 2]);
-    }
-
-    #[test]
-    fn a_key_that_expires_during_nonsense_is_left_to_the_pings() {
-        let (mut breaker, at) = start();
-        breaker.record_unusable(at(1));
-        (1..3).for_each(|second| breaker.record_test(at(second), at(second), nonsense(), true));
-        breaker.record_test(at(4), at(4), TestResult::NoAccount("expired".into()), true);
-        assert!(breaker.wants_ping(at(5)) && !breaker.wants_test(at(99), true));
-        (5..9).for_each(|second| breaker.record_ping(at(second), at(second), PingResult::NoAccount("expired".into())));
-        assert!(breaker.ejection().is_some_and(Ejection::needs_new_account));
-    }
-
-    #[test]
-    fn a_weak_model_gets_more_tries_and_an_unproven_one_is_never_ejected() {
-        let (mut breaker, at) = start();
-        breaker.record_unusable(at(1));
-        (0..20).for_each(|_| breaker.record_test(at(1), at(1), nonsense(), false));
-        assert!(breaker.ejection().is_none());
-        let mut ejections = 0;
-        for second in 2..50 {
-            breaker.record_unusable(at(second));
-            (0..2).for_each(|_| breaker.record_test(at(second), at(second), nonsense(), true));
-            ejections += u32::from(breaker.ejection().is_some());
-            breaker.record_test(at(second), at(second), TestResult::Passed, true);
-        }
-        assert_eq!(ejections, 1);
+        assert_eq!(breaker.max_silence, timers::MIN_SERVER_SILENCE.get());
     }
 }

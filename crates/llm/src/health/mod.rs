@@ -1,20 +1,17 @@
 //! Watches the health of one model on one server.
 //!
 //! - `breaker` is the circuit breaker, a state machine without I/O.
-//! - `probes` sends the probes.
+//! - `probes` sends the pings.
 //! - `listing` checks that the server still lists the model.
 //!
-//! A [`Circuit`] connects them. It sends the probes in the background, also while no client uses it.
+//! A [`Circuit`] connects them. It sends the pings in the background, also while no client uses it.
 
 mod breaker;
 mod listing;
 mod probes;
 
 use std::{
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -23,55 +20,32 @@ use parking_lot::Mutex;
 use runtime::timers;
 use tokio::time::{sleep, timeout};
 
-use self::breaker::{PingResult, TestResult};
+use self::breaker::PingResult;
+pub use self::listing::is_same_model;
 pub(crate) use self::{
     breaker::{Breaker, Ejection},
     listing::ModelListing,
     probes::{Prober, random_number},
 };
-pub use self::{listing::is_same_model, probes::EasyTask};
 use crate::settings::Api;
 
 /// How often a circuit checks whether a probe is due, and how often a request checks whether its probe has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What a process knows about a model. All servers of that model share this knowledge.
+/// The model that a circuit is about.
 #[derive(Debug)]
 pub(crate) struct ServedModel {
     pub name: String,
     pub api: Api,
-    /// The task that tests use. It is set by the first client that checks the model's answers.
-    pub easy_task: OnceLock<EasyTask>,
-    has_solved_easy_task: AtomicBool,
 }
 
-impl ServedModel {
-    pub fn new(name: &str, api: Api) -> Self {
-        Self { name: name.to_owned(), api, easy_task: OnceLock::new(), has_solved_easy_task: false.into() }
-    }
-
-    /// Whether the model has ever solved the easy task. Only then does a wrong answer to that task show a server's
-    /// fault.
-    pub fn is_proven(&self) -> bool {
-        self.has_solved_easy_task.load(Ordering::Relaxed)
-    }
-
-    fn mark_proven(&self) {
-        self.has_solved_easy_task.store(true, Ordering::Relaxed);
-    }
-}
-
-/// The circuit breaker of one model on one server, and its probes.
+/// The circuit breaker of one model on one server.
 ///
-/// When ordinary requests fail, a *probe* checks whether the server is at fault. A probe is a small request that
-/// contains nothing of any run. If it fails too, the *circuit opens*: the server gets only probes until it passes one.
-/// There are two probes:
-///
-/// - A *ping* asks for a few tokens, and shows whether the server answers.
-/// - A *test* asks the model to solve the `EasyTask`. It finds a server that answers, but with nonsense.
+/// When ordinary requests fail, a *ping* checks whether the server is at fault. It asks for a few tokens, and contains
+/// nothing of any run. If it fails too, the *circuit opens*: the server gets only pings until it answers one.
 #[derive(Debug)]
 pub(crate) struct Circuit {
-    pub model: Arc<ServedModel>,
+    pub model: ServedModel,
     pub prober: Prober,
     breaker: Mutex<Breaker>,
 }
@@ -79,7 +53,7 @@ pub(crate) struct Circuit {
 impl Circuit {
     /// `has_alternative` says whether another server or worker could take the requests. Only then does the circuit
     /// watch for a server that hangs.
-    pub fn new(model: Arc<ServedModel>, prober: Prober, has_alternative: bool) -> Self {
+    pub fn new(model: ServedModel, prober: Prober, has_alternative: bool) -> Self {
         let breaker = Mutex::new(Breaker::new(Instant::now(), has_alternative));
         Self { model, prober, breaker }
     }
@@ -134,7 +108,7 @@ impl Circuit {
         listing
     }
 
-    /// Sends the probes that are due. Pings and tests run side by side, so that a slow test does not hold up the pings.
+    /// Sends the pings that are due.
     pub async fn keep_probing(self: Arc<Self>) -> ! {
         // The prober reads the list of models once at the start, so that it can notice later if the model disappears.
         let read_first_list = async {
@@ -145,7 +119,6 @@ impl Circuit {
         tokio::select! {
             never = read_first_list => never,
             never = self.keep_pinging() => never,
-            never = self.keep_testing() => never,
         }
     }
 
@@ -190,21 +163,6 @@ impl Circuit {
     fn record_late_ping(&self, result: &PingResult) {
         if matches!(result, PingResult::Answered | PingResult::Alive) {
             self.with_breaker(|breaker| breaker.record_life(Instant::now()));
-        }
-    }
-
-    async fn keep_testing(&self) -> ! {
-        loop {
-            self.wait_until(|breaker| breaker.wants_test(Instant::now(), self.model.is_proven())).await;
-
-            let patience = 2 * self.with_breaker(|breaker| breaker.max_silence());
-            let sent_at = Instant::now();
-            let result = self.prober.test(&self.model, patience).await;
-
-            if result == TestResult::Passed {
-                self.model.mark_proven();
-            }
-            self.with_breaker(|breaker| breaker.record_test(sent_at, Instant::now(), result, self.model.is_proven()));
         }
     }
 }

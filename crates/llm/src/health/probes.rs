@@ -1,63 +1,45 @@
-//! Sends the probes of a circuit.
+//! Sends the pings of a circuit.
 //!
-//! Pings and tests have only a model, a prompt and a token limit, so the settings of a run cannot make them fail.
+//! A ping has only a model, a prompt and a token limit, so the settings of a run cannot make it fail.
 
 use std::{
     hash::{BuildHasher as _, RandomState},
     sync::{
         Arc, Weak,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, Ordering},
     },
     time::Duration,
 };
 
 use parking_lot::Mutex;
 use runtime::timers;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use super::{
     ServedModel,
-    breaker::{PingResult, TestResult},
+    breaker::PingResult,
     listing::{ListingHistory, ModelListing},
 };
 use crate::{
     budget::Usage,
-    dialect::RequestDialect,
+    dialect::AcceptedFields,
     error::RequestError,
     http::Endpoint,
     meter::UsageMeter,
     metrics::Metrics,
     protocol::{Reply, Request},
     rate_limiter::Reservation,
-    settings::Api,
 };
 
 /// The token limit of a ping. Some providers refuse a lower one.
 const PING_TOKENS: u64 = 16;
 
-/// The possible token limits of a test. A model that thinks needs the highest, and a small context needs the lowest.
-const TEST_LIMITS: [u64; 3] = [128, 1_024, 4_096];
-const USUAL_LIMIT_INDEX: usize = 1;
-/// How much of a wrong answer appears in messages.
-const MAX_SHOWN_CHARS: usize = 40;
-
-/// A task that nearly every model solves.
-#[derive(Clone, Copy, Debug)]
-pub struct EasyTask {
-    /// Makes a prompt with this number in it, so that no cache has the answer.
-    pub prompt: fn(Api, u64) -> String,
-    /// The JSON schema of an answer.
-    pub schema: fn() -> serde_json::Value,
-    /// Whether a reply makes sense.
-    pub is_solved: fn(Api, &Reply) -> bool,
-}
-
 /// Sends the probes for one model to one server.
 #[derive(Debug)]
 pub(crate) struct Prober {
     endpoint: Endpoint,
-    /// The position in [`TEST_LIMITS`] that the next test uses.
-    limit_index: AtomicUsize,
+    /// Whether the server has last taken the token limit as `max_completion_tokens`.
+    renames_limit: AtomicBool,
     listings: tokio::sync::Mutex<ListingHistory>,
     /// The meter of the client that has last needed a probe. That client's run pays for the probes.
     payer: Mutex<Weak<UsageMeter>>,
@@ -69,7 +51,7 @@ impl Prober {
     pub fn new(endpoint: Endpoint, metrics: Metrics) -> Self {
         Self {
             endpoint,
-            limit_index: USUAL_LIMIT_INDEX.into(),
+            renames_limit: false.into(),
             listings: tokio::sync::Mutex::default(),
             payer: Mutex::default(),
             metrics,
@@ -130,42 +112,6 @@ impl Prober {
         PingResult::Answered
     }
 
-    /// Asks the model to solve the easy task. If the token limit turns out to be too low or too high, asks once more
-    /// with the next higher or lower limit. `patience` is the timeout of each request.
-    pub(super) async fn test(&self, model: &ServedModel, patience: Duration) -> TestResult {
-        let Some(task) = model.easy_task.get() else { return TestResult::Refused };
-
-        let mut has_changed_limit = false;
-        loop {
-            let index = self.limit_index.load(Ordering::Relaxed);
-            let can_raise_limit = !has_changed_limit && index + 1 < TEST_LIMITS.len();
-            let can_lower_limit = !has_changed_limit && index > 0;
-
-            let prompt = (task.prompt)(model.api, random_number());
-            let request = Request::plain(model.api, &model.name, &prompt, TEST_LIMITS[index]);
-            let reservation = self.endpoint.reserve(&request).await;
-            let better_index = match self.send(model, &request, reservation, patience).await {
-                Ok(reply) if (task.is_solved)(model.api, &reply) => return TestResult::Passed,
-                Ok(reply) if reply.has_only_thoughts() && can_raise_limit => index + 1,
-                Ok(reply) => return TestResult::Failed(self.describe_nonsense(&reply)),
-                Err(error) if error.is_too_long && can_lower_limit => index - 1,
-                Err(error) if error.is_rate_limit() => {
-                    sleep(2 * timers::FIRST_PROBE_PAUSE.get()).await;
-                    return TestResult::Postponed;
-                }
-                Err(error) => return test_result_of_error(&error),
-            };
-
-            self.limit_index.store(better_index, Ordering::Relaxed);
-            has_changed_limit = true;
-        }
-    }
-
-    pub fn describe_nonsense(&self, reply: &Reply) -> String {
-        let start: String = self.endpoint.printable(&reply.text).chars().take(MAX_SHOWN_CHARS).collect();
-        format!("it answers with nonsense, even for a very simple function: {start:?}")
-    }
-
     /// Sends a probe. If the server refuses it, sends it again with the token limit in a field of another name. The API
     /// has two names for that field, and some servers accept only one.
     async fn send(
@@ -175,24 +121,25 @@ impl Prober {
         reservation: Reservation,
         patience: Duration,
     ) -> Result<Reply, RequestError> {
-        let dialect = self.endpoint.dialect();
+        let dialect =
+            AcceptedFields { renames_limit: self.renames_limit.load(Ordering::Relaxed), ..Default::default() };
         let refusal = match self.send_in_dialect(&dialect, model, request, reservation, patience).await {
             Err(error) if error.is_about_body() && !error.is_too_long => error,
             result => return result,
         };
 
-        let other_dialect = RequestDialect { renames_limit: !dialect.renames_limit, ..dialect };
+        let other_dialect = AcceptedFields { renames_limit: !dialect.renames_limit, ..dialect };
         let reservation = self.endpoint.reserve(request).await;
         let Ok(reply) = self.send_in_dialect(&other_dialect, model, request, reservation, patience).await else {
             return Err(refusal);
         };
-        self.endpoint.set_dialect(other_dialect);
+        self.renames_limit.store(other_dialect.renames_limit, Ordering::Relaxed);
         Ok(reply)
     }
 
     async fn send_in_dialect(
         &self,
-        dialect: &RequestDialect,
+        dialect: &AcceptedFields,
         model: &ServedModel,
         request: &Request,
         reservation: Reservation,
@@ -222,18 +169,6 @@ fn ping_result_of_error(error: &RequestError, has_clients: bool) -> PingResult {
         PingResult::NoAccount(error.to_string())
     } else {
         PingResult::Failed(error.to_string())
-    }
-}
-
-fn test_result_of_error(error: &RequestError) -> TestResult {
-    if error.may_be_about_model() {
-        TestResult::Refused
-    } else if error.is_about_account() {
-        TestResult::NoAccount(error.to_string())
-    } else if error.is_unreachable {
-        TestResult::Unreachable(error.to_string())
-    } else {
-        TestResult::Failed(error.to_string())
     }
 }
 

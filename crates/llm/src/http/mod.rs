@@ -25,7 +25,6 @@ use runtime::timers;
 pub(crate) use self::info::ListedModel;
 use self::secrets::EndpointSecrets;
 use crate::{
-    dialect::RequestDialect,
     error::RequestError,
     protocol::{Reply, Request},
     rate_limiter::{RateLimiter, Reservation},
@@ -64,9 +63,6 @@ pub(crate) struct Endpoint {
     // The remaining fields hold what one client has learnt about the server.
     /// The end of the pause that the server has asked for.
     paused_until: Mutex<Instant>,
-    dialect: Mutex<RequestDialect>,
-    /// Whether `dialect` is settled. The lock is held while the client finds it out, so that only one task does that.
-    pub is_dialect_known: tokio::sync::Mutex<bool>,
     /// Whether the last response said that the quota is used up.
     pub is_out_of_quota: AtomicBool,
     /// Whether a request has ever met a rate limit.
@@ -170,23 +166,6 @@ impl Endpoint {
     /// Locks and returns the record of the requests that the server has recently answered and refused.
     pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
         self.traffic.lock()
-    }
-
-    /// The form in which the server is known to accept requests.
-    pub fn dialect(&self) -> RequestDialect {
-        self.dialect.lock().clone()
-    }
-
-    pub fn set_dialect(&self, dialect: RequestDialect) {
-        *self.dialect.lock() = dialect;
-    }
-
-    /// Marks the dialect as unknown, so that the client determines it again when the server next refuses a request.
-    /// Does nothing while the client is determining the dialect.
-    pub fn doubt_dialect(&self) {
-        if let Ok(mut is_known) = self.is_dialect_known.try_lock() {
-            *is_known = false;
-        }
     }
 
     /// How much is left of the pause that the server has asked for. No request is sent during that time.

@@ -72,8 +72,6 @@ impl Endpoint {
             traffic: Arc::new(Mutex::new(Traffic::new(Instant::now()))),
             rate_limiter: Arc::default(),
             paused_until: Instant::now().into(),
-            dialect: Mutex::default(),
-            is_dialect_known: false.into(),
             is_out_of_quota: false.into(),
             has_limited_rate: false.into(),
         })
@@ -95,8 +93,6 @@ impl Endpoint {
             traffic: Arc::clone(&self.traffic),
             rate_limiter: Arc::clone(&self.rate_limiter),
             paused_until: Instant::now().into(),
-            dialect: Mutex::default(),
-            is_dialect_known: false.into(),
             is_out_of_quota: false.into(),
             has_limited_rate: false.into(),
         }

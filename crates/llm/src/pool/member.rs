@@ -22,6 +22,7 @@ use records::fleet::ServerLoad;
 use runtime::{backoff::Backoff, timers};
 use tokio::sync::OnceCell;
 
+use super::usability::Usability;
 use crate::{
     count_guard::CountGuard,
     health::{Breaker, Circuit, Ejection},
@@ -43,12 +44,13 @@ const REFUSES_ALL: &str = "it has refused every request for two minutes";
 /// One server, as one client sees it.
 #[derive(Debug)]
 pub(crate) struct PooledServer {
-    /// Each client has its own endpoint, because the fields that a server refuses depend on the client's requests.
+    /// Each client has its own endpoint, because what a server refuses depends on the client's requests.
     pub endpoint: Endpoint,
     pub circuit: Arc<Circuit>,
     shared: Arc<SharedServer>,
     demand: Arc<SlotDemand>,
     history: Mutex<RequestHistory>,
+    pub(super) usability: Mutex<Usability>,
     /// After a request was too long, the client tries the canary, which is very short. The cell is empty until the
     /// canary has been tried. Then it holds `Some(error)` if the server refused the canary as too long too, and `None`
     /// otherwise.
@@ -72,10 +74,17 @@ struct RequestHistory {
 }
 
 /// The requests of one step on which the server has failed in a row.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct StepFailures {
     count: u32,
     last_at: Instant,
+    last_error: String,
+}
+
+impl StepFailures {
+    fn are_lasting(&self) -> bool {
+        self.count >= MAX_STEP_FAILURES && self.last_at.elapsed() < timers::SLOW_STEP_PAUSE.get()
+    }
 }
 
 /// Why a server is of no use to the client, and since when.
@@ -104,6 +113,8 @@ pub(crate) enum SetbackCause {
     Refusal,
     /// The server has never given a usable answer.
     NothingUsable,
+    /// The server has turned to nonsense.
+    Nonsense,
 }
 
 /// The right to send one request to a server. Dropping it frees the server's slot.
@@ -135,6 +146,7 @@ impl PooledServer {
             shared: Arc::clone(shared),
             demand: shared.add_client(waiters),
             history: Mutex::default(),
+            usability: Mutex::default(),
             canary_too_long: OnceCell::new(),
             last_nonsense: tokio::sync::Mutex::default(),
             exclusion: OnceLock::new(),
@@ -196,7 +208,7 @@ impl PooledServer {
 
 /// Recording how requests went.
 impl PooledServer {
-    /// Records an answer. It ends a setback, unless the server still owes its first usable answer.
+    /// Records an answer. It ends a setback, unless only a usable answer can do that.
     pub fn record_answer(&self, sent_at: Instant) {
         self.shared.with_slots(|slots| slots.limit.record_answer(sent_at.elapsed()));
         self.circuit.with_breaker(|breaker| breaker.record_answer(Instant::now(), sent_at.elapsed()));
@@ -204,16 +216,17 @@ impl PooledServer {
         let mut history = self.history.lock();
         history.last_answered_sent_at = history.last_answered_sent_at.max(Some(sent_at));
         history.rate_limited_since = None;
+        let cause = history.setback.as_ref().map(|setback| setback.cause);
         drop(history);
 
-        if self.has_made_sense() || !self.gives_nothing_usable() {
+        if !matches!(cause, Some(SetbackCause::NothingUsable | SetbackCause::Nonsense)) {
             self.end_setback();
         }
     }
 
     /// Records that an answer has made sense.
-    pub fn record_usable(&self, sent_at: Instant) {
-        self.circuit.with_breaker(|breaker| breaker.record_usable(sent_at));
+    pub fn record_usable(&self) {
+        self.usability.lock().record_usable();
         self.end_setback();
     }
 
@@ -230,13 +243,15 @@ impl PooledServer {
         }
     }
 
-    /// Records that a request of this step was given up, because the server kept timing out or failing on it.
-    pub fn record_step_failure(&self, step: Option<&'static str>) {
+    /// Records that a request of this step was given up, because the server kept failing on it or refusing it.
+    pub fn record_step_failure(&self, step: Option<&'static str>, last_error: String) {
         let Some(step) = step else { return };
 
         let mut history = self.history.lock();
         let earlier_count = history.step_failures.get(step).map_or(0, |failures| failures.count);
-        history.step_failures.insert(step, StepFailures { count: earlier_count + 1, last_at: Instant::now() });
+        history
+            .step_failures
+            .insert(step, StepFailures { count: earlier_count + 1, last_at: Instant::now(), last_error });
     }
 
     /// Records that the server gets too many requests. All clients then send fewer, and wait for as long as the server
@@ -329,17 +344,18 @@ impl PooledServer {
         self.history.lock().setback.as_ref().map(|setback| setback.problem.clone())
     }
 
-    pub(super) fn works(&self) -> bool {
+    pub fn works(&self) -> bool {
         self.problem().is_none()
     }
 
-    /// Whether an unusable answer of the server can count. Without an easy task, no server can be tested.
-    pub fn is_trusted(&self) -> bool {
-        self.has_made_sense() || self.circuit.model.easy_task.get().is_none()
+    /// Whether the server has ever given this client a usable answer.
+    pub fn has_made_sense(&self) -> bool {
+        self.usability.lock().has_made_sense()
     }
 
-    pub fn has_made_sense(&self) -> bool {
-        self.circuit.with_breaker(|breaker| breaker.has_made_sense())
+    /// Like [`Self::has_made_sense`], but false while the server counts as broken.
+    pub fn makes_sense(&self) -> bool {
+        self.usability.lock().makes_sense()
     }
 
     /// Whether the client pauses because the server has never given a usable answer.
@@ -389,9 +405,15 @@ impl PooledServer {
     }
 
     pub(super) fn is_too_slow_for(&self, step: Option<&str>) -> bool {
-        let Some(step) = step else { return false };
-        let Some(failures) = self.history.lock().step_failures.get(step).copied() else { return false };
-        failures.count >= MAX_STEP_FAILURES && failures.last_at.elapsed() < timers::SLOW_STEP_PAUSE.get()
+        step.is_some_and(|step| self.history.lock().step_failures.get(step).is_some_and(StepFailures::are_lasting))
+    }
+
+    /// If the server fails on all requests of some step, returns its address and the reason.
+    pub(super) fn failing_step(&self) -> Option<String> {
+        let history = self.history.lock();
+        let lasting = history.step_failures.iter().filter(|(_, failures)| failures.are_lasting());
+        let (step, StepFailures { last_error, .. }) = lasting.min_by_key(|(step, _)| **step)?;
+        Some(format!("{}: it does not answer the requests of the step `{step}`: {last_error}", self.endpoint.url))
     }
 
     /// Whether the server will not work for this client until a person repairs something.

@@ -1,19 +1,25 @@
 //! Chooses the server for each request of one client: the one that its affinity prefers, or else the least
 //! loaded one that works for that client.
 //!
-//! `member` keeps track of whether one server works for the client. If a server keeps timing out on the requests of one
-//! step, it gets that step's requests only when no other server is left.
+//! `member` keeps track of whether one server works for the client. If a server keeps failing on the requests of one
+//! step, it gets that step's requests only when no other server is left. `usability` finds a server that answers with
+//! nonsense.
 
 mod member;
+mod usability;
 
 use std::{sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use records::fleet::ServerLoad;
 
-pub(crate) use self::member::{PooledServer, SetbackCause, SlotLease};
+pub(crate) use self::{
+    member::{PooledServer, SetbackCause, SlotLease},
+    usability::{OpinionCredit, Suspicion},
+};
 use crate::{
     count_guard::CountGuard,
-    health::{Circuit, ServedModel},
+    health::Circuit,
     http::Endpoint,
     protocol::Request,
     servers::{ADJUST_INTERVAL, Servers, SlotWaiters},
@@ -23,6 +29,7 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct ServerPool {
     pub servers: Arc<Servers>,
+    pub opinion_credit: Mutex<OpinionCredit>,
     members: Vec<PooledServer>,
     waiters: Arc<SlotWaiters>,
 }
@@ -36,7 +43,7 @@ impl ServerPool {
         for ((shared, endpoint), circuit) in servers.all.iter().zip(endpoints).zip(circuits) {
             members.push(PooledServer::new(shared, endpoint, circuit, &waiters));
         }
-        Self { servers, members, waiters }
+        Self { servers, opinion_credit: OpinionCredit::new().into(), members, waiters }
     }
 
     /// Waits until one of the allowed servers can take a request, and takes a slot on the best one.
@@ -75,7 +82,9 @@ impl ServerPool {
         let penalty = |server: &PooledServer| if server.is_refusing() { 1.0 } else { 0.0 };
         let cost_of = |server: &PooledServer| {
             let load = server.poll_load()?;
-            Some(request.affinity.map_or(load, |affinity| rank_of(server, affinity)) + penalty(server))
+            let rank = request.affinity.map_or(load, |affinity| rank_of(server, affinity));
+            let is_reversed = request.prefers_other_server && request.affinity.is_some();
+            Some(if is_reversed { 1.0 - rank } else { rank } + penalty(server))
         };
 
         let with_costs = candidates.filter_map(|server| Some((server, cost_of(server)?)));
@@ -93,9 +102,12 @@ impl ServerPool {
         self.members().map(|server| &server.endpoint)
     }
 
-    /// The model, which all servers share. `None` if there is no server.
-    pub fn model(&self) -> Option<&ServedModel> {
-        Some(&self.members.first()?.circuit.model)
+    /// Records an unusable answer of `server`, and returns what that says about the server.
+    pub fn record_unusable(&self, server: &PooledServer) -> Suspicion {
+        let records = self.members().map(|member| *member.usability.lock());
+        let with_shares = records.filter_map(|record| Some((record, record.unusable_share()?)));
+        let best = with_shares.min_by(|(_, share), (_, other_share)| share.total_cmp(other_share));
+        server.usability.lock().record_unusable(best.map(|(record, _)| record).unwrap_or_default())
     }
 
     /// How many requests all servers together can take at once.
@@ -116,7 +128,8 @@ impl ServerPool {
 
     /// The servers that fail, each with the reason.
     pub fn failing(&self) -> Vec<String> {
-        self.members().filter_map(PooledServer::failure_message).collect()
+        let describe = |server: &PooledServer| server.failure_message().or_else(|| server.failing_step());
+        self.members().filter_map(describe).collect()
     }
 
     pub fn has_working_server(&self) -> bool {

@@ -147,18 +147,20 @@ impl Reply {
         self.has_only_thoughts() || request.limit().is_some_and(|limit| self.thinking_tokens() > limit / 2)
     }
 
+    /// About how many tokens the thoughts before one answer have, as far as the server shows or reports them.
+    pub(crate) fn marked_thinking_tokens(&self) -> u64 {
+        let in_text = estimated_tokens(&self.text).saturating_sub(estimated_tokens(&without_reasoning(&self.text)));
+        // The counts cover all answers together, so they are divided by the number of answers.
+        in_text.max(self.reasoning_tokens / self.texts().count() as u64)
+    }
+
     /// About how many tokens the thoughts before one answer have.
     pub(crate) fn thinking_tokens(&self) -> u64 {
-        let in_text = estimated_tokens(&self.text).saturating_sub(estimated_tokens(&without_reasoning(&self.text)));
-
         // Some servers count thoughts without showing or reporting them. A text has at most one token for each byte, so
         // any tokens beyond the bytes of all texts must be such thoughts.
         let text_bytes: u64 = self.texts().map(|text| text.len() as u64).sum();
         let unreported = self.completion_tokens.saturating_sub(text_bytes);
-        // The counts cover all answers together, so they are divided by the number of answers.
-        let outside_text = self.reasoning_tokens.max(unreported) / self.texts().count() as u64;
-
-        in_text.max(outside_text)
+        self.marked_thinking_tokens().max(unreported / self.texts().count() as u64)
     }
 
     /// The tokens that this reply has used. If the server does not report them, they are estimated, so that token

@@ -27,6 +27,8 @@ pub struct Request {
     /// Requests with the same affinity go to the same server while it has a free slot, so that its prefix cache serves
     /// them. With `None`, the least loaded server is chosen.
     pub affinity: Option<u64>,
+    /// Whether the servers have the opposite order, because the first one has given an unusable answer.
+    pub prefers_other_server: bool,
 }
 
 impl Request {
@@ -69,7 +71,7 @@ impl Request {
 
     /// Returns a request with this body. It belongs to no step.
     pub(crate) fn of_body(api: Api, body: Map<String, Value>) -> Self {
-        Self { api, body, step: None, fixed_bytes: None, affinity: None }
+        Self { api, body, step: None, fixed_bytes: None, affinity: None, prefers_other_server: false }
     }
 
     /// Returns the same request with another prompt and seed.
@@ -196,10 +198,19 @@ impl Request {
         }
     }
 
+    /// How many answers the request asks for.
+    pub(crate) fn answer_count(&self) -> u64 {
+        self.body.get("n").and_then(Value::as_u64).unwrap_or(1)
+    }
+
     /// Asks for an answer in JSON under this schema.
     pub fn set_schema(&mut self, schema: &Value) {
         let schema = json!({ "name": "inputs", "strict": true, "schema": schema });
         self.body.insert("response_format".into(), json!({ "type": "json_schema", "json_schema": schema }));
+    }
+
+    pub(crate) fn has_schema(&self) -> bool {
+        self.body.get("response_format").is_some_and(|format| !format.is_null())
     }
 
     /// Adds a text at which the model stops its answer.

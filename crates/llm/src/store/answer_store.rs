@@ -45,25 +45,24 @@ impl AnswerStore {
         self.lines.borrow().get(key).is_some_and(|line| line.start < self.bytes_at_start)
     }
 
-    /// Returns what is stored under a key. `None` means that nothing is stored, and `Some(None)` that the model gave no
-    /// answer.
+    /// Returns the answer that is stored under a key.
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn get(&self, key: &str) -> anyhow::Result<Option<Option<Answer>>> {
+    pub fn get(&self, key: &str) -> anyhow::Result<Option<Answer>> {
         let Some(line) = self.lines.borrow().get(key).copied() else { return Ok(None) };
 
         let mut text = vec![0; line.length];
         self.file.read_exact_at(&mut text, line.start)?;
         let (_, answer) = read_answer_line(&text)?;
-        Ok(Some(answer))
+        Ok(answer)
     }
 
-    /// Stores an answer. With `None`, it stores that the model gave no answer.
+    /// Stores an answer.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn put(&self, key: &str, answer: Option<&Answer>) -> std::io::Result<()> {
+    pub fn put(&self, key: &str, answer: &Answer) -> std::io::Result<()> {
         let mut journal = self.journal.borrow_mut();
         let start = journal.bytes();
         journal.append_record(&(key, answer))?;

@@ -91,7 +91,7 @@ impl ModelDescription {
     }
 
     /// Returns the answer that is stored under `key`, or else a new one. Returns `None` if the server always fails on
-    /// this request. That is stored too, so the model is not asked again.
+    /// this request. That is not stored, so a later process asks again.
     ///
     /// # Errors
     /// No server works, the budget is spent, or the answer cannot be stored.
@@ -99,20 +99,18 @@ impl ModelDescription {
         if let Some(stored) = store.get(key)? {
             // A conversation counts as one reused answer, so only its last turn is counted. Turns that call a tool, or
             // that the server's content filter has stopped, are skipped.
-            let is_last_turn =
-                stored.as_ref().is_some_and(|answer| answer.tool_calls.is_empty() && !answer.is_filtered);
+            let is_last_turn = stored.tool_calls.is_empty() && !stored.is_filtered;
             if is_last_turn && store.is_from_earlier_process(key) {
                 self.reused_answers.update(|count| count + 1);
             }
-            return Ok(stored);
+            return Ok(Some(stored));
         }
 
         let answer = self.ask_in_turn(request).await?;
 
         // A refusal is not stored, because a server with a larger context may answer later.
-        let is_refused = answer.as_ref().is_some_and(|answer| answer.is_refused);
-        if !is_refused {
-            store.put(key, answer.as_ref())?;
+        if let Some(answer) = answer.as_ref().filter(|answer| !answer.is_refused) {
+            store.put(key, answer)?;
         }
         Ok(answer)
     }
@@ -148,12 +146,12 @@ impl ModelDescription {
                 Err(CallError::Withheld(reply)) => {
                     return Ok(Some(reply.map_or_else(refused_answer, |reply| answer_of(*reply))));
                 }
-                Err(CallError::Failed { .. }) if attempt < MAX_ATTEMPTS => attempt += 1,
-                Err(CallError::Failed { reason, .. }) => {
+                Err(CallError::Failed(_)) if attempt < MAX_ATTEMPTS => attempt += 1,
+                Err(CallError::Failed(reason)) => {
                     tracing::warn!(reason, "got no answer from the model; it counts as unanswered");
                     return Ok(None);
                 }
-                Err(CallError::Refused(reason) | CallError::OnlyThoughts(reason)) => {
+                Err(CallError::Refused(reason) | CallError::ContextFull(reason) | CallError::OnlyThoughts(reason)) => {
                     if self.refusal_warnings.allows(&reason) {
                         tracing::warn!(reason, "the server refuses a request");
                     }
@@ -163,7 +161,7 @@ impl ModelDescription {
                 Err(CallError::Service(StageError::Unavailable(reason))) => {
                     return Err(self.budget.failure().unwrap_or(Failure::Unavailable(reason)));
                 }
-                Err(CallError::Service(error)) => return Err(anyhow::anyhow!(error).into()),
+                Err(error) => return Err(anyhow::anyhow!(StageError::from(error)).into()),
             }
         }
     }

@@ -9,7 +9,12 @@ use std::{
 };
 
 use records::{Rejection, message::Message, reason::Reason};
-use runtime::{attempt::MAX_ATTEMPTS, failpoint, log_throttle::LogThrottle, timers};
+use runtime::{
+    attempt::{MAX_ATTEMPTS, MAY_GO_ELSEWHERE},
+    failpoint,
+    log_throttle::LogThrottle,
+    timers,
+};
 use tokio::time::{sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
@@ -101,7 +106,11 @@ impl<S: Stage> RecordProcessor<S> {
         if let Some(other_queue) = self.stage.belongs_in(&input) {
             return Outgoing { to: other_queue, message: message.clone() };
         }
+        let mut may_go_elsewhere = false;
         if let Some(servers) = self.stage.servers_for(&input) {
+            let failed_on = &message.history.failed_on;
+            may_go_elsewhere = failed_on.is_empty() && servers.has_others(failed_on);
+
             if failover::passes_on(&message.history, &servers) {
                 return self.pass_on_to_other_servers(message.clone()).await;
             }
@@ -110,7 +119,7 @@ impl<S: Stage> RecordProcessor<S> {
             }
         }
 
-        match self.run_stage(message, input).await {
+        match MAY_GO_ELSEWHERE.scope(may_go_elsewhere, self.run_stage(message, input)).await {
             Ok(decision) => self.after_decision(message, decision),
             Err(error) => self.after_error(message, error).await,
         }

@@ -152,6 +152,14 @@ impl Remote {
         }
     }
 
+    /// Deletes every file of the output.
+    pub async fn delete_all(&self) -> anyhow::Result<()> {
+        for name in self.sizes().await?.keys() {
+            self.discard(name).await?;
+        }
+        Ok(())
+    }
+
     /// Deletes a file of the backup. If the store denies permission to delete, the file is overwritten with an empty
     /// one, which `sizes` does not list.
     pub async fn discard(&self, name: &str) -> anyhow::Result<()> {

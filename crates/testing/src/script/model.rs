@@ -46,7 +46,11 @@ pub fn step_of(prompt: &str) -> &'static str {
     match prompt {
         _ if prompt.starts_with("Say yes.") => "check",
         _ if prompt.starts_with("Write three example inputs") => "probe",
-        _ if prompt.starts_with("You write test inputs") || is_repair(prompt) => "inputs",
+        _ if ["You write test inputs", "Write test inputs"].iter().any(|start| prompt.starts_with(start))
+            || is_repair(prompt) =>
+        {
+            "inputs"
+        }
         _ if prompt.starts_with("You judge") => step_of_judgement(prompt),
         _ if prompt.starts_with("Write further calls") => "further_calls",
         _ if prompt.starts_with("Write a generator") && prompt.contains("Its fault:") => "better_generator",

@@ -15,6 +15,8 @@ use crate::{grade::Grade, model::ModelWriter, opinion::Answers, prompt::PromptVa
 const MAX_MISTAKES: usize = 1;
 
 const SEED: u64 = 1;
+/// The seed for the functions that are asked about again, because a server may have answered with nonsense.
+const SECOND_SEED: u64 = 101;
 
 /// What the model has said about one function.
 struct ExamReply {
@@ -22,14 +24,18 @@ struct ExamReply {
     is_cut_off: bool,
 }
 
+impl ExamReply {
+    fn is_nonsense(&self) -> bool {
+        self.answers.count() == 0
+    }
+}
+
 /// Tests the model.
 ///
 /// # Errors
 /// A request has failed, which says nothing about the model. If waiting cannot help, the model's budget is halted too.
 pub async fn take(model: &ModelWriter) -> Result<Grade, StageError> {
-    let results = join_all(CASES.iter().map(|case| ask_patiently(case, model))).await;
-
-    match results.into_iter().collect::<Result<Vec<_>, _>>() {
+    match ask_all(model).await {
         Ok(replies) => Ok(grade(model.model(), &replies)),
         Err(StageError::Refused(why) | StageError::Unanswered(why)) => {
             let reason =
@@ -41,23 +47,38 @@ pub async fn take(model: &ModelWriter) -> Result<Grade, StageError> {
     }
 }
 
+/// Asks about all functions. An answer without any judgement counts only if it comes again from a server that makes sense.
+async fn ask_all(model: &ModelWriter) -> Result<Vec<ExamReply>, StageError> {
+    let results = join_all(CASES.iter().map(|case| ask_patiently(case, model, SEED))).await;
+    let replies = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+    if replies.iter().filter(|reply| reply.is_nonsense()).count() <= MAX_MISTAKES {
+        return Ok(replies);
+    }
+
+    model.client().ensure_sense().await?;
+    let ask_again = async |(case, reply): (_, ExamReply)| {
+        if reply.is_nonsense() { ask_patiently(case, model, SECOND_SEED).await } else { Ok(reply) }
+    };
+    join_all(CASES.iter().zip(replies).map(ask_again)).await.into_iter().collect()
+}
+
 /// Like [`ask`], but tries again while the server is only busy. On a slow server with one slot, a request may have to wait
 /// for those about all other functions, so there are as many tries as functions.
-async fn ask_patiently(case: &ExamCase, model: &ModelWriter) -> Result<ExamReply, StageError> {
+async fn ask_patiently(case: &ExamCase, model: &ModelWriter, seed: u64) -> Result<ExamReply, StageError> {
     let budget = model.client().budget();
     let is_only_busy = || model.outage().is_none() && budget.why().is_none() && !budget.permit().is_revoked();
 
     for _ in 1..CASES.len() {
-        match ask(case, model).await {
+        match ask(case, model, seed).await {
             Err(StageError::Unavailable(_)) if is_only_busy() => {}
             result => return result,
         }
     }
-    ask(case, model).await
+    ask(case, model, seed).await
 }
 
-async fn ask(case: &ExamCase, model: &ModelWriter) -> Result<ExamReply, StageError> {
-    let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, &case.name, SEED);
+async fn ask(case: &ExamCase, model: &ModelWriter, seed: u64) -> Result<ExamReply, StageError> {
+    let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, &case.name, seed);
     let variables = PromptVariables { asked: Judgements::ALL, ..PromptVariables::default() };
 
     let answers = conversation.ask_for_judgements(&case.name, &case.listing(), variables).await?;

@@ -49,7 +49,8 @@ impl FleetLink<'_> {
         }
 
         // A server that has loaded its model needs a moment to pass its health check.
-        let has_just_loaded = self.last_loading.get().is_some_and(|seen| seen.elapsed() < timers::MAX_TEST_PAUSE.get());
+        let has_just_loaded =
+            self.last_loading.get().is_some_and(|seen| seen.elapsed() < timers::LOADED_SERVER_WAIT.get());
         let may_reach_servers = roster.has_worker_without_servers() && self.started_at.elapsed() < self.startup_wait;
         roster.has_starting_worker() || has_just_loaded || may_reach_servers
     }
