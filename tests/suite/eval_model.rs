@@ -121,6 +121,22 @@ fn a_failed_request_lowers_no_score_and_is_asked_again() {
 }
 
 #[test]
+fn a_repeated_evaluation_keeps_its_limit_and_its_usage() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (data, (url, requests)) = (test_set(folder.path()), model());
+    let line = format!("eval --data {data} --out out --llm-url {url} --n 8 --concurrency 1");
+    let count = || requests.lock().expect("no panic").len();
+
+    expect_exit(5, folder.path(), &format!("{line} --max-tokens-total 200"));
+    let at_limit = count();
+    expect_exit(5, folder.path(), &line);
+    assert_eq!(count(), at_limit);
+
+    expect_exit(0, folder.path(), &format!("{line} {}", crate::process::HIGH_LIMIT));
+    assert_eq!(count(), 24);
+}
+
+#[test]
 fn a_model_is_asked_only_once_for_each_answer() {
     let folder = tempfile::tempdir().expect("a folder");
     let (data, (url, requests)) = (test_set(folder.path()), model());

@@ -175,7 +175,7 @@ fn a_rewrite_that_is_not_the_same_function_is_refused() {
             Scene::new(&code, move |step, _| if step == "review" { review("11-99", &wrong) } else { "?".into() });
         let sample = scene.run("out", "--review on").remove(0);
         assert!(!sample.traits.rewritten && sample.completion.contains("print(numbers)"), "{rewrite}");
-        assert_eq!(sample.traits.blind_attempt, Attempt::Failed, "a failed attempt keeps the sample");
+        assert_eq!(sample.traits.blind_attempt, Attempt::None, "an answer without a function is no attempt");
         assert_eq!(counts(&scene.path().join("out"))["review"]["refused_rewrites"], 1);
     }
 }

@@ -78,8 +78,9 @@ fn only_the_reviewer_takes_the_test() {
     let (strong, weak) = (scene(), Scene::new("", |_, _| "?".into()));
     let mut run = command(strong.path(), &strong.line("out", ""));
     let output = run.arg(format!("--reviewer=--llm-url {} --model weak", weak.url)).output().expect("it starts");
-    assert!(String::from_utf8_lossy(&output.stderr).contains("is not asked to judge bugs"));
-    assert!(!weak.asked("test").is_empty() && strong.asked("test").is_empty() && weak.asked("inputs").is_empty());
+    assert!(String::from_utf8_lossy(&output.stderr).contains("is not asked to judge bugs"), "{output:?}");
+    assert!(!weak.asked("test").is_empty() && strong.asked("test").is_empty());
+    assert!(!weak.asked("inputs").iter().any(|prompt| prompt.contains("spread")));
 }
 
 #[test]

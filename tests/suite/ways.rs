@@ -154,7 +154,7 @@ fn each_function_ends_as_its_name_says() {
     assert_eq!(crate::batches::usage(&out)["steps"]["repair"]["answers"], 2);
 
     let rejected = [
-        ("unusable_12", Reason::NotDerived),
+        ("unusable_12", Reason::RequestFailed),
         ("derived_buggy_13", Reason::Buggy),
         ("derived_kept_10", Reason::Duplicate),
     ];

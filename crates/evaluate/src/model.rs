@@ -1,16 +1,23 @@
 //! Sends questions to a model. Here, a question is a task of a test set, a sample of a dataset, or a turn of an
 //! episode.
 
-use std::{cell::Cell, path::Path};
+use std::{
+    cell::Cell,
+    path::{Path, PathBuf},
+};
 
 use llm::{
     Answer, Metrics, Request,
-    budget::{Budget, Usage},
+    budget::Budget,
     settings::LlmSettings,
     store::{self, AnswerStore},
+    usage::{self, UsageSaver},
 };
 use records::Sample;
-use runtime::{command::Context, error::Failure, shutdown::unless_stopped, telemetry::register};
+use runtime::{
+    command::Context, error::Failure, output_folder::state_file, saved_state, shutdown::unless_stopped,
+    telemetry::register,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -31,6 +38,9 @@ pub struct Model {
     /// Whether a server has refused a conversation without the thoughts of the earlier turns, and then accepted it with
     /// them.
     wants_thoughts: Cell<bool>,
+    /// Exists if that is so, and keeps it for later processes.
+    wants_thoughts_mark: PathBuf,
+    _usage_saver: Option<UsageSaver>,
 }
 
 /// The flags that say which model is asked, and how.
@@ -62,15 +72,27 @@ impl<'a> ModelSettings<'a> {
         QuestionTemplate::load(self.prompt, self.prompts_dir)
     }
 
-    /// Connects to the servers, with a budget of which nothing is used yet.
+    /// Returns the budget of the work in the folder `out`, with the limits and the usage of earlier processes.
+    pub fn budget(self, out: &Path) -> Result<Budget, Failure> {
+        let mut llm = self.llm.clone();
+        usage::keep_limits(out, &mut llm)?;
+
+        let budget = llm.budget(usage::saved(out)?)?;
+        usage::note_prices(out, &budget)?;
+        Ok(budget)
+    }
+
+    /// Connects to the servers, with the budget of the folder `out`.
     pub(crate) async fn connect(self, out: &Path, context: &Context) -> Result<Model, Failure> {
-        self.connect_with(self.llm.budget(Usage::default())?, out, context).await
+        let budget = self.budget(out)?;
+        let model = self.connect_with(budget.clone(), out, context).await?;
+        Ok(Model { _usage_saver: Some(UsageSaver::start(out, &budget)), ..model })
     }
 
     /// Connects to the servers. The model's usage counts against `budget`, and the folder `out` keeps its dialect.
     pub async fn connect_with(self, budget: Budget, out: &Path, context: &Context) -> Result<Model, Failure> {
         let seed = self.seed;
-        let llm = &LlmSettings { state: Some(runtime::output_folder::state_file(out, "")), ..self.llm.clone() };
+        let llm = &LlmSettings { state: Some(state_file(out, "")), ..self.llm.clone() };
         let template = self.template()?;
         if !self.has_server() {
             let message =
@@ -85,7 +107,16 @@ impl<'a> ModelSettings<'a> {
 
         let identity =
             llm.with_sampling(json!({ "model": model.name(), "seed": seed, "prompt_blake3": template.hash }));
-        Ok(Model { model, template, identity, max_in_flight: llm.max_in_flight(), wants_thoughts: Cell::new(false) })
+        let wants_thoughts_mark = state_file(out, "wants-thoughts");
+        Ok(Model {
+            model,
+            template,
+            identity,
+            max_in_flight: llm.max_in_flight(),
+            wants_thoughts: Cell::new(wants_thoughts_mark.exists()),
+            wants_thoughts_mark,
+            _usage_saver: None,
+        })
     }
 }
 
@@ -128,6 +159,7 @@ impl Model {
 
         let answer = ask(with_thoughts).await?;
         if answer.is_ok() {
+            saved_state::replace(&self.wants_thoughts_mark, b"")?;
             self.wants_thoughts.set(true);
         }
         Ok(answer)

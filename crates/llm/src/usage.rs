@@ -1,9 +1,14 @@
 //! What a run has spent on its model. It is saved, so that limits apply to all processes of a run together.
 
-use std::{collections::BTreeMap, path::Path, time::Duration};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use runtime::{output_folder::state_file, print_note, saved_state};
 use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
 
 use crate::{
     budget::{Budget, Usage},
@@ -114,6 +119,29 @@ pub async fn keep_saving(out: &Path, budget: &Budget) -> ! {
     loop {
         tokio::time::sleep(SAVE_INTERVAL).await;
         save(out, budget);
+    }
+}
+
+/// Saves the usage of a budget at short intervals, and once more when it is dropped.
+pub struct UsageSaver {
+    out: PathBuf,
+    budget: Budget,
+    _task: JoinSet<!>,
+}
+
+impl UsageSaver {
+    /// Begins to save in the output folder `out`.
+    pub fn start(out: &Path, budget: &Budget) -> Self {
+        let (folder, shared_budget) = (out.to_owned(), budget.clone());
+        let mut task = JoinSet::new();
+        task.spawn(async move { keep_saving(&folder, &shared_budget).await });
+        Self { out: out.to_owned(), budget: budget.clone(), _task: task }
+    }
+}
+
+impl Drop for UsageSaver {
+    fn drop(&mut self) {
+        save(&self.out, &self.budget);
     }
 }
 

@@ -33,8 +33,15 @@ pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedI
     }
 
     let calls: Vec<Call> = entries(&examples).unwrap_or_default().into_iter().flatten().collect();
+    let mut functions = functions_in(&answer);
+    if functions.is_empty() {
+        return Err(unusable_answer("it has no Python block with a function", generation));
+    }
+
+    // The new function is the one that the calls are for. Copies of the parent do not count.
+    functions.retain(|function| !is_copy_of(&seed.function, function));
     let written =
-        find_new_function(&answer, &calls, &seed.function).map_err(|problem| unusable_answer(problem, generation))?;
+        function_for_calls(&functions, &calls).ok_or((Reason::NotDerived, "its function is the parent".into()))?;
     let collected =
         collect(&written.program, &written.name, &seed.imports).map_err(|(reason, problem)| match reason {
             // A rejection for a secret in the code keeps its reason. Any other rejection becomes `NotDerived`, and
@@ -56,20 +63,10 @@ fn is_cut_off(generation: &Generation) -> bool {
     generation.finish_reason == "length"
 }
 
+/// Such an answer says nothing about the seed, so the function counts as failed.
 fn unusable_answer(problem: &str, generation: &Generation) -> (Reason, String) {
     let cause = if is_cut_off(generation) { ", because it was cut off (--max-tokens)" } else { "" };
-    (Reason::NotDerived, format!("{problem}{cause}"))
-}
-
-/// Finds the function that the calls are for. Copies of the parent do not count.
-fn find_new_function(answer: &str, calls: &[Call], parent: &Function) -> Result<WrittenFunction, &'static str> {
-    let mut functions = functions_in(answer);
-    if functions.is_empty() {
-        return Err("it has no Python block with a function");
-    }
-
-    functions.retain(|function| !is_copy_of(parent, function));
-    function_for_calls(&functions, calls).cloned().ok_or("its function is the parent")
+    (Reason::RequestFailed, format!("{problem}{cause}"))
 }
 
 fn is_copy_of(parent: &Function, function: &WrittenFunction) -> bool {

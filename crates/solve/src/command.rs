@@ -180,10 +180,7 @@ impl SolveCommand<'_> {
         let folder = OutputFolder::open(out, Command::Solve)?;
         folder.ensure_continues(&identity)?;
 
-        let mut llm = self.model.llm.clone();
-        usage::keep_limits(out, &mut llm)?;
-        let budget = llm.budget(usage::saved(out)?)?;
-        usage::note_prices(out, &budget)?;
+        let budget = self.model.budget(out)?;
         let source = match answer_file {
             Some(file) => AnswerSource::File(file),
             None => {

@@ -27,7 +27,7 @@ fn kill_in_derive(context: &mut CaseContext) -> Result<CaseReport, String> {
     let work = work_with("--derive 2");
     let expected = expected_output(&work, &work.job);
     // Only an accepted function has a duplicate.
-    assert_eq!(["duplicate", "not_derived", "buggy"].map(|reason| expected.count_rejected(reason)), [3, 2, 2]);
+    assert_eq!(["duplicate", "request_failed", "buggy"].map(|reason| expected.count_rejected(reason)), [3, 2, 2]);
     kill_each(context, work)
 }
 

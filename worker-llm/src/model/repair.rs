@@ -31,8 +31,7 @@ pub(super) struct FailedInputs<'a> {
 impl ModelWriter {
     /// Asks for new inputs. They replace the old ones if all of those failed to run. With `keep`, they are added to the
     /// old ones, which ran but exercised too little of the function.
-    /// Without a usable answer, the inputs stay as they are. If none of them works and no repair is left, the function has
-    /// failed.
+    /// Without a usable answer, the inputs stay as they are. If nothing else can improve them, the function has failed.
     ///
     /// # Errors
     /// See [`Self::write`].
@@ -46,18 +45,19 @@ impl ModelWriter {
 
         let repair_seed = seed + SANDBOX_REPAIR_SEED_OFFSET + u64::from(old.repairs_left);
         let failed = FailedInputs { text: &old.examples, problem: &problem, cause_label: "sandbox" };
-        self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
+        let has_inputs = self.ask_for_repair(&mut repaired, failed, repair_seed, self.client.deadline()).await?;
 
         old.generation.prompt_tokens = repaired.generation.prompt_tokens;
         old.generation.completion_tokens = repaired.generation.completion_tokens;
         old.repairs_left = old.repairs_left.saturating_sub(1);
         repaired.repairs_left = old.repairs_left;
 
-        match (repaired.examples.is_empty(), old.repairs_left) {
-            (true, 0) => fail_without_inputs(&old, &format!("it has not repaired its inputs. {problem}")),
-            (true, _) => Ok(StageDecision::Pass(old)),
-            (false, _) => Ok(StageDecision::Pass(repaired)),
+        // The old inputs would cost the function its sample, unless a review adds to them.
+        let can_go_on = has_inputs || old.repairs_left > 0 || (keep && old.wants_review);
+        if !can_go_on {
+            return fail_without_inputs(&old, &format!("it has not repaired its inputs. {problem}"));
         }
+        Ok(StageDecision::Pass(if has_inputs { repaired } else { old }))
     }
 
     /// Returns a new record for the function of `old`. It has no inputs, but counts the tokens that were spent so far.
@@ -69,14 +69,15 @@ impl ModelWriter {
         record
     }
 
-    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`.
+    /// Asks for one repair. Its tokens, and its inputs if it has any, are added to `record`. Returns whether it has
+    /// inputs.
     pub(super) async fn ask_for_repair(
         &self,
         record: &mut GeneratedInputs,
         failed: FailedInputs<'_>,
         seed: u64,
         deadline: Instant,
-    ) -> Result<(), StageError> {
+    ) -> Result<bool, StageError> {
         let shown_text = shortened(failed.text);
         let schema = if self.repairs_in_json(record, &shown_text) { self.schema_for(&record.function) } else { None };
         let question = InputsQuestion {
@@ -109,7 +110,7 @@ impl ModelWriter {
         if let Some(answer) = answer {
             add_answer(record, answer);
         }
-        Ok(())
+        Ok(has_inputs)
     }
 
     /// Whether the repair should ask for JSON.

@@ -149,7 +149,9 @@ async fn ask(
             let are_judged = executed.review.as_ref().is_some_and(|review| review.has_judged(Judgement::Realistic));
             let with_questions = || with_request_for_questions(sample_prompt, name, inputs_sentence.as_deref());
             let prompt = if are_judged { with_questions() } else { sample_prompt.clone() };
-            ReviewAnswer::Attempt(conversation.ask(&prompt, None, &has_code).await?)
+            // An answer without a function does not show that the task is hard.
+            let text = conversation.ask(&prompt, None, &has_code).await?;
+            ReviewAnswer::Attempt(text.filter(|_| conversation.is_usable))
         }
     })
 }

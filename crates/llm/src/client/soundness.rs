@@ -137,16 +137,21 @@ impl Client {
         Ok(AfterTry::Return(Box::new(reply)))
     }
 
-    /// Whether a server that counts as broken fails the easy requests too.
+    /// Whether a server that counts as broken fails the easy requests too. Requests that meet it meanwhile share the finding.
     async fn fails_easy_requests(&self, server: &PooledServer, limit: Option<u64>) -> bool {
         let asked_at = Instant::now();
         let mut last_failure = server.last_nonsense.lock().await;
-        if last_failure.as_ref().is_none_or(|(found_at, _)| *found_at < asked_at)
-            && let Ok(Some(problem)) = self.send_easy_requests(server, limit).await
-        {
-            *last_failure = Some((Instant::now(), problem));
+        if last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at) {
+            return true;
         }
-        !server.makes_sense()
+
+        let problem = match self.send_easy_requests(server, limit).await {
+            Ok(None) => return false,
+            Ok(Some(problem)) => problem,
+            Err(error) => error.to_string(),
+        };
+        *last_failure = Some((Instant::now(), problem));
+        true
     }
 
     fn has_solved_easy_task(&self) -> bool {
@@ -208,7 +213,10 @@ impl Client {
 
             for result in results {
                 match result {
-                    Ok(reply) if self.solves_easy_task(&reply) => server.record_usable(),
+                    Ok(reply) if self.solves_easy_task(&reply) => {
+                        server.record_usable();
+                        return Ok(None);
+                    }
                     Ok(reply) => last_reply = reply,
                     // Some servers take no schema, or have no room for a raised limit.
                     Err(error) if (*has_schema || factor > 1) && (error.is_refusal() || error.is_about_body()) => {}
