@@ -268,7 +268,8 @@ fn a_worker_recovers_without_a_run_and_one_run_cannot_take_its_server_away() {
     wait_until("it is not ready", DEADLINE, || !is_ready());
     first.signal(libc::SIGINT);
     first.wait(DEADLINE);
-    fleet.wait_until_left();
+    // Without a dialect the run has begun no function, so it leaves nothing on the broker.
+    wait_until("the run is gone", DEADLINE, || fleet.listed().is_empty());
     is_down.store(false, Ordering::SeqCst);
     wait_until("it is ready again", DEADLINE, is_ready);
 
@@ -279,7 +280,8 @@ fn a_worker_recovers_without_a_run_and_one_run_cannot_take_its_server_away() {
     let said = fleet.expect_exit(0, &format!("run corpus --fleet --out sound {ONE_REQUEST_EACH}"));
     assert!(is_ready() && !said.contains("fails"), "{said}");
     assert_eq!(counts(&fleet.scene.path().join("sound"))["accepted"], 3);
-    assert!(fleet.stdout("status --run doomed").contains("0 of 3"), "its functions are not to blame");
+    let status = fleet.stdout("status --run doomed");
+    assert!(status.contains("outcomes          0 so far"), "its functions are not to blame: {status}");
 }
 
 #[test]

@@ -126,10 +126,8 @@ fn a_run_stopped_by_a_limit_can_be_resumed_with_a_higher_one() {
     assert!(parts(&unlimited) == parts(&limited), "the bytes differ");
     let (one, both) = (usage(&unlimited), usage(&limited));
     assert_eq!((&one["model"], &one["cost"]), (&json!("small"), &Value::Null), "{one}");
-    assert!(
-        both["calls"].as_u64() >= one["calls"].as_u64(),
-        "the usage of the first process is missing: {both}, {one}"
-    );
+    // The requests that only test the server depend on timing.
+    assert_eq!(both["steps"]["inputs"], one["steps"]["inputs"], "the usage of the first process is missing");
     assert!(both["cost"].as_f64() > Some(0.0) && both["tokens_per_accepted"].as_f64() > Some(0.0), "{both}");
 }
 
