@@ -302,3 +302,23 @@ fn a_worker_whose_server_takes_no_schemas_leaves_them_to_another() {
     assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 8);
     assert!(!bodies.lock().expect("no panic").iter().any(|body| body.contains("kept_")));
 }
+
+#[test]
+fn a_weak_model_on_the_only_worker_pays_for_no_answer_twice() {
+    let fleet = Fleet::with_functions(16);
+    let (complete, bodies) = (Arc::clone(&fleet.scene.complete), Arc::new(Mutex::new(Vec::new())));
+    let seen = Arc::clone(&bodies);
+    let weak = chat::serve(async move |body: String| {
+        let is_real = body.contains("kept_");
+        seen.lock().expect("no panic").extend(is_real.then(|| body.clone()));
+        let is_usable = !is_real || blake3::hash(body.as_bytes()).as_bytes()[0].is_multiple_of(2);
+        if is_usable { complete(body) } else { chat::reply("Sure! It takes a list.") }
+    });
+
+    let _workers =
+        [fleet.worker("worker-llm", &format!("--model any --llm-url {weak}")), fleet.worker("worker-exec", "")];
+    fleet.expect_exit(0, &format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
+
+    let bodies = bodies.lock().expect("no panic");
+    assert_eq!(BTreeSet::from_iter(bodies.iter()).len(), bodies.len());
+}

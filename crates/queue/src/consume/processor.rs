@@ -109,7 +109,8 @@ impl<S: Stage> RecordProcessor<S> {
         let mut may_go_elsewhere = false;
         if let Some(servers) = self.stage.servers_for(&input) {
             let failed_on = &message.history.failed_on;
-            may_go_elsewhere = failed_on.is_empty() && servers.has_others(failed_on);
+            // A second opinion gives up a paid answer, so other servers must be known to exist.
+            may_go_elsewhere = failed_on.is_empty() && servers.of_fleet.is_some() && servers.has_others(failed_on);
 
             if failover::passes_on(&message.history, &servers) {
                 return self.pass_on_to_other_servers(message.clone()).await;
