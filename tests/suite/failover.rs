@@ -320,5 +320,6 @@ fn a_weak_model_on_the_only_worker_pays_for_no_answer_twice() {
     fleet.expect_exit(0, &format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
 
     let bodies = bodies.lock().expect("no panic");
+    assert!(bodies.len() >= 16, "each function is asked about");
     assert_eq!(BTreeSet::from_iter(bodies.iter()).len(), bodies.len());
 }

@@ -127,6 +127,7 @@ fn a_run_stopped_by_a_limit_can_be_resumed_with_a_higher_one() {
     let (one, both) = (usage(&unlimited), usage(&limited));
     assert_eq!((&one["model"], &one["cost"]), (&json!("small"), &Value::Null), "{one}");
     // The requests that only test the server depend on timing.
+    assert!(one["steps"]["inputs"]["answers"].as_u64() > Some(0), "{one}");
     assert_eq!(both["steps"]["inputs"], one["steps"]["inputs"], "the usage of the first process is missing");
     assert!(both["cost"].as_f64() > Some(0.0) && both["tokens_per_accepted"].as_f64() > Some(0.0), "{both}");
 }

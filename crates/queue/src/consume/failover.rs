@@ -23,6 +23,12 @@ pub(super) fn passes_on(history: &RetryHistory, servers: &ServerChoice) -> bool 
     is_unpromising_here && servers.has_others(&history.failed_on)
 }
 
+/// Whether an unusable answer may send the record to another worker. That gives up a paid answer, so it happens once,
+/// and only if other servers are known to exist.
+pub(super) fn may_get_second_opinion(history: &RetryHistory, servers: &ServerChoice) -> bool {
+    history.failed_on.is_empty() && servers.of_fleet.is_some() && servers.has_others(&history.failed_on)
+}
+
 /// Returns the refusal of a record that has waited in vain for other servers. Asking the same ones again is useless.
 pub(super) fn final_refusal(history: &RetryHistory, servers: &ServerChoice) -> Option<StageError> {
     let refusal = history.refusal.clone()?;
@@ -89,6 +95,20 @@ mod tests {
         for case @ (ids, fleet, is_too_slow, passes, expected) in cases {
             let history = RetryHistory { passes, ..failed_on(ids) };
             assert_eq!(passes_on(&history, &servers(fleet, is_too_slow)), expected, "{case:?}");
+        }
+    }
+
+    #[test]
+    fn a_record_gets_one_second_opinion_and_only_from_servers_that_are_known() {
+        let cases = [
+            // failed on, the fleet, whether it may get one
+            ("", Some("ab"), true),
+            ("", Some("a"), false),
+            ("", None, false),
+            ("b", Some("abc"), false),
+        ];
+        for case @ (ids, fleet, expected) in cases {
+            assert_eq!(may_get_second_opinion(&failed_on(ids), &servers(fleet, false)), expected, "{case:?}");
         }
     }
 

@@ -108,9 +108,7 @@ impl<S: Stage> RecordProcessor<S> {
         }
         let mut may_go_elsewhere = false;
         if let Some(servers) = self.stage.servers_for(&input) {
-            let failed_on = &message.history.failed_on;
-            // A second opinion gives up a paid answer, so other servers must be known to exist.
-            may_go_elsewhere = failed_on.is_empty() && servers.of_fleet.is_some() && servers.has_others(failed_on);
+            may_go_elsewhere = failover::may_get_second_opinion(&message.history, &servers);
 
             if failover::passes_on(&message.history, &servers) {
                 return self.pass_on_to_other_servers(message.clone()).await;
