@@ -290,6 +290,20 @@ mod tests {
         Ok(())
     }
 
+    /// A small model would copy a placeholder such as `dict(parameter=value)` into its own calls.
+    #[test]
+    fn example_calls_have_values_and_no_placeholders() {
+        for (name, text) in BUILTIN_TEMPLATES.into_iter().chain([("questions", crate::questions::QUESTIONS)]) {
+            for call in text.split("dict(").skip(1) {
+                let first_argument = call.split([',', ')']).next().unwrap_or_default();
+                let Some((_, value)) = first_argument.split_once('=') else { continue };
+
+                let is_placeholder = value.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_');
+                assert!(!is_placeholder, "{name}: {first_argument}");
+            }
+        }
+    }
+
     #[test]
     fn only_a_function_that_takes_records_gets_the_hint_about_them() -> anyhow::Result<()> {
         let template = PromptTemplate::load("write-inputs", None)?;
