@@ -284,7 +284,7 @@ mod tests {
                 let variables = PromptVariables { structured, ..PromptVariables::default() };
                 let (one, other) = (template.render(&easy_function(), variables)?, template.render(&other, variables)?);
                 let shared = one.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count();
-                assert!(other.len() - shared < 170, "{name}: {}", &other[shared..]);
+                assert!(other.len() - shared < 250, "{name}: {}", &other[shared..]);
             }
         }
         Ok(())

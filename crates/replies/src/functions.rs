@@ -80,7 +80,8 @@ fn complete_generator(answer: &ParsedAnswer, generator: &WrittenFunction, functi
     tidy(&source)
 }
 
-/// Finds the last of the `functions` that looks like a generator, and adds a function `generate` that calls it.
+/// Finds the last of the `functions` that looks like a generator of ordinary calls, and adds a function `generate` that
+/// calls it.
 fn generator_with_other_name(answer: &ParsedAnswer, name: &str, functions: &[WrittenFunction]) -> Option<String> {
     // The added function would replace the one for which the calls are generated.
     if name == "generate" {
@@ -90,7 +91,7 @@ fn generator_with_other_name(answer: &ParsedAnswer, name: &str, functions: &[Wri
     let generator = functions.iter().rfind(|function| {
         let looks_like_generator = function.parameters == ["rng"] || function.name.contains("generat");
         let is_helper = functions.iter().any(|other| other.helpers.contains(&function.name));
-        looks_like_generator && !is_helper
+        looks_like_generator && !is_helper && !function.name.contains("wide")
     })?;
 
     // The answer may also rewrite the function `name`. A helper of that rewrite is no generator.
@@ -198,6 +199,8 @@ mod tests {
             format!("def generate(rng) -> dict:{body}")
         );
         assert!(found(fenced(&[&format!("def make_inputs(rng):{body}")])).ends_with("return make_inputs(rng)\n"));
+        let both = format!("def generate_f(rng):{body}def generate_f_wide(rng):{body}");
+        assert!(found(fenced(&[&both])).ends_with("return generate_f(rng)\n"));
         assert!(found(fenced(&["def generate(rng):\n    return dict(a=rng.random()"])).starts_with("def generate"));
         assert_eq!(found(fenced(&["def generate_key(a):\n    return a\ndef f(a):\n    return generate_key(a)"])), "");
     }

@@ -28,7 +28,13 @@ pub fn prompt(
     listing: &Listing,
     variables: PromptVariables,
 ) -> Result<String, StageError> {
-    let function = Function { name: name.to_owned(), code: listing.program.clone(), ..Function::default() };
+    let parameters = inputs::parameter_types(&listing.program, name).unwrap_or_default();
+    let function = Function {
+        name: name.to_owned(),
+        parameters: parameters.into_iter().map(|parameter| parameter.name).collect(),
+        code: listing.program.clone(),
+        ..Function::default()
+    };
     let variables = PromptVariables { numbered_calls: &numbered_calls(listing), ..variables };
 
     let rendered = template.render(&function, variables);
@@ -213,4 +219,27 @@ fn schema_of(keys: &[&str]) -> Value {
 
     let properties: Map<String, Value> = keys.iter().map(|&key| (key.to_owned(), schema_of_value(key))).collect();
     json!({ "type": "object", "properties": properties, "required": keys, "additionalProperties": false })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A small model would copy the parameters of any other function that the request shows.
+    #[test]
+    fn the_request_for_a_generator_ends_with_the_parameters_of_its_function() -> anyhow::Result<()> {
+        let template = PromptTemplate::load("generator", None)?;
+
+        for (program, call) in [
+            ("def join(rows, width=3):\n    return rows[:width]\n", "dict(rows=..., width=...)"),
+            ("def join(first, *rest, sep=' '):\n    return sep.join(rest)\n", "dict(first=..., rest=..., sep=...)"),
+        ] {
+            let listing = Listing { program: program.into(), ..Listing::default() };
+            let question = prompt(&template, "join", &listing, PromptVariables::default())?;
+
+            assert!(question.ends_with(&format!("def generate_wide(rng):\n    return {call}\n```")), "{question}");
+            assert_eq!(question.matches("dict(").count(), question.matches(call).count(), "{question}");
+        }
+        Ok(())
+    }
 }
