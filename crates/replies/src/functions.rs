@@ -80,8 +80,8 @@ fn complete_generator(answer: &ParsedAnswer, generator: &WrittenFunction, functi
     tidy(&source)
 }
 
-/// Finds the last of the `functions` that looks like a generator of ordinary calls, and adds a function `generate` that
-/// calls it.
+/// Takes the last of the `functions` that looks like a generator and has no "wide" in its name. Adds a function
+/// `generate` that calls it.
 fn generator_with_other_name(answer: &ParsedAnswer, name: &str, functions: &[WrittenFunction]) -> Option<String> {
     // The added function would replace the one for which the calls are generated.
     if name == "generate" {

@@ -225,7 +225,7 @@ fn schema_of(keys: &[&str]) -> Value {
 mod tests {
     use super::*;
 
-    /// A small model would copy the parameters of any other function that the request shows.
+    /// If the request had an example with other parameters, a small model would copy those.
     #[test]
     fn the_request_for_a_generator_ends_with_the_parameters_of_its_function() -> anyhow::Result<()> {
         let template = PromptTemplate::load("generator", None)?;
