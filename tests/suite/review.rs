@@ -181,6 +181,26 @@ fn a_rewrite_that_is_not_the_same_function_is_refused() {
 }
 
 #[test]
+fn a_rewrite_brings_no_annotations_into_the_prompt() {
+    let annotated = format!("from typing import List\n\n{}", CLEAN.replace("(numbers):", "(numbers: List[str]) -> str:"));
+    let scene = Scene::new(SPREAD, move |step, _| if step == "review" { review("11-99", &annotated) } else { "?".into() });
+    let sample = scene.run("out", "--review on").remove(0);
+    assert!(sample.traits.rewritten && sample.completion.contains(CLEAN.trim_end()), "{sample:?}");
+    assert!(!sample.prompt.contains("List") && !sample.completion.contains("typing"), "{sample:?}");
+}
+
+#[test]
+fn a_rewrite_that_a_filter_rejects_does_not_cost_the_function() {
+    // No call can tell whether these conditions are right.
+    let needless = "    if len(numbers) < 0 or sum(numbers) != sum(numbers):\n        return min(numbers) - max(numbers) + len(numbers) * sum(numbers)\n";
+    let padded = CLEAN.replace("    return", &format!("{needless}    return"));
+    let scene = Scene::new(CLEAN, move |step, _| if step == "review" { review("11-99", &padded) } else { "?".into() });
+    let sample = scene.run("out", "--review on").remove(0);
+    assert!(!sample.traits.rewritten && sample.completion.contains(CLEAN.trim_end()), "{sample:?}");
+    assert_eq!(counts(&scene.path().join("out"))["review"]["refused_rewrites"], 0);
+}
+
+#[test]
 fn a_fault_rejects_the_function_and_an_unusable_review_is_asked_for_twice() {
     let scene = Scene::new(CLEAN, |_, _| "verdict: buggy\nreason: It ignores the order.".into());
     assert_eq!(scene.run("out", "--review on"), []);

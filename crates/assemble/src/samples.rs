@@ -97,13 +97,10 @@ pub(crate) fn assemble_inductions(
     let imports = if assembler.is_strict() { make_readable(&mut executed) } else { String::new() };
     let samples = match rewritten {
         None => inductions_of(&executed, &imports, assembler)?,
-        Some(rewritten) => {
-            let samples = samples_from_rewrite(&executed, rewritten, assembler)?;
-            match with_original_code(samples, &executed, &imports) {
-                Some(samples) => samples,
-                None => return assemble_without_rewrite(executed, review, assembler),
-            }
-        }
+        Some(rewritten) => match samples_from_rewrite(&executed, &imports, rewritten, assembler)? {
+            Some(samples) => samples,
+            None => return assemble_without_rewrite(executed, review, assembler),
+        },
     };
 
     Ok(with_traits(samples, &traits))
@@ -244,19 +241,26 @@ fn reject_if_reviewer_found_fault(
     Ok(())
 }
 
-/// Makes samples whose answer is the rewrite. If the filters reject the rewrite, the rejection is recorded for the
-/// original function.
+/// Makes samples whose answer is the rewrite. Returns `None` if the rewrite gives none, so that the original is used.
+///
+/// # Errors
+/// The rewrite is trivial. Then so is the original, because both do the same.
 fn samples_from_rewrite(
     original: &ExecutedFunction,
+    original_imports: &str,
     mut rewritten: ExecutedFunction,
     assembler: &Assembler,
-) -> Result<Vec<AssembledSample>, Box<Rejection>> {
+) -> Result<Option<Vec<AssembledSample>>, Box<Rejection>> {
     let imports = make_readable(&mut rewritten);
 
-    inductions_of(&rewritten, &imports, assembler).map_err(|rejection| {
-        let detail = format!("as the review has rewritten it: {}", rejection.detail);
-        Box::new(Rejection::of(original, rejection.reason, detail))
-    })
+    match inductions_of(&rewritten, &imports, assembler) {
+        Ok(samples) => Ok(with_original_code(samples, original, original_imports)),
+        Err(rejection) if rejection.reason == Reason::Trivial => {
+            let detail = format!("as the review has rewritten it: {}", rejection.detail);
+            Err(Box::new(Rejection::of(original, Reason::Trivial, detail)))
+        }
+        Err(_) => Ok(None),
+    }
 }
 
 /// Puts the original program into the column `code` of samples that were made from its rewrite.

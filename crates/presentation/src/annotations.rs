@@ -1,14 +1,15 @@
-//! Removes the type annotations that refer to undefined names from a Python program.
+//! Removes type annotations from a Python program: those that refer to undefined names, and those that a model has added.
 
 use python::{
     Module, Statement,
-    editing::{Replacement, edited, removal},
+    editing::{Replacement, edited, removal, rewritten},
     scope::defined_names,
     statement::is_import,
     stdlib::is_builtin,
-    syntax::{Names, Nodes, first_name, last_name, mentioned, variable},
+    syntax::{Names, Nodes, first_name, function, last_name, mentioned, variable},
+    with_module,
 };
-use ruff_python_ast::{Expr, Stmt};
+use ruff_python_ast::{Expr, Stmt, StmtFunctionDef};
 use ruff_text_size::{Ranged, TextLen, TextRange};
 
 use super::imported::ImportItem;
@@ -41,6 +42,43 @@ pub fn annotations<'a>(statement: &'a Stmt, source: &str) -> Vec<(&'a Expr, Text
         _ => {}
     }
     found
+}
+
+/// The replacement that deletes one of the [`annotations`].
+fn removal_of(annotation: &Expr, range: TextRange) -> Replacement {
+    let includes_equals = range.end() > annotation.end();
+    (range, if includes_equals { "=" } else { "" }.to_owned())
+}
+
+/// Removes the annotations that the top-level functions of `program` have in places where those of `original` have none.
+/// No run checks an annotation, so a prompt could show a false one.
+pub fn without_added(program: &str, original: &str) -> String {
+    let removals = |module: &Module, original: &Module| {
+        let mut edits = Vec::new();
+        for statement in &module.statements {
+            let Stmt::FunctionDef(def) = statement.node else { continue };
+            let original_def = function(original, def.name.as_str());
+
+            for (annotation, range) in annotations(statement.node, program) {
+                if !original_def.is_some_and(|original_def| has_counterpart(annotation, def, original_def)) {
+                    edits.push(removal_of(annotation, range));
+                }
+            }
+        }
+        edits
+    };
+
+    rewritten(program, |module| {
+        edited(program, with_module(original, |original| removals(module, original)).unwrap_or_default())
+    })
+}
+
+/// Whether `other` annotates the parameter or the result that `annotation` belongs to in `def`.
+fn has_counterpart(annotation: &Expr, def: &StmtFunctionDef, other: &StmtFunctionDef) -> bool {
+    match def.parameters.iter().position(|parameter| parameter.range().contains_range(annotation.range())) {
+        Some(index) => other.parameters.iter().nth(index).is_some_and(|parameter| parameter.annotation().is_some()),
+        None => other.returns.is_some(),
+    }
 }
 
 /// Returns the names in the forward references of an annotation, such as `Node` in `list['Node']`.
@@ -120,8 +158,7 @@ impl AnnotationCheck<'_> {
                 let has_dangling_reference = self.has_dangling_reference(annotation);
 
                 if !must_stay && (raises_name_error || has_dangling_reference) {
-                    let includes_equals = range.end() > annotation.end();
-                    self.edits.push((range, if includes_equals { "=" } else { "" }.to_owned()));
+                    self.edits.push(removal_of(annotation, range));
                 } else if raises_name_error || parts.iter().any(|part| may_fail(part, self.imports)) {
                     self.needs_lazy_annotations = true;
                 }

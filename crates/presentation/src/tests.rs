@@ -12,6 +12,16 @@ fn a_tidy_program_reads_as_people_write_it() {
 }
 
 #[test]
+fn a_model_adds_no_annotations() {
+    let original = "def f(a, b: List[int], c=1):\n    return a\n";
+    let written = "class P:\n    x: int\n\ndef g(a: int) -> int:\n    return a\n\n\
+                   def f(a: str, b: list[int], c: int = 1) -> float:\n    return g(a)\n";
+    let expected = "class P:\n    x: int\n\ndef g(a):\n    return a\n\ndef f(a, b: list[int], c=1):\n    return g(a)\n";
+    assert_eq!(annotations::without_added(written, original), expected);
+    assert_eq!(annotations::without_added(written, written), written);
+}
+
+#[test]
 fn tables_and_the_names_of_the_signature_are_given() {
     let program = "import re\nfrom typing import Any\nN = 7\ndef g(a):\n    return a\ndef f(a: Any):\n    weights = (7, 3, 1)\n    return re, g(a), zip(a, weights), N\nf.x = 1\n";
     let found = given(program, "f", &["'g'"], false);

@@ -3,7 +3,7 @@
 //! A rewrite must agree with the original on the calls in use and on fresh calls. On other inputs it may differ. Each
 //! error says why a rewrite is refused.
 
-use presentation::{new_numbers, split_records, with_imports};
+use presentation::{annotations, new_numbers, split_records, with_imports};
 use python::{
     AllowedImports, Module, dict_of, examples_code, imports_of, literals::repr::canonical, syntax::Nodes, with_module,
 };
@@ -28,8 +28,8 @@ pub fn function_of(program: &str, executed: &ExecutedFunction) -> Result<Functio
 
     // The inputs may need the imports of the original, so the new version gets them too.
     let original_imports = with_module(&original.program(), |module| module.imports()).unwrap_or_default();
-    let parsed =
-        with_module(&with_imports(program, &original_imports), |module| extract_function(module, original, &allowed));
+    let program = with_imports(&annotations::without_added(program, &original.program()), &original_imports);
+    let parsed = with_module(&program, |module| extract_function(module, original, &allowed));
     let mut function = parsed.map_err(|error| format!("it is not valid Python: {error}"))??;
     function.context = with_imports(&function.context, &original_imports);
 
