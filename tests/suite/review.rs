@@ -182,8 +182,10 @@ fn a_rewrite_that_is_not_the_same_function_is_refused() {
 
 #[test]
 fn a_rewrite_brings_no_annotations_into_the_prompt() {
-    let annotated = format!("from typing import List\n\n{}", CLEAN.replace("(numbers):", "(numbers: List[str]) -> str:"));
-    let scene = Scene::new(SPREAD, move |step, _| if step == "review" { review("11-99", &annotated) } else { "?".into() });
+    let annotated =
+        format!("from typing import List\n\n{}", CLEAN.replace("(numbers):", "(numbers: List[str]) -> str:"));
+    let scene =
+        Scene::new(SPREAD, move |step, _| if step == "review" { review("11-99", &annotated) } else { "?".into() });
     let sample = scene.run("out", "--review on").remove(0);
     assert!(sample.traits.rewritten && sample.completion.contains(CLEAN.trim_end()), "{sample:?}");
     assert!(!sample.prompt.contains("List") && !sample.completion.contains("typing"), "{sample:?}");

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use records::{
     Comparison, Example, ExecutedFunction, Execution, Mark, Origin,
-    review::{Attempt, PromptPlan, Review},
+    review::{Attempt, Judgement, PromptPlan, Review},
 };
 use replies::{Arguments, questions_in};
 
@@ -81,8 +81,14 @@ pub fn record_comparison(executed: &mut ExecutedFunction, plan: &PromptPlan, com
         _ => return Vec::new(),
     };
 
+    // A pushed call may be invalid. So it stays a test, unless a reviewer can judge whether a prompt may show it.
+    let judges_calls = review.has_judged(Judgement::Realistic);
     for &position in &difference.failed {
-        executed.executions[plan.rows[position]].mark = Some(Mark::FailedTest);
+        let call = &mut executed.executions[plan.rows[position]];
+        let is_pushed = call.mark == Some(Mark::Wide) && call.origin == Some(Origin::Search);
+        if judges_calls || !is_pushed {
+            call.mark = Some(Mark::FailedTest);
+        }
     }
     difference.fresh.iter().filter_map(to_counterexample).take(MAX_COUNTEREXAMPLES).collect()
 }

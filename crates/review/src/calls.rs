@@ -17,11 +17,8 @@ use records::{Call, Example, ExecutedFunction, Execution, Mark, Origin, Outcome,
 
 use crate::batch::NewCall;
 
-/// The writer may add this many calls.
-const MAX_ADDED: usize = 40;
-
-/// The prompt must show this many of the first added calls, because each of them shows a decision of the code.
-const MAX_DECISIVE: usize = 10;
+/// The writer may add this many calls. The prompt must show them, because each shows a decision of the code.
+const MAX_ADDED: usize = 10;
 
 /// A call that takes more bytes of JSON is not added, so that the record fits into a message.
 const MAX_ADDED_BYTES: usize = 4_000;
@@ -114,14 +111,11 @@ pub fn read_additions(executed: &mut ExecutedFunction, examples: &str) -> Additi
     Additions { calls: readable_entries.take(MAX_ADDED).collect(), narrow_generator: None }
 }
 
-/// Returns the calls that the writer has added. The first ones are marked, so that the prompt shows them.
+/// Returns the calls that the writer has added. They are marked, so that the prompt shows them.
 pub fn added_calls(additions: &Additions) -> Vec<NewCall> {
-    let to_new_call = |(position, arguments): (usize, &Call)| NewCall {
-        arguments: arguments.clone(),
-        origin: Origin::Model,
-        mark: if position < MAX_DECISIVE { Some(Mark::Needed) } else { None },
-    };
-    additions.calls.iter().enumerate().map(to_new_call).collect()
+    let to_new_call =
+        |arguments: &Call| NewCall { arguments: arguments.clone(), origin: Origin::Model, mark: Some(Mark::Needed) };
+    additions.calls.iter().map(to_new_call).collect()
 }
 
 /// Adds the results of the further calls to the record, drops the calls that are not needed, and counts the changes.

@@ -165,6 +165,17 @@ pub fn describe_narrowness(source: &str, calls: &[NewCall], program: &str) -> Op
     Some(format!("`generate_wide` is too narrow. In all calls together, {phrases}"))
 }
 
+/// Whether a generator has `generate_wide`, but none of its wide calls that return a value goes beyond the other calls.
+pub fn fails_to_widen(source: &str, executed: &ExecutedFunction) -> bool {
+    let ranges_of = |is_wide: bool| {
+        let returning = calls::in_use(executed).filter(|call| calls::returned_value(call).is_some());
+        wide::Ranges::of(
+            returning.filter(|call| (call.mark == Some(Mark::Wide)) == is_wide).map(|call| &call.arguments),
+        )
+    };
+    wide::is_wide(source) && ranges_of(true).beyond(&ranges_of(false)).is_empty()
+}
+
 /// *Stretches* a generator: adds a `generate_wide` for its narrow parameters, by heuristics and without a model.
 /// Returns `None` if the generator has that function already, or has no narrow parameters.
 pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> Option<String> {

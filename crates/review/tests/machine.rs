@@ -51,6 +51,9 @@ struct Script {
     mismatch: Option<String>,
     /// What the blind reader has got.
     prompts: Rc<RefCell<Vec<String>>>,
+    /// The reader's answers after so many are unusable.
+    usable_attempts: usize,
+    generator_source: String,
 }
 
 impl Default for Script {
@@ -71,6 +74,8 @@ impl Default for Script {
             scored: Rc::default(),
             mismatch: None,
             prompts: Rc::default(),
+            usable_attempts: usize::MAX,
+            generator_source: GENERATOR.into(),
         }
     }
 }
@@ -117,13 +122,16 @@ impl Script {
                 ("FIX", ReviewAnswer::Fix(self.rewrite.clone().map(|program| Fix { program, examples: None })))
             }
             Question::FurtherCalls(_) => ("FURTHER", ReviewAnswer::FurtherCalls(self.further_calls.clone())),
-            Question::Generator { .. } => {
-                ("GENERATOR", ReviewAnswer::Generator((!self.generators.is_empty()).then(|| GENERATOR.into())))
-            }
+            Question::Generator { .. } => (
+                "GENERATOR",
+                ReviewAnswer::Generator((!self.generators.is_empty()).then(|| self.generator_source.clone())),
+            ),
             Question::Rewrite(_) => ("REWRITE", ReviewAnswer::Rewrite(self.rewrite.clone())),
             Question::Attempt(prompt) => {
                 self.prompts.borrow_mut().push(prompt.clone());
-                ("ATTEMPT", ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions))))
+                let is_usable = self.prompts.borrow().len() <= self.usable_attempts;
+                let text = format!("```python\n{CODE}{}\n```", self.questions);
+                ("ATTEMPT", ReviewAnswer::Attempt(is_usable.then_some(text)))
             }
         }
     }
@@ -532,4 +540,45 @@ fn added_calls_must_be_shown_only_if_a_generator_gives_tests() {
         let needed = script.run().0.executions.iter().filter(|it| it.mark == Some(Mark::Needed)).count();
         assert_eq!(needed, expected);
     }
+}
+
+#[test]
+fn an_unusable_second_attempt_leaves_the_first_as_it_was() {
+    let script = Script { comparisons: vec![differs_for(&[50, 60])], usable_attempts: 1, ..Script::default() };
+    let (executed, steps) = script.run();
+    assert!(steps.ends_with("CALLS ATTEMPT"), "{steps}");
+    assert_eq!((review_of(&executed).attempt, review_of(&executed).is_open), (Attempt::Differed, true));
+}
+
+#[test]
+fn a_sample_is_not_reviewed_if_its_new_calls_got_no_judgement() {
+    for (keeps_further_calls, expected) in [(Some(true), true), (None, false)] {
+        let script = Script { keeps_further_calls, ..Script::default() }.with_generators(&[varied]);
+        assert_eq!(sample_of(script.run().0).traits.reviewed, expected);
+    }
+}
+
+#[test]
+fn a_pushed_test_that_nobody_can_judge_stays_a_test() {
+    let pushed_in =
+        |executed: &ExecutedFunction| executed.executions.iter().filter(|it| it.mark == Some(Mark::Wide)).count();
+    let play = |comparison| {
+        let mut script = Script { comparisons: vec![comparison, EQUAL], ..Script::default() };
+        script.opinion.untrusted = Judgements::only(Judgement::Realistic);
+        script.run().0
+    };
+
+    let passed = play(EQUAL);
+    let failed = Vec::from_iter(0..sample_of(passed.clone()).examples.len());
+    let differed = play(Comparison::Differs(Difference { fits_prompt: true, failed, ..Difference::default() }));
+    assert!(pushed_in(&passed) > 0);
+    assert_eq!(pushed_in(&differed), pushed_in(&passed));
+}
+
+#[test]
+fn a_generator_that_stays_narrow_gets_pushed_tests() {
+    let small: Generate = |seed| Ok((seed % 19).to_string());
+    let generator_source = format!("{GENERATOR}{}", GENERATOR.replace("generate", "generate_wide"));
+    let (executed, steps) = Script { generator_source, ..Script::default() }.with_generators(&[small, small]).run();
+    assert!(review_of(&executed).generator.is_some() && steps.contains("widen"), "{steps}");
 }

@@ -67,6 +67,11 @@ impl Answers {
         self.answered.iter().count()
     }
 
+    /// Whether the model has named a fault, and has left out one of the `wanted` judgements.
+    pub fn stops_at_fault_before(&self, wanted: Judgements) -> bool {
+        self.objections.iter().any(|judgement| judgement.fault().is_some()) && !wanted.without(self.answered).is_empty()
+    }
+
     /// Returns the opinion that follows from the `asked` judgements, or `None` if one that matters is missing. After a
     /// fault, none does. Neither does the name, which stays unless the model clearly objects.
     pub fn opinion(&self, asked: Judgements, listing: &Listing) -> Option<Opinion> {

@@ -5,7 +5,10 @@
 use llm::{CallError, Reply, Request, batch::TEST_STEP};
 use markup::without_reasoning;
 use queue::stage::StageError;
-use records::{Function, review::Listing};
+use records::{
+    Function,
+    review::{Judgements, Listing},
+};
 use replies::functions_in;
 use serde_json::{Map, Value, json};
 
@@ -71,6 +74,8 @@ pub struct Conversation<'a> {
     seed: u64,
     /// The length of the prompt prefix that is the same for all functions. See [`Request::fixed_bytes`].
     pub fixed_bytes: usize,
+    /// The judgements that the review test grades. An answer must have them even if it names a fault.
+    pub graded: Judgements,
     /// The prompt tokens of all requests so far.
     pub prompt_tokens: u64,
     /// The completion tokens of all requests so far.
@@ -91,6 +96,7 @@ impl<'a> Conversation<'a> {
             affinity: affinity_of(id),
             seed,
             fixed_bytes: 0,
+            graded: Judgements::default(),
             prompt_tokens: 0,
             completion_tokens: 0,
             is_cut_off: false,
@@ -113,15 +119,16 @@ impl<'a> Conversation<'a> {
         let is_usable = |text: &str| read(text).opinion(asked, listing).is_some();
 
         let Some(first_answer) = self.ask(&prompt, None, &is_usable).await? else { return Ok(Answers::default()) };
-        if self.is_usable {
-            return Ok(read(&first_answer));
+        let first = read(&first_answer);
+        if self.is_usable && !first.stops_at_fault_before(self.graded) {
+            return Ok(first);
         }
 
         let keys = Vec::from_iter(["reason"].into_iter().chain(asked.iter().map(opinion::label_of)));
         let follow_up = follow_up_prompt(&prompt, &first_answer, &keys);
         let second_answer = self.ask(&follow_up, Some(&schema_of(&keys)), &is_usable).await?;
 
-        let [first, second] = [first_answer, second_answer.unwrap_or_default()].map(|text| read(&text));
+        let second = read(&second_answer.unwrap_or_default());
         Ok(if self.is_usable || second.count() > first.count() { second } else { first })
     }
 

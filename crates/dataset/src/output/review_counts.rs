@@ -19,7 +19,7 @@ pub struct ReviewCounts {
     pub reviewed: u64,
     /// Functions whose review lacks some of the `untrusted` judgements.
     pub partly_reviewed: u64,
-    /// The judgements that a reviewer was not asked for, because it had failed their part of the review test.
+    /// The judgements that some review lacks. The reviewer has failed their part of the review test, or its answer was unusable.
     #[serde(skip_serializing_if = "Judgements::is_empty")]
     pub untrusted: Judgements,
     /// Functions in which the reviewer has found a fault.
@@ -70,7 +70,10 @@ impl ReviewCounts {
     /// Returns a sentence that says what the model could not judge, if there is anything.
     pub fn describe_untrusted(&self) -> Option<String> {
         (!self.untrusted.is_empty()).then(|| {
-            let subjects = self.untrusted.subjects();
+            let mut subjects = self.untrusted.subjects();
+            if self.reviewed > 0 && self.partly_reviewed > 0 {
+                subjects += &format!(" in {} of {} reviews", self.partly_reviewed, self.seen());
+            }
             format!(
                 "The model could not judge {subjects}, so only rules have checked that. --reviewer lets another model judge."
             )

@@ -132,10 +132,12 @@ fn take_mark(call: &mut Call) -> Option<Literal> {
     Literal::parse(&value)
 }
 
-/// Returns the generator's string constant `INPUTS`, a sentence that describes the valid inputs.
+/// Returns the generator's string constant `INPUTS`, a sentence that describes the valid inputs. The `...` of the request
+/// is none.
 pub fn inputs_sentence(generator: &str) -> Option<String> {
     let Literal::Str(text) = value_in(generator, "INPUTS")? else { return None };
-    Some(text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|sentence| !sentence.is_empty())
+    Some(text.split_whitespace().collect::<Vec<_>>().join(" "))
+        .filter(|sentence| sentence.contains(char::is_alphabetic))
 }
 
 #[cfg(test)]

@@ -54,7 +54,11 @@ impl Machine {
 
     /// `answer` is `None` if the reader gave none, or if it was cut off.
     pub(super) fn take_attempt(&self, executed: Executed, plan: Box<PromptPlan>, answer: Option<String>) -> Step {
-        let Some(answer) = answer else { return self.ask_about_prompt(executed) };
+        let Some(answer) = answer else {
+            // After an earlier attempt, the reviewer has seen the prompt already.
+            let is_first = executed.review.as_ref().is_none_or(|review| review.attempts == 0);
+            return if is_first { self.ask_about_prompt(executed) } else { end_review(executed) };
+        };
 
         let (questions, text) =
             attempt::split_off_questions(&answer, &plan.function_name, &executed.function.parameters);
@@ -153,10 +157,14 @@ impl Machine {
         ask(executed, Asked::Evidence, Question::Judge { listing, judgements })
     }
 
-    /// `opinion` is `None` if the reviewer's answer was unusable.
+    /// `opinion` is `None` if the reviewer's answer was unusable. The sample then shows calls that nobody has judged.
     pub(super) fn take_second_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
         match opinion {
-            None => self.update_prompt(executed, None),
+            None => {
+                let review = executed.review.get_or_insert_default();
+                review.untrusted = review.untrusted.with(Judgement::Realistic);
+                self.update_prompt(executed, None)
+            }
             Some(Opinion { fault: None, kept, .. }) => self.update_prompt(executed, Some(&kept)),
             Some(Opinion { fault, .. }) => {
                 executed.review.get_or_insert_default().fault = fault;

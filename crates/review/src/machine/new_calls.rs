@@ -158,6 +158,10 @@ impl Machine {
         }
         calls::add_reviewed(&mut updated, added);
         generated_calls::add(&mut updated, wide::combined(&generator.source), generated_or_found, screened_count);
+
+        if generator_checks::fails_to_widen(&generator.source, &updated) {
+            return self.widen(updated, AfterWidening::Rewrite);
+        }
         self.ask_for_rewrite(updated)
     }
 

@@ -1,4 +1,4 @@
-//! Gives wide tests to a function that has no generator, whether or not a model has reviewed it. See [`Widening`].
+//! Gives wide tests to a function that has no generator or only a narrow one, whether or not a model has reviewed it. See [`Widening`].
 
 use assemble::review::is_worth_reviewing;
 

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use config::{Config, File, FileFormat};
 use records::{
     reason::Reason,
-    review::{Judgement, Listing},
+    review::{Judgement, Judgements, Listing},
 };
 use serde::Deserialize;
 
@@ -60,6 +60,12 @@ impl ExamCase {
             _ => return None,
         };
         Some(answers.objects(judgement) == Some(expected))
+    }
+
+    /// The judgements for which this function counts.
+    pub fn graded(&self) -> Judgements {
+        let counts = |judgement: &Judgement| self.is_judged_rightly(*judgement, &Answers::default()).is_some();
+        Judgements::ALL.iter().filter(counts).fold(Judgements::default(), Judgements::with)
     }
 
     fn keeps_right_calls(&self, kept: &[usize]) -> bool {

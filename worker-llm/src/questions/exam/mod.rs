@@ -79,6 +79,7 @@ async fn ask_patiently(case: &ExamCase, model: &ModelWriter, seed: u64) -> Resul
 
 async fn ask(case: &ExamCase, model: &ModelWriter, seed: u64) -> Result<ExamReply, StageError> {
     let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, &case.name, seed);
+    conversation.graded = case.graded();
     let variables = PromptVariables { asked: Judgements::ALL, ..PromptVariables::default() };
 
     let answers = conversation.ask_for_judgements(&case.name, &case.listing(), variables).await?;
