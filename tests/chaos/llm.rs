@@ -33,6 +33,8 @@ pub enum Condition {
     Nonsense,
     /// It is a gateway that takes three back ends in turn, two of which refuse every request.
     Flapping,
+    /// It fails on every request with a JSON schema.
+    WithoutSchemas,
     /// It never answers a review.
     Slow,
     /// Its context holds no review.
@@ -231,7 +233,9 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
     while behaviour().condition == Condition::Hanging {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    if behaviour().condition == Condition::Failing || request.get(CRASHING_FIELD).is_some() {
+    let fails_on_schema =
+        behaviour().condition == Condition::WithoutSchemas && request.get("response_format").is_some();
+    if behaviour().condition == Condition::Failing || fails_on_schema || request.get(CRASHING_FIELD).is_some() {
         return Err(StatusCode::INTERNAL_SERVER_ERROR.into());
     }
     if request.get(REFUSED_FIELD).is_some() {

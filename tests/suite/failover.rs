@@ -287,8 +287,7 @@ fn a_worker_whose_server_takes_no_schemas_leaves_them_to_another() {
         seen.lock().expect("no panic").push(body.clone());
         Ok(complete(body))
     });
-    let annotated =
-        (1..=8).map(|number| Course::Kept.numbered(number).source().replace("(items)", "(items: list[int])"));
+    let annotated = (1..=8).map(|number| Course::Kept.numbered(number).annotated_source());
     testing::script::write_files(&fleet.scene.path().join("typed"), annotated);
 
     let _workers = [
@@ -301,6 +300,43 @@ fn a_worker_whose_server_takes_no_schemas_leaves_them_to_another() {
 
     assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 8);
     assert!(!bodies.lock().expect("no panic").iter().any(|body| body.contains("kept_")));
+}
+
+#[test]
+fn a_server_that_fails_on_schemas_gets_no_more_of_them_and_status_names_it() {
+    let fleet = Fleet::with_functions(1);
+    let annotated = (1..=50).map(|number| Course::Kept.numbered(number).annotated_source());
+    testing::script::write_files(&fleet.scene.path().join("typed"), annotated);
+
+    let (complete, failures) = (Arc::clone(&fleet.scene.complete), Arc::new(AtomicUsize::new(0)));
+    let counted = Arc::clone(&failures);
+    let failing = chat::serve(async move |body: String| {
+        if body.contains("json_schema") && body.contains("kept_") {
+            counted.fetch_add(1, Ordering::SeqCst);
+            return Err(StatusCode::INTERNAL_SERVER_ERROR);
+        }
+        Ok(complete(body))
+    });
+    let (complete, may_end) = (Arc::clone(&fleet.scene.complete), Arc::new(AtomicBool::new(false)));
+    let is_open = Arc::clone(&may_end);
+    let sound = chat::serve(async move |body: String| {
+        while body.contains("kept_50") && !is_open.load(Ordering::SeqCst) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        complete(body)
+    });
+
+    let _workers = [
+        fleet.worker("worker-llm", &format!("--model any --llm-url {failing},{sound} --concurrency 2")),
+        fleet.worker("worker-exec", ""),
+    ];
+    let mut run = fleet.start(&format!("run typed --fleet --out out --structured json {ONE_REQUEST_EACH}"));
+    fleet.wait_for_status("", &format!("{failing}: it does not answer requests with a JSON schema"));
+    may_end.store(true, Ordering::SeqCst);
+
+    assert_eq!(run.wait(DEADLINE), Some(0));
+    assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 50);
+    assert!(failures.load(Ordering::SeqCst) <= 10, "{failures:?}");
 }
 
 #[test]

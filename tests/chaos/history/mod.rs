@@ -56,9 +56,8 @@ fn play(context: &mut CaseContext) -> Result<CaseReport, String> {
 }
 
 fn play_schedule(context: &CaseContext, schedule: &Schedule) -> Result<CaseReport, String> {
-    let job = Job { flags: "--mutants 0", ..Job::of_courses(&COURSES) };
     let work = Work {
-        job,
+        job: job_for(schedule),
         neighbour: None,
         llm: Llm::with_model(schedule.model, Duration::ZERO),
         sandbox: testing::sandbox(),
@@ -87,4 +86,13 @@ fn play_schedule(context: &CaseContext, schedule: &Schedule) -> Result<CaseRepor
     }
     audit::check(&stage)?;
     Ok(CaseReport { repeated_requests: stage.answers().len() - stage.distinct_answers(), ..report })
+}
+
+fn job_for(schedule: &Schedule) -> Job {
+    if !schedule.has_condition(Condition::WithoutSchemas) {
+        return Job { flags: "--mutants 0", ..Job::of_courses(&COURSES) };
+    }
+
+    let sources = COURSES.iter().zip(70..).map(|(course, number)| course.numbered(number).annotated_source());
+    Job { flags: "--mutants 0 --writer openai --structured json", ..Job::of(sources.collect()) }
 }

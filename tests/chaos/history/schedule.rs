@@ -142,6 +142,12 @@ impl Schedule {
                 schedule.faults.push(Fault { kind, start_s, end_s: start_s + LONG_FAULT_S });
             }
         }
+
+        // The plan has schemas by then, and the first worker is fast enough to send them all. Later faults take priority.
+        if has_second_worker && !begins_with_faults && rate_limit != Some(6) && random.chance(60) {
+            let kind = FaultKind::Server(2, Condition::WithoutSchemas);
+            schedule.faults.insert(0, Fault { kind, start_s: 0, end_s: NEVER_S });
+        }
         schedule
     }
 

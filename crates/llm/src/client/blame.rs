@@ -10,7 +10,6 @@
 //! | fails | fails | the server | no client uses the server until it works again |
 
 use std::{
-    hash::{BuildHasher as _, RandomState},
     sync::atomic::Ordering,
     time::{Duration, Instant},
 };
@@ -21,6 +20,7 @@ use tokio::time::sleep;
 use super::{CallError, Client, Request, unavailable};
 use crate::{
     error::RequestError,
+    health::random_number,
     http::Endpoint,
     pool::{PooledServer, SetbackCause},
     rate_limiter::Reservation,
@@ -245,11 +245,7 @@ impl Client {
     /// Returns a canary that stands in for `request`.
     fn canary_for(&self, request: &Request) -> Request {
         let mut canary = self.canary.clone();
-
-        // The seed is random, because a gateway with a cache would answer a repeated canary even while the server
-        // behind it fails. Servers read the seed as a signed 32-bit number, so the shift keeps only 31 bits.
-        let seed = RandomState::new().hash_one(0) >> 33;
-        canary.body.insert("seed".into(), seed.into());
+        canary.body.insert("seed".into(), random_number().into());
 
         // The tools are the same in all requests of a command, so they count as its settings.
         if let Some(tools) = request.body.get("tools") {

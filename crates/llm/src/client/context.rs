@@ -3,17 +3,19 @@
 //! Some servers refuse such a request. vLLM and llama.cpp end the answer early, and Ollama shows the model only a part of
 //! the prompt.
 
-use std::{
-    hash::{BuildHasher as _, RandomState},
-    sync::atomic::{AtomicBool, Ordering},
-};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use runtime::timers;
 use tokio::time::timeout;
 
 use super::{CallError, Client, Reply, Request, unavailable};
-use crate::{error::RequestError, health::is_same_model, http::Endpoint, pool::PooledServer};
+use crate::{
+    error::RequestError,
+    health::{is_same_model, random_number},
+    http::Endpoint,
+    pool::PooledServer,
+};
 
 /// The usual sizes of a context are multiples of this number of tokens.
 const CONTEXT_SIZE_STEP: u64 = 256;
@@ -139,8 +141,7 @@ impl Client {
     /// that shows that it truncates the prompt.
     async fn ignores_start_of_prompt(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> bool {
         // The words begin with a random number, because some servers do not count a start that they have cached.
-        let number = RandomState::new().hash_one(0) >> 32;
-        let mut longer_request = request.with_start(&format!("{number}. Read all of this text.\n\n"));
+        let mut longer_request = request.with_start(&format!("{}. Read all of this text.\n\n", random_number()));
         longer_request.change_limit(|_| 1);
 
         let result = self.send(endpoint, &longer_request).await;

@@ -196,7 +196,7 @@ impl Client {
     }
 
     /// Whether the servers have lately failed on or refused all requests of this step.
-    pub fn is_too_slow_for(&self, step: &str) -> bool {
+    pub fn is_too_slow_for(&self, step: &'static str) -> bool {
         self.pool.is_too_slow_for(step)
     }
 

@@ -45,7 +45,7 @@ impl Client {
         }
 
         server.record_answer(sent_at);
-        server.record_step_answer(request.step);
+        server.record_answer_to(request);
         server.endpoint.traffic().end_streak(|| request.hash());
 
         if let Some(problem) = self.detect_cut_prompt(&server.endpoint, request, &reply).await {

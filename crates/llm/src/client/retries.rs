@@ -16,7 +16,7 @@ use super::{
 use crate::{
     budget::Usage,
     error::RequestError,
-    pool::{PooledServer, ServerPool, SlotLease},
+    pool::{PooledServer, RequestKind, ServerPool, SlotLease},
     rate_limiter::Reservation,
 };
 
@@ -268,6 +268,10 @@ impl Client {
             Blame::ServerOrRun => {}
             Blame::Undecided => {
                 pending.failures.push(server);
+                // Another server may take the request now, so each try counts.
+                if RequestKind::all_of(request).any(|kind| kind == RequestKind::WithSchema) {
+                    server.record_failure(RequestKind::WithSchema, error.to_string());
+                }
                 // Waiting does not help against a refusal, and the caller may have a simpler request.
                 if self.may_fall_back(request, error) {
                     self.count_retry(server);
@@ -278,8 +282,8 @@ impl Client {
                 let is_about_size = error.is_too_long
                     || error.is_rate_limit()
                     || (error.is_refusal() && self.has_raised_limit(request));
-                if !is_about_size {
-                    server.record_step_failure(request.step, error.to_string());
+                for kind in RequestKind::all_of(request).filter(|_| !is_about_size) {
+                    server.record_failure(kind, error.to_string());
                 }
                 pending.give_up_on(server, error.blamed_on_request());
                 return Ok(AfterTry::RetryAtOnce);

@@ -99,7 +99,7 @@ impl Client {
             let is_tested = self.has_solved_easy_task() && !(has_alternative && server.works());
             let is_broken = if is_tested {
                 // The box keeps this rare work out of the future of every request.
-                Box::pin(self.fails_easy_requests(server, pending.request.limit())).await
+                !matches!(Box::pin(self.find_nonsense(server, pending.request.limit())).await, Ok(None))
             } else {
                 has_alternative
             };
@@ -137,21 +137,19 @@ impl Client {
         Ok(AfterTry::Return(Box::new(reply)))
     }
 
-    /// Whether a server that counts as broken fails the easy requests too. Requests that meet it meanwhile share the finding.
-    async fn fails_easy_requests(&self, server: &PooledServer, limit: Option<u64>) -> bool {
+    /// Describes the problem if a server solves none of the easy requests.
+    async fn find_nonsense(&self, server: &PooledServer, limit: Option<u64>) -> Result<Option<String>, RequestError> {
         let asked_at = Instant::now();
-        let mut last_failure = server.last_nonsense.lock().await;
-        if last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at) {
-            return true;
-        }
 
-        let problem = match self.send_easy_requests(server, limit).await {
-            Ok(None) => return false,
-            Ok(Some(problem)) => problem,
-            Err(error) => error.to_string(),
-        };
-        *last_failure = Some((Instant::now(), problem));
-        true
+        // The requests that meet the same server meanwhile share one finding. Beside a server that works, an older finding
+        // stands too, because further easy requests would delay this one and use up the rate limit.
+        let mut last_failure = server.last_nonsense.lock().await;
+        let can_go_elsewhere = server.gives_nothing_usable() && self.pool.has_working_server();
+        let is_known = last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at || can_go_elsewhere);
+        if !is_known {
+            *last_failure = self.send_easy_requests(server, limit).await?.map(|problem| (Instant::now(), problem));
+        }
+        Ok(last_failure.as_ref().map(|(_, problem)| problem.clone()))
     }
 
     fn has_solved_easy_task(&self) -> bool {
@@ -167,19 +165,8 @@ impl Client {
     /// there. `limit` is the token limit of the request that waits for the finding.
     pub(super) async fn look_for_sense(&self, lease: SlotLease<'_>, limit: Option<u64>) -> Result<(), RequestError> {
         let server = lease.server;
-        let asked_at = Instant::now();
-
-        // The requests that meet the same server meanwhile share one finding. Beside a server that works, an older finding
-        // stands too, because further easy requests would delay this one and use up the rate limit.
-        let mut last_failure = server.last_nonsense.lock().await;
-        let can_go_elsewhere = server.gives_nothing_usable() && self.pool.has_working_server();
-        let is_known = last_failure.as_ref().is_some_and(|(found_at, _)| *found_at > asked_at || can_go_elsewhere);
-        if !is_known {
-            let Some(problem) = self.send_easy_requests(server, limit).await? else { return Ok(()) };
-            *last_failure = Some((Instant::now(), problem));
-        }
-        let problem = last_failure.as_ref().map(|(_, problem)| problem.clone()).unwrap_or_default();
-        drop((last_failure, lease));
+        let Some(problem) = self.find_nonsense(server, limit).await? else { return Ok(()) };
+        drop(lease);
 
         // Any usable answer counts, also one to a request that is still under way.
         while !server.has_made_sense() && server.own_requests() > 0 {

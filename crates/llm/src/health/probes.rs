@@ -172,7 +172,7 @@ fn ping_result_of_error(error: &RequestError, has_clients: bool) -> PingResult {
     }
 }
 
-/// Each probe has a random number in its prompt. A gateway with a cache would answer a repeated prompt even while the
+/// Each probe has a random number in its prompt or seed. A gateway with a cache would answer a repeated request even while the
 /// server behind it fails.
 pub(crate) fn random_number() -> u64 {
     RandomState::new().hash_one(0) % 1_000_000

@@ -38,6 +38,9 @@ const MAX_REFUSALS: u32 = 3;
 /// A server is too slow for a step once it has failed on this many of its requests in a row.
 const MAX_STEP_FAILURES: u32 = 2;
 
+/// A server takes no schemas once this many tries of requests with one have failed in a row.
+const MAX_SCHEMA_FAILURES: u32 = 6;
+
 const RATE_LIMITED: &str = "it limits the rate of requests (HTTP 429)";
 const REFUSES_ALL: &str = "it has refused every request for two minutes";
 
@@ -70,20 +73,36 @@ struct RequestHistory {
     /// When the first rate limit after the last answer came.
     rate_limited_since: Option<Instant>,
     setback: Option<Setback>,
-    step_failures: HashMap<&'static str, StepFailures>,
+    failures: HashMap<RequestKind, FailuresInRow>,
 }
 
-/// The requests of one step on which the server has failed in a row.
+/// Requests on all of which a server may fail, although it answers others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum RequestKind {
+    WithSchema,
+    OfStep(&'static str),
+}
+
+impl RequestKind {
+    /// The kinds to which a request belongs. One without a step only tests a server, and belongs to none.
+    pub fn all_of(request: &Request) -> impl Iterator<Item = Self> {
+        let with_schema = request.step.filter(|_| request.has_schema()).map(|_| Self::WithSchema);
+        request.step.map(Self::OfStep).into_iter().chain(with_schema)
+    }
+}
+
+/// The requests of one kind on which the server has failed in a row.
 #[derive(Debug)]
-struct StepFailures {
+struct FailuresInRow {
     count: u32,
     last_at: Instant,
     last_error: String,
 }
 
-impl StepFailures {
-    fn are_lasting(&self) -> bool {
-        self.count >= MAX_STEP_FAILURES && self.last_at.elapsed() < timers::SLOW_STEP_PAUSE.get()
+impl FailuresInRow {
+    fn are_lasting(&self, kind: RequestKind) -> bool {
+        let max_count = if kind == RequestKind::WithSchema { MAX_SCHEMA_FAILURES } else { MAX_STEP_FAILURES };
+        self.count >= max_count && self.last_at.elapsed() < timers::SLOW_STEP_PAUSE.get()
     }
 }
 
@@ -236,22 +255,18 @@ impl PooledServer {
         }
     }
 
-    /// Records that the server has answered a request of this step.
-    pub fn record_step_answer(&self, step: Option<&'static str>) {
-        if let Some(step) = step {
-            self.history.lock().step_failures.remove(step);
+    /// Records that the server answers requests like this one.
+    pub fn record_answer_to(&self, request: &Request) {
+        for kind in RequestKind::all_of(request) {
+            self.history.lock().failures.remove(&kind);
         }
     }
 
-    /// Records that a request of this step was given up, because the server kept failing on it or refusing it.
-    pub fn record_step_failure(&self, step: Option<&'static str>, last_error: String) {
-        let Some(step) = step else { return };
-
+    /// Records that the server has failed on a request of this kind, or has refused it.
+    pub fn record_failure(&self, kind: RequestKind, last_error: String) {
         let mut history = self.history.lock();
-        let earlier_count = history.step_failures.get(step).map_or(0, |failures| failures.count);
-        history
-            .step_failures
-            .insert(step, StepFailures { count: earlier_count + 1, last_at: Instant::now(), last_error });
+        let count = 1 + history.failures.get(&kind).map_or(0, |failures| failures.count);
+        history.failures.insert(kind, FailuresInRow { count, last_at: Instant::now(), last_error });
     }
 
     /// Records that the server gets too many requests. All clients then send fewer, and wait for as long as the server
@@ -404,16 +419,22 @@ impl PooledServer {
         !self.is_excluded() && has_worked && problem.since.elapsed() < timers::SERVER_MEMORY.get()
     }
 
-    pub(super) fn is_too_slow_for(&self, step: Option<&str>) -> bool {
-        step.is_some_and(|step| self.history.lock().step_failures.get(step).is_some_and(StepFailures::are_lasting))
+    /// Whether the server has lately failed on all requests of this kind.
+    pub(super) fn fails_on(&self, kind: RequestKind) -> bool {
+        self.history.lock().failures.get(&kind).is_some_and(|failures| failures.are_lasting(kind))
     }
 
-    /// If the server fails on all requests of some step, returns its address and the reason.
-    pub(super) fn failing_step(&self) -> Option<String> {
+    /// If the server fails on all requests of some kind, returns its address and the reason.
+    pub(super) fn failing_kind(&self) -> Option<String> {
         let history = self.history.lock();
-        let lasting = history.step_failures.iter().filter(|(_, failures)| failures.are_lasting());
-        let (step, StepFailures { last_error, .. }) = lasting.min_by_key(|(step, _)| **step)?;
-        Some(format!("{}: it does not answer the requests of the step `{step}`: {last_error}", self.endpoint.url))
+        let lasting = history.failures.iter().filter(|(kind, failures)| failures.are_lasting(**kind));
+        let (kind, FailuresInRow { last_error, .. }) = lasting.min_by_key(|(kind, _)| **kind)?;
+
+        let requests = match kind {
+            RequestKind::WithSchema => "requests with a JSON schema".to_owned(),
+            RequestKind::OfStep(step) => format!("the requests of the step `{step}`"),
+        };
+        Some(format!("{}: it does not answer {requests}: {last_error}", self.endpoint.url))
     }
 
     /// Whether the server will not work for this client until a person repairs something.

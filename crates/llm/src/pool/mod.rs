@@ -2,7 +2,7 @@
 //! loaded one that works for that client.
 //!
 //! `member` keeps track of whether one server works for the client. If a server keeps failing on the requests of one
-//! step, it gets that step's requests only when no other server is left. `usability` finds a server that answers with
+//! kind, it gets these only when no other server is left. `usability` finds a server that answers with
 //! nonsense.
 
 mod member;
@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use records::fleet::ServerLoad;
 
 pub(crate) use self::{
-    member::{PooledServer, SetbackCause, SlotLease},
+    member::{PooledServer, RequestKind, SetbackCause, SlotLease},
     usability::{OpinionCredit, Suspicion},
 };
 use crate::{
@@ -72,13 +72,13 @@ impl ServerPool {
     /// own order of the servers. For any other, the server with the smallest share of its slots in use is best. A server
     /// that refuses requests comes last, because its quick refusals leave it with the lowest load.
     ///
-    /// Servers that are too slow for the step are skipped, unless all others are resting.
+    /// Servers that fail on such requests are skipped, unless all others are resting.
     fn best_for(&self, request: &Request, is_allowed: &impl Fn(&PooledServer) -> bool) -> Option<&PooledServer> {
-        let is_quick = |server: &PooledServer| !server.is_too_slow_for(request.step);
+        let is_able = |server: &PooledServer| !RequestKind::all_of(request).any(|kind| server.fails_on(kind));
         let allowed = || self.members().filter(|server| is_allowed(server));
-        let has_quick_server = allowed().any(|server| is_quick(server) && !server.is_resting());
+        let has_able_server = allowed().any(|server| is_able(server) && !server.is_resting());
 
-        let candidates = allowed().filter(|server| is_quick(server) || !has_quick_server);
+        let candidates = allowed().filter(|server| is_able(server) || !has_able_server);
         let penalty = |server: &PooledServer| if server.is_refusing() { 1.0 } else { 0.0 };
         let cost_of = |server: &PooledServer| {
             let load = server.poll_load()?;
@@ -128,7 +128,7 @@ impl ServerPool {
 
     /// The servers that fail, each with the reason.
     pub fn failing(&self) -> Vec<String> {
-        let describe = |server: &PooledServer| server.failure_message().or_else(|| server.failing_step());
+        let describe = |server: &PooledServer| server.failure_message().or_else(|| server.failing_kind());
         self.members().filter_map(describe).collect()
     }
 
@@ -137,9 +137,9 @@ impl ServerPool {
     }
 
     /// Whether some servers work, and all of those are too slow for a step.
-    pub fn is_too_slow_for(&self, step: &str) -> bool {
+    pub fn is_too_slow_for(&self, step: &'static str) -> bool {
         let mut working = self.members().filter(|server| server.works()).peekable();
-        working.peek().is_some() && working.all(|server| server.is_too_slow_for(Some(step)))
+        working.peek().is_some() && working.all(|server| server.fails_on(RequestKind::OfStep(step)))
     }
 
     /// How long all servers have been failing. `None` if one of them works, or may be tried again.

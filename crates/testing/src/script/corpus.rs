@@ -90,6 +90,11 @@ impl Subject {
         }
     }
 
+    /// Like [`Self::source`], with the annotation that a JSON schema for its inputs needs.
+    pub fn annotated_source(self) -> String {
+        self.source().replace("(items)", "(items: list[int])")
+    }
+
     /// The code that its author meant.
     pub fn without_bug(self) -> String {
         let name = self.name();
