@@ -41,7 +41,7 @@ fn the_test_of_the_model_costs_no_round() {
     let mut scene = scene();
     let usual = Arc::clone(&scene.complete);
     scene.complete = Arc::new(move |body| match body.contains("You judge") {
-        true => json!({ "choices": [{ "message": { "content": "verdict: buggy\nreason: No." } }] }).to_string(),
+        true => crate::chat::reply("verdict: buggy\nreason: No.\nmask: no\ndrop: none"),
         false => usual(body),
     });
     let model = Provider::start(&scene, |_, _| Fate::Answered);

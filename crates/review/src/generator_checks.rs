@@ -168,7 +168,7 @@ pub fn describe_narrowness(source: &str, calls: &[NewCall], program: &str) -> Op
 /// Whether a generator has `generate_wide`, but none of its wide calls that return a value goes beyond the other calls.
 pub fn fails_to_widen(source: &str, executed: &ExecutedFunction) -> bool {
     let ranges_of = |is_wide: bool| {
-        let returning = calls::in_use(executed).filter(|call| calls::returned_value(call).is_some());
+        let returning = calls::in_use(executed).filter(|call| returned_value(call).is_some());
         wide::Ranges::of(
             returning.filter(|call| (call.mark == Some(Mark::Wide)) == is_wide).map(|call| &call.arguments),
         )

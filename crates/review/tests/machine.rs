@@ -553,7 +553,8 @@ fn an_unusable_second_attempt_leaves_the_first_as_it_was() {
 #[test]
 fn a_sample_is_not_reviewed_if_its_new_calls_got_no_judgement() {
     for (keeps_further_calls, expected) in [(Some(true), true), (None, false)] {
-        let script = Script { keeps_further_calls, ..Script::default() }.with_generators(&[varied]);
+        let further_calls = Some("examples = [dict(x=200)]".into());
+        let script = Script { keeps_further_calls, further_calls, ..Script::default() }.with_generators(&[varied]);
         assert_eq!(sample_of(script.run().0).traits.reviewed, expected);
     }
 }
