@@ -7,10 +7,9 @@ use std::{
         Arc, Mutex,
         atomic::{AtomicU64, Ordering},
     },
-    time::Duration,
 };
 
-use crate::held_messages::HeldMessages;
+use crate::held_messages::{HeldMessages, Hold};
 
 /// Something that the broker sends after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,7 +35,7 @@ pub struct BrokerEvents {
     counts: Mutex<BTreeMap<BrokerEvent, u64>>,
     /// How many of the next deliveries to drop.
     pub deliveries_to_drop: AtomicU64,
-    longest_hold_ms: AtomicU64,
+    longest_hold: Mutex<Hold>,
 }
 
 impl BrokerEvents {
@@ -45,8 +44,8 @@ impl BrokerEvents {
     }
 
     /// The longest time for which a client has left a message unacknowledged.
-    pub fn longest_hold(&self) -> Duration {
-        Duration::from_millis(self.longest_hold_ms.load(Ordering::SeqCst))
+    pub fn longest_hold(&self) -> Hold {
+        self.longest_hold.lock().expect("nobody panics in here").clone()
     }
 
     fn add(&self, event: BrokerEvent) {
@@ -126,7 +125,8 @@ impl FrameFilter {
         // The broker's acknowledgements are about published messages, not about held ones.
         if self.is_from_client || !matches!(method, (60, 80 | 120)) {
             let hold = self.held.lock().expect("nobody panics in here").note_method(channel, method, payload);
-            events.longest_hold_ms.fetch_max(hold.as_millis() as u64, Ordering::SeqCst);
+            let mut longest_hold = events.longest_hold.lock().expect("nobody panics in here");
+            *longest_hold = hold.max(longest_hold.clone());
         }
         if self.is_from_client {
             return false;

@@ -340,6 +340,29 @@ fn a_server_that_fails_on_schemas_gets_no_more_of_them_and_status_names_it() {
 }
 
 #[test]
+fn status_names_the_failing_server_of_a_worker_that_is_still_starting() {
+    let fleet = Fleet::with_functions(1);
+    let complete = Arc::clone(&fleet.scene.complete);
+    let limited = chat::serve(async move |body: String| {
+        let is_test_at_start = serde_json::from_str::<Value>(&body).expect("JSON")["max_tokens"] == 1;
+        let refusal = (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "200")]);
+        if is_test_at_start { Ok(complete(body)) } else { Err(refusal) }
+    });
+    // The worker starts until this server has answered the easy task.
+    let complete = Arc::clone(&fleet.scene.complete);
+    let slow = chat::serve(async move |body: String| {
+        if body.contains("Write three example inputs") { std::future::pending().await } else { complete(body) }
+    });
+
+    let _workers = [
+        fleet.worker("worker-llm", &format!("--model any --llm-url {limited},{slow}")),
+        fleet.worker("worker-exec", ""),
+    ];
+    let _run = fleet.start(&format!("run corpus --fleet --out out --structured json {ONE_REQUEST_EACH}"));
+    fleet.wait_for_status("", &format!("{limited}: the LLM server limits the rate"));
+}
+
+#[test]
 fn a_weak_model_on_the_only_worker_pays_for_no_answer_twice() {
     let fleet = Fleet::with_functions(16);
     let (complete, bodies) = (Arc::clone(&fleet.scene.complete), Arc::new(Mutex::new(Vec::new())));

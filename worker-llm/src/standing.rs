@@ -3,7 +3,10 @@
 //! The worker follows the run's plan. It brings only its servers, and tells the run in an `Offer` which models they
 //! have.
 
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{
+    Arc, OnceLock, Weak,
+    atomic::{AtomicBool, Ordering},
+};
 
 use llm::{
     Client,
@@ -133,8 +136,10 @@ pub(crate) struct RunSpending {
     budget: Mutex<Option<Budget>>,
     /// The servers on which it is spent.
     servers: OnceLock<SharedServers>,
-    /// The writer that takes the review test, if this worker was chosen for it. `status` shows that writer's servers.
-    examiner: Mutex<Weak<Writer>>,
+    /// The writer of that attempt. While the worker is starting, `status` shows its servers.
+    writer: Mutex<Weak<Writer>>,
+    /// Whether this worker was chosen for the review test.
+    is_examiner: AtomicBool,
 }
 
 impl RunSpending {
@@ -177,9 +182,8 @@ impl Resources for LlmResources {
 
         let servers = spending.servers.get_or_init(|| self.servers.for_run(&order.run.account));
         let writer = Writer::start_in_fleet(&settings, servers, budget, metrics.clone()).await?;
-        if order.is_examiner {
-            *spending.examiner.lock() = Arc::downgrade(&writer);
-        }
+        *spending.writer.lock() = Arc::downgrade(&writer);
+        spending.is_examiner.store(order.is_examiner, Ordering::SeqCst);
         let offer = self.make_offer(order, &writer).await?;
 
         Ok(Follower {
@@ -200,7 +204,7 @@ impl Resources for LlmResources {
     }
 
     fn servers_of_review_test(spending: &RunSpending) -> Vec<ServerLoad> {
-        let writer = spending.examiner.lock().upgrade();
+        let writer = spending.writer.lock().upgrade().filter(|_| spending.is_examiner.load(Ordering::SeqCst));
         let reviewer = writer.as_ref().and_then(|writer| writer.model(Role::Reviewer));
         reviewer.map(|reviewer| reviewer.client().server_loads()).unwrap_or_default()
     }
@@ -210,11 +214,14 @@ impl Resources for LlmResources {
         report.usage = json!(WorkerUsage { usage: spending.total(), adaptations });
         report.server_groups = stage.map(LlmWorker::server_groups).unwrap_or_default();
 
-        // A worker may be starting for minutes, while its server loads or hangs.
+        // A worker may be starting for minutes, while its server loads, hangs or refuses the first requests.
         if report.state == WorkerState::Starting
             && let Some(servers) = spending.servers.get()
         {
-            report.failing_servers = servers.failing();
+            report.failing_servers = match spending.writer.lock().upgrade() {
+                Some(writer) => writer.clients().flat_map(Client::failing_servers).collect(),
+                None => servers.failing(),
+            };
         }
         if let Some(reason) = stage.and_then(|stage| reason_to_halt(&stage.writer)) {
             report.state = WorkerState::Halted(reason);

@@ -23,9 +23,9 @@ pub fn check(stage: &Stage) -> Result<(), String> {
     check_bill(stage)?;
     check_rate_limit(stage)?;
 
-    let longest_hold = stage.context.proxy.broker_events().longest_hold();
+    let (longest_hold, queue) = stage.context.proxy.broker_events().longest_hold();
     if longest_hold >= timers::CONSUMER_TIMEOUT.at_speed(FAST_TIMERS) {
-        return Err(format!("a message was held for {:?} of the fleet's time", longest_hold * FAST_TIMERS));
+        return Err(format!("a message of {queue} was held for {:?} of the fleet's time", longest_hold * FAST_TIMERS));
     }
     Ok(())
 }
