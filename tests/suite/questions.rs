@@ -75,7 +75,7 @@ fn questions_take_deep_and_different_paths_for_one_request() {
 
     assert_eq!(scene.asked("inputs").len(), 1);
     assert!(scene.asked("test").is_empty() && scene.asked("review").is_empty());
-    assert!(samples.iter().all(|sample| sample.prompt.contains("code block")));
+    assert!(samples.iter().all(|sample| sample.prompt.contains("</answer>")));
     let report = fs::read_to_string(scene.path().join("out/report.html")).expect("a report");
     assert!(
         report.contains("steps &gt;= 6") && !report.contains("make-test") && !report.contains("No model has reviewed")
@@ -262,7 +262,10 @@ fn tools_tell_the_tasks_apart() {
     scene.run("run", "--writer openai --review off --task deduction");
 
     // Without the sandbox's check, an echo wins the abduction.
-    let said = printed(folder, "assemble run --task deduction,abduction --out out");
+    let said = expect_exit(2, folder, "assemble run --task deduction,abduction --out out");
+    assert!(said.contains("case2code run CORPUS --task deduction,abduction --out out"), "{said}");
+    assert!(!folder.join("out").exists());
+    let said = printed(folder, "assemble run --task deduction,abduction --skip-filters no_question --out out");
     assert!(said.contains("No sandbox has tried lazy calls on 1 abductions"), "{said}");
     let samples = read_samples(&folder.join("out")).expect("samples");
     assert_eq!(samples[1].provenance["unchecked"], "lazy calls");

@@ -74,7 +74,7 @@ fn every_command_accounts_for_every_attempt_of_a_model() {
     });
     let lines = ["eval --data test.jsonl --n", "eval --data samples.jsonl --n", "solve samples.jsonl --attempts"];
     let lines = lines.map(|line| format!("{line} 2 --model m --llm-url {url}"));
-    let attempts = json!({ "right": 2, "wrong": 2, "cut_off": 2, "unanswered": 2, "refused": 2, "not_scoreable": 0 });
+    let attempts = json!({ "right": 2, "wrong": 2, "unclear": 0, "cut_off": 2, "unanswered": 2, "refused": 2, "not_scoreable": 0 });
     let folder = tasks();
     assert_all_give(folder.path(), lines.clone(), &attempts);
     for at in [0, 1] {
@@ -90,8 +90,7 @@ fn every_command_accounts_for_every_attempt_in_a_file() {
     for (at, line) in ["eval --data test.jsonl", "eval --data samples.jsonl", "solve samples.jsonl"].iter().enumerate()
     {
         let own = result(folder.path(), &format!("{line} --completions answers.jsonl"), &format!("out-{at}"));
-        let attempts =
-            json!({ "right": 1, "wrong": 1, "cut_off": 1, "unanswered": 7, "refused": 0, "not_scoreable": 0 });
+        let attempts = json!({ "right": 1, "wrong": 1, "unclear": 0, "cut_off": 1, "unanswered": 7, "refused": 0, "not_scoreable": 0 });
         assert_eq!(own["attempts"], attempts, "{line}");
         assert_eq!([&own["scored"]["score"], &own["all"]["score"]], [1.0 / 3.0, 0.1]);
     }

@@ -56,7 +56,10 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     let settings = &settings.with_names_of_run(&json!(run.identity));
     let seed = seed.unwrap_or(run.identity.seed);
     // Building an assembler reports invalid settings before anything is written.
-    new_assembler(settings, seed)?;
+    let assembler = new_assembler(settings, seed)?;
+    if assembler.wants_checked_abductions() && !has_task(&run.identity, Task::Abduction) {
+        return Err(without_checked_abductions(named, out, settings));
+    }
     warn_of_dropped_settings(&run.identity, settings);
     note_missing_checks(&run.identity, settings);
 
@@ -118,6 +121,16 @@ pub fn without_stages(from: &Path) -> Failure {
     ))
 }
 
+fn without_checked_abductions(from: &Path, out: &Path, settings: &AssembleSettings) -> Failure {
+    let tasks = Vec::from_iter(settings.task.iter().map(|task| task.as_str())).join(",");
+    Failure::Usage(format!(
+        "the run in {} has not checked whether lazy calls win its abductions, and `assemble` has no sandbox for that. \
+         Run its corpus again, with its flags for the model:\n  case2code run CORPUS --task {tasks} --out {}",
+        from.display(),
+        out.display()
+    ))
+}
+
 fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assembler> {
     Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record))
 }
@@ -150,7 +163,7 @@ fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
     }
 }
 
-/// Says what the run has not done for the tasks that this command adds. Its summary counts the unchecked abductions.
+/// Says what the run has not done for the tasks that this command adds.
 fn note_missing_checks(run: &Identity, settings: &AssembleSettings) {
     let is_added = |task: Task| settings.task.contains(&task) && !has_task(run, task);
 

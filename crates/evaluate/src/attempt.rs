@@ -25,6 +25,7 @@ pub struct Judged {
 /// Returns the outcome under which an attempt is counted.
 pub fn outcome_of(attempt: &Attempt) -> Outcome {
     match attempt {
+        Ok(judged) if judged.finding.failure == reward::UNCLEAR => Outcome::Unclear,
         Ok(judged) => Outcome::of(judged.ending == Ending::CutOff, judged.finding.passes()),
         Err(outcome) => *outcome,
     }

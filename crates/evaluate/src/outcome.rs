@@ -11,6 +11,8 @@ pub enum Outcome {
     Right,
     /// The answer fails a test.
     Wrong,
+    /// The reply to a deduction or an abduction states no answer. This counts as a failure.
+    Unclear,
     /// The token limit has ended the answer. This counts as a failure.
     CutOff,
     /// The request has failed, or the file has no such answer.
@@ -23,9 +25,10 @@ pub enum Outcome {
 
 impl Outcome {
     /// All outcomes, each with the words that name it in a summary.
-    pub const ALL: [(Self, &str); 6] = [
+    pub const ALL: [(Self, &str); 7] = [
         (Self::Right, "right"),
         (Self::Wrong, "wrong"),
+        (Self::Unclear, "unclear"),
         (Self::CutOff, "cut off"),
         (Self::Unanswered, "unanswered"),
         (Self::Refused, "refused"),
@@ -47,7 +50,7 @@ impl Outcome {
     pub fn is_right(self) -> Option<bool> {
         match self {
             Self::Right => Some(true),
-            Self::Wrong | Self::CutOff => Some(false),
+            Self::Wrong | Self::Unclear | Self::CutOff => Some(false),
             Self::Unanswered | Self::Refused | Self::NotScoreable => None,
         }
     }

@@ -1,38 +1,27 @@
 //! Reads the final answer to an abduction: a call of the function, or its arguments alone.
 
-use markup::{
-    blocks::{Block, BlockKind, blocks},
-    lexing::{code_offsets, inline_code, offsets_outside_brackets, starts_with_any},
+use python::{
+    literals::{Literal, repr::canonical},
+    syntax::function,
+    with_module,
 };
-use python::{literals::Literal, syntax::function, with_module};
 
 use super::{
     assignments::Assignments,
+    calls::arguments_in,
     data::Arguments,
-    equations::{CallInText, calls_of},
-    finals::{as_keyword_arguments, last_answer, with_python_in_boxes},
     names::ProgramNames,
-    notation::{BOX, boxed, field, last_object},
-    values::{MAX_TRIES, undecorated},
+    notation::{as_keyword_arguments, field, json_object},
+    sentences::{Sentence, Token, TokenKind},
+    stated::{CONCLUDING, Claim, Reader, Strength, is_conditional, last_clause, stated},
 };
 
-/// With these words, a sentence states the arguments.
-const STATEMENTS: [&str; 10] = [
-    "arguments are",
-    "argument is",
-    "arguments:",
-    "argument:",
-    "inputs are",
-    "input is",
-    "inputs:",
-    "input:",
-    "answer is",
-    "answer:",
-];
-
-const SENTENCE_ENDS: [&str; 3] = [". ", ".\n", "\n\n"];
-/// Assignments are read in this many blocks at the end of an answer.
-const MAX_BLOCKS: usize = 8;
+/// These words announce the answer, if "is", "are" or a colon follows.
+const LABELS: &str = "answer call input inputs argument arguments solution";
+/// A sentence with one of these words only tries its call, or offers it beside another.
+const TRYING: &str = "try tried trying fail fails failed wrong too or either maybe perhaps might ?";
+/// These lead from a call to its result.
+const ARROWS: &str = "== = -> => → returns gives yields";
 
 /// The function for which an abduction wants arguments.
 #[derive(Default)]
@@ -66,227 +55,155 @@ impl<'a> AskedFunction<'a> {
         asked
     }
 
-    /// Returns the arguments that an answer finally gives.
-    pub fn final_arguments(&self, answer: &str) -> Option<Arguments> {
-        let blocks = with_python_in_boxes(blocks(answer));
-        let last_blocks = &blocks[blocks.len().saturating_sub(MAX_BLOCKS)..];
-        let statement = self.last_statement(&blocks);
-        if let Some(named) = statement.and_then(|statement| self.named(statement)) {
-            return Some(named);
-        }
-
-        let called_or_announced = |text: &str| self.of_last_call(text).or_else(|| self.announced(text));
-        let found = last_answer(&blocks, called_or_announced).or_else(|| last_answer(&blocks, |text| self.bare(text)));
-        match found {
-            Some(call) => self.with_variables(&call, last_blocks).or(Some(call)),
-            None => last_answer(last_blocks, |text| self.assigned(text)).or_else(|| self.unnamed(statement?)),
-        }
+    /// Returns the arguments that a reply states. `output` is the `repr` of the wanted result.
+    pub fn final_arguments(&self, output: &str, reply: &str) -> Option<Arguments> {
+        stated(reply, &mut ArgumentReader { asked: self, output, variables: Assignments::default() })
     }
+}
 
-    fn parse(&self, text: &str) -> Option<Arguments> {
-        Arguments::parse_for(text, &self.names)
-    }
+struct ArgumentReader<'a> {
+    asked: &'a AskedFunction<'a>,
+    output: &'a str,
+    variables: Assignments,
+}
 
-    fn has_data(&self, call: &CallInText) -> bool {
-        self.parse(call.arguments).is_some_and(|arguments| arguments.is_data())
-    }
-
-    /// Reads the arguments of the last call. If the text also has a JSON object with the field `input`, that field is used
-    /// instead. The exception is a call with data that ends after the object's start.
-    fn of_last_call(&self, text: &str) -> Option<Arguments> {
-        let calls = calls_of(self.name, text);
-        let last_calls = || calls.iter().rev().take(MAX_TRIES);
-
-        if let Some(object) = last_object(text, "input")
-            && last_calls().find(|call| self.has_data(call)).is_none_or(|call| object.start >= call.range.end)
-            && let Some(input) = field(&object.value, "input")
-        {
-            return match input {
-                Literal::Dict(_) => self.parse(&as_keyword_arguments(input)?),
-                only_argument => self.parse(&only_argument.source()),
+impl Reader for ArgumentReader<'_> {
+    fn whole(&self, text: &str) -> Option<Arguments> {
+        let text = text.trim();
+        if let Some(object) = json_object(text, "input") {
+            return match field(&object, "input")? {
+                input @ Literal::Dict(_) => self.data(&as_keyword_arguments(input)?),
+                only_argument => self.data(&only_argument.source()),
             };
         }
-        last_calls().find_map(|call| self.parse(call.arguments))
+
+        if let Some(arguments) = arguments_in(text, self.asked.name) {
+            // Arguments that are code are an answer too, which the reward refuses.
+            return self.data(arguments).or_else(|| Arguments::parse_for(arguments, &self.asked.names));
+        }
+        match arguments_in(text, "dict") {
+            Some(arguments) => self.data(arguments),
+            None => self.data(text).filter(|arguments| !arguments.call.is_empty() && self.fits_parameters(arguments)),
+        }
     }
 
-    /// Reads keyword arguments from a text that begins with an announcement. So "Answer: x = 3" replaces an earlier call
-    /// that the model has only tried.
-    fn announced(&self, text: &str) -> Option<Arguments> {
-        let lead = ["answer:", "answer is", BOX].into_iter().find(|lead| begins_with(text, lead))?;
-
-        let arguments = self.bare(if lead == BOX { text } else { &text[lead.len()..] })?;
-        let has_positional = arguments.call.iter().any(|(name, _)| name == "*");
-        if has_positional { None } else { Some(arguments) }
+    fn alone(&mut self, sentence: &Sentence) -> Option<Arguments> {
+        let code = sentence.tokens.split(|token| token.is("#")).next()?;
+        match code {
+            [only] if self.is_call(only) || only.kind == TokenKind::Boxed || only.text.starts_with("dict(") => {
+                self.whole(&only.text).filter(|arguments| arguments.is_data() || !only.text.starts_with("print("))
+            }
+            _ if sentence.is_set_off => {
+                self.variables.read(sentence);
+                self.last_call(code).map(|(_, arguments)| arguments)
+            }
+            _ => None,
+        }
     }
 
-    /// Reads arguments that stand without a call of the function, such as `x=3` or `dict(x=3)`. They must be data.
-    fn bare(&self, text: &str) -> Option<Arguments> {
-        let text = boxed(text).unwrap_or(undecorated(text));
-        let inside_dict = text.strip_prefix("dict(").and_then(|rest| rest.strip_suffix(')'));
-        let arguments = self.parse(inside_dict.unwrap_or(text))?;
-
-        // `dict()` stands for a call without arguments, but an empty text is no answer.
-        let is_empty_text = inside_dict.is_none() && arguments.call.is_empty();
-        if arguments.is_data() && !is_empty_text { Some(arguments) } else { None }
-    }
-
-    /// Returns the sentence after the last of the [`STATEMENTS`], if the answer ends in prose. A call in a code block and
-    /// a tagged answer count more than such a sentence.
-    fn last_statement<'b>(&self, blocks: &'b [Block]) -> Option<&'b str> {
-        let has_call =
-            |text: &str| calls_of(self.name, text).iter().rev().take(MAX_TRIES).any(|call| self.has_data(call));
-        let last = blocks.iter().rfind(|block| !block.text.trim().is_empty())?;
-        let counts_more = |block: &Block| {
-            (block.is_tagged && !last.is_tagged) || (block.kind != BlockKind::Prose && has_call(&block.text))
-        };
-        if last.kind != BlockKind::Prose || blocks.iter().any(counts_more) {
+    fn claim(&mut self, sentence: &Sentence) -> Option<Claim> {
+        let tokens = &sentence.tokens[..];
+        let is_marked = |token: &&Token| token.kind == TokenKind::Boxed || json_object(&token.text, "input").is_some();
+        if let Some(marked) = tokens.iter().rfind(is_marked) {
+            return Some(Claim::new(self.whole(&marked.text)?, Strength::Marked));
+        }
+        if self.is_doubted(tokens) {
             return None;
         }
-
-        let end_of_statement = |offset: usize| {
-            let words = STATEMENTS.iter().find(|words| begins_with(&last.text[offset..], words))?;
-            Some(offset + words.len())
-        };
-        let start = code_offsets(&last.text).filter_map(end_of_statement).last()?;
-        let stated = last.text[start..].trim_start_matches([':', '*', ' ', '\n']);
-        let end = offsets_outside_brackets(stated).find(|end| starts_with_any(&stated[*end..], &SENTENCE_ENDS));
-        Some(&stated[..end.unwrap_or(stated.len())]).filter(|sentence| !has_call(sentence))
-    }
-
-    /// Reads a statement that begins with a parameter, as in "`x=3` and `y=2`". It replaces the calls that prose has tried.
-    fn named(&self, statement: &str) -> Option<Arguments> {
-        let first_word =
-            statement.split(|letter: char| !letter.is_alphanumeric() && letter != '_').find(|it| !it.is_empty())?;
-        self.assigned(statement).filter(|_| self.parameters.iter().any(|parameter| parameter == first_word))
-    }
-
-    /// Reads the values of the first line, as in "`3` and `2`".
-    fn unnamed(&self, text: &str) -> Option<Arguments> {
-        let line = text.lines().next()?;
-        self.bare(line).or_else(|| self.bare(&Vec::from_iter(inline_code(line)).join(", ")))
-    }
-
-    /// Reads a text that gives a value for each required parameter, in statements, a list or a sentence.
-    fn assigned(&self, text: &str) -> Option<Arguments> {
-        let mut assignments = Assignments::new(&self.names);
-        assignments.read(text);
-        if self.required.iter().any(|parameter| assignments.value_of(parameter).is_none()) {
-            return None;
+        // `alone` has read the assignments in code.
+        if !sentence.is_set_off {
+            self.variables.read(sentence);
         }
 
-        let keyword = |parameter: &String| Some(format!("{parameter}={}", assignments.value_of(parameter)?));
-        let keywords = Vec::from_iter(self.parameters.iter().filter_map(keyword));
-        self.parse(&keywords.join(", ")).filter(|_| !keywords.is_empty())
+        let label = tokens.array_windows().rposition(|[label, copula]| label.is(LABELS) && copula.is("is are :"));
+        let (before, stating) = tokens.split_at(label.map_or(0, |label| label + 2));
+        let is_concluded = tokens.iter().any(|token| token.is(CONCLUDING));
+        // "After the loop, the input is …" describes a step.
+        let is_announced = label.is_some() && (is_concluded || !before.iter().any(|token| token.is(", when")));
+        let is_answer_next = |next: &Token| next.is_term() || self.is_parameter(&next.text);
+        let is_labelled = is_announced && stating.iter().find(|token| !token.is(":")).is_some_and(is_answer_next);
+
+        if let Some((_, call)) = self.last_call(stating) {
+            let strength = if is_labelled { Strength::Marked } else { Strength::Sentence };
+            let closing_strength = if is_concluded { Strength::Marked } else { strength };
+            return Some(Claim { closing_strength, ..Claim::new(call, strength) });
+        }
+        if let Some(assigned) = self.assigned() {
+            let unlabelled = if sentence.is_set_off { Strength::Sentence } else { Strength::Mention };
+            return Some(Claim::new(assigned, if is_labelled { Strength::Marked } else { unlabelled }));
+        }
+        // "The answer is 21" may also mean the result.
+        Some(Claim::new(self.unnamed(stating).filter(|_| is_labelled)?, Strength::Sentence))
     }
 
-    /// Replaces the variables in a call by the values that the answer assigns to them. Returns `None` if that is not
-    /// needed, or gives no data.
-    fn with_variables(&self, call: &Arguments, blocks: &[Block]) -> Option<Arguments> {
-        if call.is_data() && !call.needs_program {
-            return None;
-        }
-
-        // What code assigns counts more than what prose says about it.
-        let mut assignments = Assignments::new(&self.names);
-        let (prose, code): (Vec<&Block>, Vec<&Block>) = blocks.iter().partition(|block| block.kind == BlockKind::Prose);
-        for block in prose.into_iter().chain(code) {
-            assignments.read(&block.text);
-        }
-
-        let mut arguments = Vec::new();
-        for (name, source) in &call.call {
-            let separator = if name.starts_with('*') { "" } else { "=" };
-            arguments.push(format!("{name}{separator}{}", assignments.inlined(source)?));
-        }
-        self.parse(&arguments.join(", ")).filter(Arguments::is_data)
+    fn leads_elsewhere(&self, introduction: &[Token]) -> bool {
+        introduction.iter().any(|token| token.is("tried"))
     }
 }
 
-fn begins_with(text: &str, words: &str) -> bool {
-    text.get(..words.len()).is_some_and(|start| start.eq_ignore_ascii_case(words))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const PROGRAM: &str = "from datetime import date\n\nRATES = [1, 2]\n\nclass Stop:\n    pass\n\n\
-                           def helper(n):\n    return n\n\ndef fare(zones, riders, day=None):\n    return zones\n";
-
-    /// Returns the arguments without brackets and spaces, if they are data.
-    fn read(program: &str, name: &str, answer: &str) -> Option<String> {
-        let arguments = AskedFunction::of(program, name).final_arguments(answer).filter(Arguments::is_data)?;
-        let written = Vec::from_iter(arguments.call.iter().map(|(name, source)| format!("{name}={source}")));
-        Some(written.join(",").replace(['(', ')', ' ', '\n'], ""))
+impl ArgumentReader<'_> {
+    /// Reads what stands between the parentheses of a call, with the values of its variables. They must be data.
+    fn data(&self, text: &str) -> Option<Arguments> {
+        let call = self.variables.inlined(&format!("f({text}\n)"))?;
+        Arguments::parse_for(call.strip_prefix("f(")?.strip_suffix(')')?, &self.asked.names).filter(Arguments::is_data)
     }
 
-    #[test]
-    fn latex_and_json_are_read() {
-        for (answer, arguments) in [
-            ("\\boxed{\\text{is\\_big}\\left(12\\right)}", "*=[12]"),
-            ("is_big(2) is too small.\nAnswer: n = 12", "n=12"),
-            ("{\"input\": {\"n\": 12}}\nCheck: is_big(n) holds.", "n=12"),
-            ("The input is \\boxed{n=12}.", "n=12"),
-            ("I tried is_big(3).\n{\"input\": {\"n\": true}}", "n=True"),
-            ("is_big({\"input\": 1})", "*=[{\"input\":1}]"),
-            ("The input is `'a, b'`.", "*=['a,b']"),
-        ] {
-            assert_eq!(read("def is_big(n): pass", "is_big", answer).as_deref(), Some(arguments), "{answer}");
-        }
+    fn is_call(&self, token: &Token) -> bool {
+        arguments_in(&token.text, self.asked.name).is_some()
     }
 
-    #[test]
-    fn arguments_are_read_without_a_call() {
-        for answer in [
-            "The arguments are `zones=3, riders=[2, 5]`.",
-            "The arguments are `zones=3` and `riders=[2, 5]`.",
-            "Take zones = 3 and riders = [2, 5], which gives 7.",
-            "```python\nzones = 3\nriders = [\n    2, 5]\n```",
-            "- `zones`: 3\n- **riders**: `[2, 5]`",
-            "```python\nzones = 3  # three\nriders = [2, 5]\nprint(fare(zones=zones, riders=riders))\n```",
-            "```python\nfirst = 2\nmany = [first, 5]\nfare(zones=3, riders=many)\n```\nSo many = 4.",
-            "fare(1, [1]) is too small.\n\nSo the arguments are zones=3, riders=[2, 5].",
-            "With zones=1 it fails. With zones=3 and riders=[2, 5], it works.",
-            "```python\nfare(zones=3, riders=[2, 5])\n```\nAfter the loop, the input is zones=0, riders=[].",
-        ] {
-            assert_eq!(read(PROGRAM, "fare", answer).as_deref(), Some("zones=3,riders=[2,5]"), "{answer}");
-        }
-        assert_eq!(read(PROGRAM, "fare", "The arguments are `3` and `2`.").as_deref(), Some("*=[3,2]"));
+    fn is_parameter(&self, name: &str) -> bool {
+        self.asked.parameters.iter().any(|parameter| parameter == name)
     }
 
-    #[test]
-    fn an_explanation_does_not_replace_the_answer() {
-        for answer in [
-            "The call is `f(n=6)`. When the input is 6, the loop runs until n = 0 and returns 21.",
-            "\\boxed{f(n=6)}\nThe input is counted down to n=0.",
-            "Answer: n=6\n\nThe loop stops at n = 0.",
-            "The argument is n=6. The loop stops at n = 0.",
-            "<answer>n=6</answer>\nSo the answer is 21.",
-            "{\"input\": {\"n\": 6}}\nWith it the answer is 21.",
-        ] {
-            assert_eq!(read("def f(n): pass", "f", answer).as_deref(), Some("n=6"), "{answer}");
-        }
+    /// Whether the keywords name parameters. In `first = 2`, that may not be so.
+    fn fits_parameters(&self, arguments: &Arguments) -> bool {
+        arguments.call.iter().all(|(name, _)| name.starts_with('*') || self.is_parameter(name))
     }
 
-    #[test]
-    fn arguments_may_hold_the_objects_of_the_program_but_call_none_of_its_functions() {
-        for call in ["fare(Stop(), RATES, date(2024, 1, 2))", "fare(Stop.FIRST, helper)"] {
-            assert!(read(PROGRAM, "fare", call).is_some(), "{call}");
+    /// Whether a sentence only tries its last call or its assignments, or denies them.
+    fn is_doubted(&self, tokens: &[Token]) -> bool {
+        let last_call = tokens.iter().rposition(|token| self.is_call(token));
+        let clause_start = last_call.map_or(0, |call| call - last_clause(&tokens[..call]).len());
+        let mut up_to_reason = tokens[clause_start..].iter().take_while(|token| !token.is("because since"));
+
+        tokens.iter().any(|token| token.is(TRYING))
+            || up_to_reason.any(Token::is_negation)
+            || (last_call.is_none() && is_conditional(tokens))
+    }
+
+    /// Returns the last call with data and its index, unless the tokens give it another result than the wanted one.
+    fn last_call(&self, tokens: &[Token]) -> Option<(usize, Arguments)> {
+        (0..tokens.len()).rev().find_map(|index| {
+            let arguments = self.data(arguments_in(&tokens[index].text, self.asked.name)?)?;
+            let has_other_result =
+                matches!(&tokens[index + 1..], [arrow, result, ..] if arrow.is(ARROWS) && self.is_other_result(result));
+            (!has_other_result).then_some((index, arguments))
+        })
+    }
+
+    fn is_other_result(&self, result: &Token) -> bool {
+        let are_literals = [&result.text, self.output].iter().all(|text| Literal::parse(text).is_some());
+        are_literals && canonical(&result.text) != canonical(self.output)
+    }
+
+    /// Returns the values of the parameters, if the last sentence has assigned one and each required one has a value.
+    fn assigned(&self) -> Option<Arguments> {
+        let AskedFunction { parameters, required, .. } = self.asked;
+        let has_all = required.iter().all(|parameter| self.variables.value_of(parameter).is_some());
+        if !has_all || !self.variables.latest.iter().any(|name| self.is_parameter(name)) {
+            return None;
         }
-        for answer in [
-            "fare(helper(3), 2)",
-            "fare(Stop.find(3), 2)",
-            "fare(Stop.__init__, 2)",
-            "fare(date.today(), 2)",
-            "zones = helper(3)\nriders = 2\nfare(zones, riders)",
-            "```python\nzones = 3\nriders = 2\nzones += 5\nfare(zones, riders)\n```",
-            "```python\nzones = 3\nriders = [1]\nriders.append(2)\nfare(zones, riders)\n```",
-            "Take zones = 3 and riders = 2.\n```python\nfare(3, 2, day=lambda day: day)\n```",
-            "The arguments are zones=3 or 4, riders=2.",
-            "The arguments are `zones=3` and something else.",
-        ] {
-            let arguments = read(PROGRAM, "fare", answer);
-            assert!(arguments.is_none_or(|found| !found.contains("riders") && !found.contains('*')), "{answer}");
-        }
+
+        let known = parameters.iter().filter(|parameter| self.variables.value_of(parameter).is_some());
+        self.data(&Vec::from_iter(known.map(|parameter| format!("{parameter}={parameter}"))).join(", "))
+    }
+
+    /// Reads the values at the start of these tokens, as in "`3` and `2`".
+    fn unnamed(&self, tokens: &[Token]) -> Option<Arguments> {
+        let listed = tokens.iter().filter(|token| !token.is(": , and")).take_while(|token| token.is_term());
+        let values = Vec::from_iter(listed.map(|value| value.text.as_str()));
+        self.whole(&values.join(", "))
+            .filter(|_| values.len() >= self.asked.required.len() || values.concat().starts_with("dict("))
     }
 }

@@ -1,61 +1,89 @@
-//! Finds the values that an answer gives to names, as in `zones = 3`, in code and in prose alike.
+//! Follows the values that a reply gives to names, as in `zones = 3`, in code and in prose alike.
 
 use std::collections::{BTreeMap, HashSet};
 
-use markup::lexing::{offsets_outside_brackets, starts_with_any};
 use python::{
+    changes::changed_names,
     editing::edited,
     syntax::{Nodes, variable},
+    with_module,
 };
+use ruff_python_ast::{Expr, Stmt};
 use ruff_text_size::Ranged;
 
 use super::{
-    data::{Arguments, is_expression, with_expression},
-    names::ProgramNames,
-    values::CONTINUATIONS,
+    data::with_expression,
+    sentences::{Sentence, Token},
 };
 
-/// A value ends before one of these.
-const VALUE_ENDS: [&str; 10] = [",", ";", "`", "$", "**", ". ", ".\n", " (", "#", "\n"];
-/// Markdown that may stand around a name or a value.
-const DECORATION: [char; 4] = ['`', '*', '$', ' '];
-/// At most this many assignments of a text are read, from its end.
-const MAX_ASSIGNMENTS: usize = 64;
-/// At most this many ends of a value are tried.
-const MAX_ENDS: usize = 8;
 /// Variables that hold each other can double a value with each statement. So a value has at most this many bytes.
 const MAX_VALUE_BYTES: usize = 4_000;
 
-/// The last value of each name. All values are data.
-pub(super) struct Assignments<'a> {
-    program_names: &'a ProgramNames,
+/// The last value of each name, as Python in which the values of the other names stand.
+#[derive(Default)]
+pub(super) struct Assignments {
     values: BTreeMap<String, String>,
+    /// The names that the last sentence has assigned.
+    pub latest: Vec<String>,
 }
 
-impl<'a> Assignments<'a> {
-    pub fn new(program_names: &'a ProgramNames) -> Self {
-        Self { program_names, values: BTreeMap::new() }
-    }
-
+impl Assignments {
     pub fn value_of(&self, name: &str) -> Option<&str> {
         self.values.get(name).map(String::as_str)
     }
 
-    /// Adds the assignments of a text. A variable that a statement changes has no known value.
-    pub fn read(&mut self, text: &str) {
-        let signs = Vec::from_iter(offsets_outside_brackets(text).filter(|offset| is_sign(text, *offset)));
+    pub fn read(&mut self, sentence: &Sentence) {
+        self.latest.clear();
+        let read_code = |module: &python::Module| {
+            for statement in &module.statements {
+                self.read_statement(statement.node, sentence.source);
+            }
+        };
 
-        for &sign in &signs[signs.len().saturating_sub(MAX_ASSIGNMENTS)..] {
-            if let Some(name) = name_at_the_end(&text[..sign])
-                && let Some(value) = self.value_at_the_start(&text[sign + 1..])
-            {
-                self.values.insert(name.to_owned(), value);
+        if with_module(sentence.source, read_code).is_err() || !sentence.is_set_off {
+            self.read_prose(&sentence.tokens);
+        }
+    }
+
+    /// Reads pairs such as `zones = 3` and "zones: 3". A value is incomplete if a word such as "or" follows it.
+    fn read_prose(&mut self, tokens: &[Token]) {
+        for (index, [name, sign, value]) in tokens.array_windows().enumerate() {
+            let is_incomplete = tokens.get(index + 3).is_some_and(|next| next.is("or times plus minus divided = =="));
+            if sign.is("= :") && value.is_term() && !is_incomplete && !self.latest.contains(&name.text) {
+                self.assign(&name.text, self.inlined(&value.text));
             }
         }
+    }
 
-        for name in text.lines().filter_map(changed_name) {
+    fn read_statement(&mut self, statement: &Stmt, source: &str) {
+        let mut assigned = Vec::new();
+        match statement {
+            Stmt::Assign(assign) => assigned.extend(assign.targets.iter().flat_map(|it| unpacked(it, &assign.value))),
+            Stmt::AnnAssign(assign) => assigned.extend(variable(&assign.target).zip(assign.value.as_deref())),
+            _ => {}
+        }
+        let value_of = |value: &Expr| self.inlined(&source[value.range()]);
+        let mut values = Vec::from_iter(assigned.into_iter().map(|(name, value)| (name, value_of(value))));
+
+        if let Stmt::AugAssign(change) = statement {
+            let changed =
+                format!("{} {} ({})", &source[change.target.range()], change.op, &source[change.value.range()]);
+            values.extend(variable(&change.target).map(|name| (name, self.inlined(&changed))));
+        }
+
+        // A value that a method or an assignment to an item changes is unknown.
+        for name in changed_names([statement].into_iter()) {
             self.values.remove(name);
         }
+        for (name, value) in values {
+            self.assign(name, value);
+        }
+    }
+
+    fn assign(&mut self, name: &str, value: Option<String>) {
+        self.values.remove(name);
+        self.values.extend(value.map(|value| (name.to_owned(), format!("({value})"))));
+        self.latest.push(name.to_owned());
     }
 
     /// Returns an expression with the values in place of their names.
@@ -80,50 +108,17 @@ impl<'a> Assignments<'a> {
             Some(edited(source, edits))
         })
     }
+}
 
-    /// Reads the value with which a text begins, and puts it in parentheses.
-    fn value_at_the_start(&self, text: &str) -> Option<String> {
-        let text = text.trim_start_matches(DECORATION);
-        let text = &text[..text.floor_char_boundary(MAX_VALUE_BYTES)];
-
-        let is_end = |offset: &usize| {
-            let rest = &text[*offset..];
-            let begins_word = rest.strip_prefix(' ').is_some_and(|word| word.starts_with(char::is_alphabetic));
-            begins_word || rest == "." || starts_with_any(rest, &VALUE_ENDS)
-        };
-        let mut ends = offsets_outside_brackets(text).filter(is_end).chain([text.len()]).take(MAX_ENDS);
-        let end = ends.find(|end| is_expression(text[..*end].trim()))?;
-
-        let next_words = text[end..].trim_start_matches(DECORATION);
-        if starts_with_any(next_words, &CONTINUATIONS) {
-            return None;
-        }
-        let value = format!("({})", self.inlined(text[..end].trim())?);
-        Arguments::parse_for(&value, self.program_names).is_some_and(|parsed| parsed.is_data()).then_some(value)
+/// Pairs the names of a target such as `a, b` with their values.
+fn unpacked<'a>(target: &'a Expr, value: &'a Expr) -> Vec<(&'a str, &'a Expr)> {
+    let items_of = |expression: &'a Expr| match expression {
+        Expr::Tuple(tuple) => &tuple.elts[..],
+        Expr::List(list) => &list.elts[..],
+        _ => &[],
+    };
+    match variable(target) {
+        Some(name) => vec![(name, value)],
+        None => items_of(target).iter().zip(items_of(value)).flat_map(|(name, item)| unpacked(name, item)).collect(),
     }
-}
-
-/// Returns the variable that a line such as `n += 5`, `items.append(3)` or `rows[0] = 1` changes.
-fn changed_name(line: &str) -> Option<&str> {
-    let (name, rest) = line.split_at(line.find(|letter: char| !letter.is_alphanumeric() && letter != '_')?);
-    let is_method_or_item =
-        rest.starts_with('[') || rest.strip_prefix('.').is_some_and(|it| it.starts_with(char::is_alphabetic));
-    let after_operator = rest.trim_start().strip_prefix(['+', '-', '*', '/', '%', '|', '&', '^']);
-    let is_augmented = after_operator.is_some_and(|rest| rest.trim_start_matches(['*', '/']).starts_with('='));
-    (is_method_or_item || is_augmented).then_some(name)
-}
-
-/// Whether `=` or `:` stands at this offset, and is not part of a comparison.
-fn is_sign(text: &str, offset: usize) -> bool {
-    text[offset..].starts_with(['=', ':']) && !text[offset + 1..].starts_with('=')
-}
-
-/// Returns the name with which a text ends. An indented line has none, because it repeats the function's code.
-fn name_at_the_end(text: &str) -> Option<&str> {
-    let line = text.rsplit('\n').next()?.trim_end_matches(DECORATION);
-    let before = line.trim_end_matches(|letter: char| letter.is_alphanumeric() || letter == '_');
-
-    let name = &line[before.len()..];
-    let is_name = !name.is_empty() && !before.ends_with('.') && !line.starts_with("    ");
-    is_name.then_some(name)
 }

@@ -1,7 +1,9 @@
 //! Reads the arguments of a call, and distinguishes data from other code. *Data* is a value that is written out, such
 //! as `[1, 2]` or `Decimal('1.5')`.
 
-use python::{dict_of, with_module};
+use std::borrow::Cow;
+
+use python::{dict_of, literals::repr::to_expression, with_module};
 use records::Call;
 use ruff_python_ast::{self as ast, Expr, Number, Operator, UnaryOp};
 use ruff_text_size::Ranged;
@@ -36,7 +38,7 @@ pub struct Arguments {
 
 /// What data stands for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
+enum Purpose {
     /// Arguments may have operators, as `[0] * 3` does, and may pass the program's variables and functions.
     Arguments,
     /// A result must be worked out, so it may have neither.
@@ -71,7 +73,7 @@ impl Arguments {
         self.imports.is_some()
     }
 
-    pub(super) fn read(text: &str, purpose: Purpose, names: &ProgramNames) -> Option<Self> {
+    fn read(text: &str, purpose: Purpose, names: &ProgramNames) -> Option<Self> {
         let source = format!("f({text}\n)");
         with_expression(&source, |expression| {
             // A text such as `1)(2` makes the callee something other than `f`.
@@ -87,6 +89,18 @@ impl Arguments {
             })
         })
     }
+}
+
+/// Reads a text that is exactly one value. It becomes the only argument of a call. The value must be data,
+/// so a calculation such as `1 + 2` is rejected.
+pub fn value(text: &str, names: &ProgramNames) -> Option<Arguments> {
+    // Python prints an enum's member and a `defaultdict` in forms that are no code.
+    let is_printed_form = text.contains("defaultdict(") || (text.contains('<') && !is_expression(text.trim()));
+    let text = if is_printed_form { Cow::Owned(to_expression(text)) } else { Cow::Borrowed(text) };
+    if !is_expression(text.trim()) {
+        return None;
+    }
+    Arguments::read(&format!("({text}\n)"), Purpose::Result, names).filter(Arguments::is_data)
 }
 
 /// Returns the arguments in the form of [`Arguments::call`].
@@ -116,7 +130,7 @@ pub(super) fn with_expression<R>(source: &str, work: impl FnOnce(&Expr) -> Optio
     found.ok()?
 }
 
-pub(super) fn is_expression(source: &str) -> bool {
+fn is_expression(source: &str) -> bool {
     with_expression(source, |_| Some(())).is_some()
 }
 

@@ -4,40 +4,38 @@
 //!
 //! - For an induction, `statements` finds the Python in each block, `selection` chooses the statements that the final
 //!   definition needs, and `program` joins them.
-//! - For a deduction, `finals` finds the last result that the model gives, with the help of `values`, `equations` and
-//!   `notation`.
-//! - For an abduction, `arguments` and `assignments` find the arguments. For both, `data` and `names` check that the
-//!   answer is no code.
+//! - For a deduction or an abduction, `sentences` splits the blocks further, and `stated` decides which answer counts.
+//!   `results` knows the forms of a result, and `arguments` those of a call, whose variables `assignments` follows. Both
+//!   use `calls` and `notation`. `data` and `names` check that the answer is no code.
 //! - During a run, a model writes inputs, which `examples` reads. It also writes derived functions, rewrites and
 //!   generators. `functions` reads these in the same way as the program of an induction.
 
 mod arguments;
 mod assignments;
+mod calls;
 mod constructors;
 mod data;
-mod equations;
 mod examples;
-mod finals;
 mod functions;
 mod names;
 mod notation;
 mod program;
+mod results;
 mod selection;
+mod sentences;
+mod stated;
 mod statements;
 #[cfg(test)]
 mod tests;
-mod values;
 
 pub use arguments::AskedFunction;
 pub use constructors::leaves_work_to_class;
-pub use data::Arguments;
-pub use equations::AskedCall;
+pub use data::{Arguments, value as written_result};
 pub use examples::{ExamplesBlock, examples_block, follow_up_examples_block, merged, questions_in};
-pub use finals::final_value;
 pub use functions::{WrittenFunction, functions_in, generator_in, program_in, value_in};
 pub use names::ProgramNames;
 pub use program::Program;
-pub use values::value as written_result;
+pub use results::{AskedCall, final_value};
 
 use markup::{blocks, fences::python_blocks};
 use python::with_module;

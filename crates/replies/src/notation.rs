@@ -1,7 +1,7 @@
 //! Turns other notations of final answers into Python: LaTeX in `\boxed{…}`, and JSON in the format of CodeI/O, such as
 //! `{"output": 4}`.
 
-use markup::lexing::{bracketed, code_chars, code_offsets, string_length};
+use markup::lexing::string_length;
 use python::literals::{Literal, strings::quote};
 
 pub(super) const BOX: &str = "\\boxed{";
@@ -26,33 +26,13 @@ const SYMBOLS: [(&str, &str); 11] = [
     ("textbackslash", "\\"),
 ];
 
-/// At most this many boxes or JSON objects of a text are read, from its end.
-const MAX_CANDIDATES: usize = 16;
 /// LaTeX commands that are nested more deeply stay as they are.
 const MAX_DEPTH: usize = 16;
 
-/// Returns what is inside the last box of `text`.
-pub(super) fn boxed(text: &str) -> Option<&str> {
-    let opening_brace = text.rfind(BOX)? + BOX.len() - 1;
-    bracketed(&text[opening_brace..])
-}
-
-/// Replaces the LaTeX inside the last boxes of `text` with one line of Python each.
-pub(super) fn with_plain_boxes(text: &str) -> String {
-    let boxes: Vec<usize> = code_offsets(text).filter(|offset| text[*offset..].starts_with(BOX)).collect();
-
-    // The last box is replaced first, so that the offsets of the others stay valid.
-    let mut text = text.to_owned();
-    for offset in boxes.into_iter().rev().take(MAX_CANDIDATES) {
-        let start = offset + BOX.len();
-        let opening_brace = start - 1;
-        let Some((latex, _)) = split_group(&text[opening_brace..]) else { continue };
-
-        let end = start + latex.len();
-        let python = without_latex(latex, 0);
-        text.replace_range(start..end, python.trim());
-    }
-    text
+/// If `text` begins with a box, returns its content as one line of Python, and what follows the box.
+pub(super) fn split_box(text: &str) -> Option<(String, &str)> {
+    let (latex, rest) = split_group(text.strip_prefix(BOX.trim_end_matches('{'))?)?;
+    Some((without_latex(latex, 0).trim().to_owned(), rest))
 }
 
 /// If `text` begins with braces, returns what is inside them and what follows them.
@@ -133,46 +113,23 @@ fn command_as_python<'a>(name: &str, rest: &'a str, depth: usize) -> Option<(Str
     }
 }
 
-/// A JSON object in a text.
-pub(super) struct JsonObject {
-    /// The offset of its opening brace.
-    pub start: usize,
-    pub value: Literal,
+/// Reads a text that is a JSON object with the field `key`.
+pub(super) fn json_object(text: &str, key: &str) -> Option<Literal> {
+    let may_be_one = text.trim_start().starts_with('{') && text.contains(&format!("\"{key}\""));
+    let object = Literal::parse(&json_as_python(may_be_one.then_some(text.trim())?))?;
+    field(&object, key).is_some().then_some(object)
 }
 
-/// Returns the last JSON object of `text` that has the field `key`.
-pub(super) fn last_object(text: &str, key: &str) -> Option<JsonObject> {
-    let quoted_key = format!("\"{key}\"");
-    if !text.contains(&quoted_key) {
-        return None;
-    }
+/// Writes `{"x": 2}` as `x=2`. Returns `None` unless the value is a dict whose keys are strings.
+pub(super) fn as_keyword_arguments(object: &Literal) -> Option<String> {
+    let Literal::Dict(entries) = object else { return None };
 
-    let candidates = outermost_braces(text).into_iter().rev().filter(|(_, source)| source.contains(&quoted_key));
-    for (start, source) in candidates.take(MAX_CANDIDATES) {
-        if let Some(value) = Literal::parse(&json_as_python(source))
-            && field(&value, key).is_some()
-        {
-            return Some(JsonObject { start, value });
-        }
+    let mut arguments = Vec::new();
+    for (key, value) in entries {
+        let Literal::Str(name) = key else { return None };
+        arguments.push(format!("{name}={}", value.source()));
     }
-    None
-}
-
-/// Returns the offset and the source of each pair of braces that is not inside other brackets. Braces after `=` are
-/// left out, because they are a value in an equation.
-fn outermost_braces(text: &str) -> Vec<(usize, &str)> {
-    let mut found = Vec::new();
-    let mut opening = None;
-    for code in code_chars(text) {
-        let opens = code.character == '{' && code.depth == 1;
-        let closes = code.character == '}' && code.depth == 0;
-        if opens && !text[..code.offset].trim_end().ends_with('=') {
-            opening = Some(code.offset);
-        } else if closes && let Some(start) = opening.take() {
-            found.push((start, &text[start..=code.offset]));
-        }
-    }
-    found
+    Some(arguments.join(", "))
 }
 
 /// Returns the value of `key`, if `object` is a dict that has it.

@@ -10,7 +10,7 @@ use sandbox::protocol::MAX_EXAMPLES;
 
 use crate::{
     expected::{Expected, has_own_classes},
-    judgement::{Judgement, Reward},
+    judgement::{Judgement, Reward, UNCLEAR},
     program::{MAX_ANSWER_BYTES, with_given},
     runner::ProgramRunner,
     task::{Task, TestCase},
@@ -245,7 +245,7 @@ impl CheckedTask<'_> {
         let names = &if is_literal(output) { ProgramNames::default() } else { ProgramNames::of(&program) };
         let asked = AskedCall { name: function_name, input, output, names };
 
-        let value = final_value(&asked, completion).ok_or("the answer holds no literal value")?;
+        let value = final_value(&asked, completion).ok_or(UNCLEAR)?;
         if leaves_work_to_class(&value, output, names) {
             return Err("the answer does not write out the values that the result's objects hold".into());
         }
@@ -261,7 +261,8 @@ impl CheckedTask<'_> {
         let (example, _) = self.examples[0];
         let program = with_given(given, code);
         let asked = AskedFunction::of(&program, function_name);
-        let arguments = asked.final_arguments(completion).ok_or("the answer holds no call")?;
+        let arguments =
+            asked.final_arguments(example.output.as_deref().unwrap_or_default(), completion).ok_or(UNCLEAR)?;
 
         // The sample's own input is trusted, even if it is code.
         let is_sample_input = Arguments::parse(&example.input).is_some_and(|own| own.call == arguments.call);

@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::runner::NotRun;
 
+/// The failure of a reply to a deduction or an abduction that states no answer.
+pub const UNCLEAR: &str = "the reply states no clear answer";
+
 /// The reward for an answer.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reward {

@@ -29,6 +29,6 @@ pub use python::equality::DEFAULT_TOLERANCE;
 
 pub use self::{
     checked_task::CheckedTask,
-    judgement::{Judgement, Reward},
+    judgement::{Judgement, Reward, UNCLEAR},
     task::{Task, TestCase, is_about_import, null_as_default},
 };

@@ -1,0 +1,4 @@
+//! How the replies to deductions and abductions are read.
+
+mod arguments;
+mod results;
