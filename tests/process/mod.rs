@@ -31,11 +31,16 @@ impl WithFastTimers for Command {
     }
 }
 
-thread_local!(static HAS_FAST_TIMERS: Cell<bool> = const { Cell::new(false) });
+thread_local!(static TIMER_SPEED: Cell<Option<u32>> = const { Cell::new(None) });
 
 /// Gives fast timers to all programs that this thread starts from now on. Each test has its own thread.
 pub fn use_fast_timers() {
-    HAS_FAST_TIMERS.set(true);
+    use_timer_speed(FAST_TIMERS);
+}
+
+/// Like [`use_fast_timers`], with timers that go so many times as fast.
+pub fn use_timer_speed(speed: u32) {
+    TIMER_SPEED.set(Some(speed));
 }
 
 /// A command for one of our programs. Cargo puts those of the whole workspace into one folder, and `TEST_PROGRAMS` can
@@ -60,8 +65,8 @@ pub fn program(name: &str) -> Command {
     // A broker that is busy with other tests may need longer than the default.
     command.env("CASE2CODE_STARTUP_WAIT", "900");
     command.env("CASE2CODE_SANDBOX", testing::sandbox());
-    if HAS_FAST_TIMERS.get() {
-        command.with_fast_timers();
+    if let Some(speed) = TIMER_SPEED.get() {
+        command.env(runtime::timers::SPEED_VARIABLE, speed.to_string());
     }
     command
 }

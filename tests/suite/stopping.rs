@@ -16,14 +16,15 @@ use crate::{
     broker::Broker,
     chat,
     healing::scene_with,
-    process::{command, counts, use_fast_timers, wait_until},
+    process::{command, counts, use_timer_speed, wait_until},
     serve::Server,
     standing::{DEADLINE, Fleet, ONE_REQUEST_EACH, json},
 };
 
 #[test]
 fn a_stopping_worker_keeps_its_answers_until_the_broker_is_back() {
-    use_fast_timers();
+    // At this speed, the worker waits for six minutes, which is longer than a broker may take to start.
+    use_timer_speed(3);
     let mut fleet = Fleet { broker: Broker::start(), scene: scene_with(2) };
     let (begun, may_answer) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
 
