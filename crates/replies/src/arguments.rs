@@ -1,7 +1,8 @@
 //! Reads the final answer to an abduction: a call of the function, or its arguments alone.
 
 use python::{
-    literals::{Literal, repr::canonical},
+    equality::DEFAULT_TOLERANCE,
+    literals::{Literal, Value},
     syntax::function,
     with_module,
 };
@@ -10,16 +11,17 @@ use super::{
     assignments::Assignments,
     calls::arguments_in,
     data::Arguments,
+    doubts::{gives_up, is_conditional, last_clause},
     names::ProgramNames,
     notation::{as_keyword_arguments, field, json_object},
     sentences::{Sentence, Token, TokenKind},
-    stated::{CONCLUDING, Claim, Reader, Strength, is_conditional, last_clause, stated},
+    stated::{CONCLUDING, Claim, Reader, Strength, stated},
 };
 
 /// These words announce the answer, if "is", "are" or a colon follows.
 const LABELS: &str = "answer call input inputs argument arguments solution";
 /// A sentence with one of these words only tries its call, or offers it beside another.
-const TRYING: &str = "try tried trying fail fails failed wrong too or either maybe perhaps might ?";
+const TRYING: &str = "try tried trying fail fails failed wrong incorrect too or either maybe perhaps might ?";
 /// These lead from a call to its result.
 const ARROWS: &str = "== = -> => → returns gives yields";
 
@@ -57,7 +59,10 @@ impl<'a> AskedFunction<'a> {
 
     /// Returns the arguments that a reply states. `output` is the `repr` of the wanted result.
     pub fn final_arguments(&self, output: &str, reply: &str) -> Option<Arguments> {
-        stated(reply, &mut ArgumentReader { asked: self, output, variables: Assignments::default() })
+        stated(
+            reply,
+            &mut ArgumentReader { asked: self, output, variables: Assignments::default(), has_given_up: false },
+        )
     }
 }
 
@@ -65,6 +70,8 @@ struct ArgumentReader<'a> {
     asked: &'a AskedFunction<'a>,
     output: &'a str,
     variables: Assignments,
+    /// Whether the reply has said that it finds no input. What it only mentions after that is no answer.
+    has_given_up: bool,
 }
 
 impl Reader for ArgumentReader<'_> {
@@ -95,7 +102,7 @@ impl Reader for ArgumentReader<'_> {
             }
             _ if sentence.is_set_off => {
                 self.variables.read(sentence);
-                self.last_call(code).map(|(_, arguments)| arguments)
+                self.last_call(code).filter(|_| !self.is_doubted(code))
             }
             _ => None,
         }
@@ -103,27 +110,38 @@ impl Reader for ArgumentReader<'_> {
 
     fn claim(&mut self, sentence: &Sentence) -> Option<Claim> {
         let tokens = &sentence.tokens[..];
-        let is_marked = |token: &&Token| token.kind == TokenKind::Boxed || json_object(&token.text, "input").is_some();
-        if let Some(marked) = tokens.iter().rfind(is_marked) {
-            return Some(Claim::new(self.whole(&marked.text)?, Strength::Marked));
-        }
-        if self.is_doubted(tokens) {
-            return None;
-        }
-        // `alone` has read the assignments in code.
-        if !sentence.is_set_off {
-            self.variables.read(sentence);
-        }
+        self.has_given_up |= gives_up(tokens);
 
         let label = tokens.array_windows().rposition(|[label, copula]| label.is(LABELS) && copula.is("is are :"));
         let (before, stating) = tokens.split_at(label.map_or(0, |label| label + 2));
         let is_concluded = tokens.iter().any(|token| token.is(CONCLUDING));
         // "After the loop, the input is …" describes a step.
-        let is_announced = label.is_some() && (is_concluded || !before.iter().any(|token| token.is(", when")));
+        let is_step = !is_concluded
+            && !before.iter().any(|token| token.is("answer"))
+            && before.iter().any(|token| token.is(", when"));
         let is_answer_next = |next: &Token| next.is_term() || self.is_parameter(&next.text);
-        let is_labelled = is_announced && stating.iter().find(|token| !token.is(":")).is_some_and(is_answer_next);
+        let is_labelled =
+            label.is_some() && !is_step && stating.iter().find(|token| !token.is(":")).is_some_and(is_answer_next);
 
-        if let Some((_, call)) = self.last_call(stating) {
+        // Earlier clauses may tell what was tried before the labelled answer was found.
+        let own_start = label.filter(|_| is_labelled).map_or(0, |label| label - last_clause(&tokens[..label]).len());
+        if self.is_doubted(&tokens[own_start..]) {
+            return None;
+        }
+        let is_marked = |token: &&Token| token.kind == TokenKind::Boxed || json_object(&token.text, "input").is_some();
+        if let Some(marked) = tokens.iter().rfind(is_marked) {
+            return Some(Claim::new(self.whole(&marked.text)?, Strength::Marked));
+        }
+
+        // `alone` has read the assignments in code.
+        if !sentence.is_set_off {
+            self.variables.read(sentence);
+        }
+        if self.has_given_up && !is_labelled && !is_concluded {
+            return None;
+        }
+
+        if let Some(call) = self.last_call(stating) {
             let strength = if is_labelled { Strength::Marked } else { Strength::Sentence };
             let closing_strength = if is_concluded { Strength::Marked } else { strength };
             return Some(Claim { closing_strength, ..Claim::new(call, strength) });
@@ -137,7 +155,7 @@ impl Reader for ArgumentReader<'_> {
     }
 
     fn leads_elsewhere(&self, introduction: &[Token]) -> bool {
-        introduction.iter().any(|token| token.is("tried"))
+        introduction.iter().any(|token| token.is("tried")) && !introduction.iter().any(|token| token.is("answer"))
     }
 }
 
@@ -161,30 +179,33 @@ impl ArgumentReader<'_> {
         arguments.call.iter().all(|(name, _)| name.starts_with('*') || self.is_parameter(name))
     }
 
-    /// Whether a sentence only tries its last call or its assignments, or denies them.
+    /// Whether a sentence only tries its last call or its assignments, denies them, or lists another call with them.
     fn is_doubted(&self, tokens: &[Token]) -> bool {
         let last_call = tokens.iter().rposition(|token| self.is_call(token));
         let clause_start = last_call.map_or(0, |call| call - last_clause(&tokens[..call]).len());
-        let mut up_to_reason = tokens[clause_start..].iter().take_while(|token| !token.is("because since"));
+        let mut up_to_reason = tokens[clause_start..].iter().take_while(|token| !token.is("because since which"));
+        let is_listed = matches!(&tokens[..clause_start], [.., other, comma] if comma.is(",") && self.is_call(other));
 
         tokens.iter().any(|token| token.is(TRYING))
             || up_to_reason.any(Token::is_negation)
+            || is_listed
             || (last_call.is_none() && is_conditional(tokens))
     }
 
-    /// Returns the last call with data and its index, unless the tokens give it another result than the wanted one.
-    fn last_call(&self, tokens: &[Token]) -> Option<(usize, Arguments)> {
+    /// Returns the last call with data, unless the tokens give it another result than the wanted one.
+    fn last_call(&self, tokens: &[Token]) -> Option<Arguments> {
         (0..tokens.len()).rev().find_map(|index| {
             let arguments = self.data(arguments_in(&tokens[index].text, self.asked.name)?)?;
             let has_other_result =
                 matches!(&tokens[index + 1..], [arrow, result, ..] if arrow.is(ARROWS) && self.is_other_result(result));
-            (!has_other_result).then_some((index, arguments))
+            (!has_other_result).then_some(arguments)
         })
     }
 
     fn is_other_result(&self, result: &Token) -> bool {
         let are_literals = [&result.text, self.output].iter().all(|text| Literal::parse(text).is_some());
-        are_literals && canonical(&result.text) != canonical(self.output)
+        are_literals
+            && !Value::parse_as_number(&result.text).equals(&Value::parse_as_number(self.output), DEFAULT_TOLERANCE)
     }
 
     /// Returns the values of the parameters, if the last sentence has assigned one and each required one has a value.

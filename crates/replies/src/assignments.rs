@@ -25,6 +25,8 @@ pub(super) struct Assignments {
     values: BTreeMap<String, String>,
     /// The names that the last sentence has assigned.
     pub latest: Vec<String>,
+    /// Whether a loop has begun. After that, nobody knows how often a statement such as `n += 1` runs.
+    has_loop: bool,
 }
 
 impl Assignments {
@@ -34,6 +36,7 @@ impl Assignments {
 
     pub fn read(&mut self, sentence: &Sentence) {
         self.latest.clear();
+        self.has_loop |= sentence.is_set_off && sentence.tokens[0].is("for while");
         let read_code = |module: &python::Module| {
             for statement in &module.statements {
                 self.read_statement(statement.node, sentence.source);
@@ -68,7 +71,8 @@ impl Assignments {
         if let Stmt::AugAssign(change) = statement {
             let changed =
                 format!("{} {} ({})", &source[change.target.range()], change.op, &source[change.value.range()]);
-            values.extend(variable(&change.target).map(|name| (name, self.inlined(&changed))));
+            values
+                .extend(variable(&change.target).map(|name| (name, self.inlined(&changed).filter(|_| !self.has_loop))));
         }
 
         // A value that a method or an assignment to an item changes is unknown.

@@ -6,7 +6,7 @@
 //!   definition needs, and `program` joins them.
 //! - For a deduction or an abduction, `sentences` splits the blocks further, and `stated` decides which answer counts.
 //!   `results` knows the forms of a result, and `arguments` those of a call, whose variables `assignments` follows. Both
-//!   use `calls` and `notation`. `data` and `names` check that the answer is no code.
+//!   use `calls`, `doubts` and `notation`. `data` and `names` check that the answer is no code.
 //! - During a run, a model writes inputs, which `examples` reads. It also writes derived functions, rewrites and
 //!   generators. `functions` reads these in the same way as the program of an induction.
 
@@ -15,6 +15,7 @@ mod assignments;
 mod calls;
 mod constructors;
 mod data;
+mod doubts;
 mod examples;
 mod functions;
 mod names;

@@ -7,10 +7,11 @@ use python::literals::Literal;
 use super::{
     calls::{arguments_in, may_be_same},
     data::{Arguments, value},
+    doubts::{calls_it_wrong, is_conditional, last_clause},
     names::ProgramNames,
     notation::{as_keyword_arguments, field, json_object, with_types_of},
     sentences::{Sentence, Token, TokenKind},
-    stated::{CONCLUDING, Claim, Reader, Strength, is_conditional, is_same, last_clause, stated},
+    stated::{CONCLUDING, Claim, Reader, Strength, is_same, stated},
 };
 
 /// These words may stand between a subject and its verb.
@@ -28,7 +29,7 @@ const QUALIFIERS: &str = "for with when";
 const PREPOSITIONS: &str = "of in by with from to at for on than and or if as after before plus minus times containing";
 /// A complete value may be followed by these words.
 const AFTER_VALUE: &str =
-    ", ; : # because since as for when which with without after and given due so unchanged itself";
+    ", ; : # because since as for when which with without after and given due so unchanged itself instead";
 
 /// The words for empty values, as in "an empty list".
 const EMPTY_VALUES: [(&str, &str); 5] =
@@ -112,7 +113,8 @@ impl ResultReader<'_> {
     /// Reads the value that the token with this index announces, or is.
     fn value_led_by<'t>(&self, tokens: &'t [Token], index: usize) -> Option<(Found<'t>, Strength)> {
         let (token, after) = (&tokens[index], &tokens[index + 1..]);
-        let marked = |rest| Some((Found { answer: self.whole(&token.text)?, rest }, Strength::Marked));
+        let marked =
+            |rest| Some((Found { answer: self.whole(self.after_asked_call(&token.text))?, rest }, Strength::Marked));
         match after {
             _ if token.kind == TokenKind::Boxed || json_object(&token.text, "output").is_some() => {
                 return marked(after);
@@ -178,7 +180,8 @@ impl ResultReader<'_> {
 
         // "If we call f(2), it returns 4" is no condition.
         let names_asked_call = before.iter().any(|token| self.is_asked_call(token) == Some(true));
-        let is_doubted = is_conditional(clause) || (is_conditional(before) && !names_asked_call);
+        let has_rival = last_clause(before).array_windows().any(|[other, or]| other.is_term() && or.is("or"));
+        let is_doubted = has_rival || is_conditional(clause) || (is_conditional(before) && !names_asked_call);
         let is_about_other_call = clause.iter().any(|token| self.is_asked_call(token) == Some(false))
             || self.has_other_arguments(if is_qualified_later { tokens } else { up_to_value });
         if is_doubted || is_about_other_call || !is_complete(rest) {
@@ -186,7 +189,10 @@ impl ResultReader<'_> {
         }
 
         let is_qualified = is_qualified_later || before.iter().any(|token| token.is(QUALIFIERS));
-        let concludes = !is_qualified || names_asked_call || before.iter().any(|token| token.is(CONCLUDING));
+        // In a later clause, "it" and "the result" may mean a step.
+        let is_about_function = before.iter().any(|token| token.is("function")) || !before.iter().any(Token::is_sign);
+        let concludes =
+            (is_about_function && !is_qualified) || names_asked_call || before.iter().any(|token| token.is(CONCLUDING));
         let closing_strength = if concludes { Strength::Marked } else { strength };
         Some(Claim { answer, strength, closing_strength, is_denied: clause.iter().any(Token::is_negation) })
     }
@@ -243,6 +249,13 @@ impl ResultReader<'_> {
         Some(Found { answer: self.whole(&String::from_iter(items.iter().map(|item| item.text.as_str())))?, rest })
     }
 
+    /// Leaves out `f(2) =` at the start of a box.
+    fn after_asked_call<'t>(&self, text: &'t str) -> &'t str {
+        let is_asked =
+            |call: &str| arguments_in(call.trim(), self.0.name).is_some_and(|it| may_be_same(it, self.0.input));
+        text.split_once(" = ").filter(|(call, _)| is_asked(call)).map_or(text, |(_, result)| result)
+    }
+
     /// `None` unless the token is a call of the function.
     fn is_asked_call(&self, token: &Token) -> Option<bool> {
         let arguments = arguments_in(&token.text, self.0.name)?;
@@ -296,12 +309,19 @@ fn skipping<'t>(tokens: &'t [Token], words: &str) -> &'t [Token] {
 
 /// Whether the tokens after a value leave it as it is. "or 5", "times 2" and "if the list is empty" do not.
 fn is_complete(after_value: &[Token]) -> bool {
+    let is_guess =
+        |text: &str| text.split(['(', ' ']).any(|word| ["maybe", "perhaps", "possibly", "could"].contains(&word));
+    if calls_it_wrong(after_value) || after_value.iter().any(|token| is_guess(&token.text)) {
+        return false;
+    }
+
     match after_value {
         [] => true,
         [remark, rest @ ..] if remark.text.starts_with('(') => !remark.text.starts_with("(or ") && is_complete(rest),
-        [comma, next, ..] if comma.is(",") && next.is("or if unless maybe perhaps otherwise") => false,
+        [comma, next, ..] if comma.is(",") && next.is("or if unless otherwise") => false,
         [and, next, ..] if and.is("and") && next.is_term() => false,
         [first, second, ..] if first.is("in") => second.is("this"),
-        [next, ..] => next.is(AFTER_VALUE),
+        // A dash or an emoji ends the statement.
+        [next, ..] => next.is(AFTER_VALUE) || next.text.starts_with(['—', '–', '✅', '✓']),
     }
 }

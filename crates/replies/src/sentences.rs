@@ -9,10 +9,10 @@ use markup::{
 use super::notation::{BOX, split_box};
 
 /// A sign that begins like another one comes before it.
-const SIGNS: [&str; 10] = ["==", "=>", "->", "→", "=", ",", ";", ":", "#", "?"];
+const SIGNS: [&str; 11] = ["==", "!=", "=>", "->", "→", "=", ",", ";", ":", "#", "?"];
 /// Between spaces, these join two terms into one.
-const OPERATORS: [&str; 12] = ["**", "//", "+", "-", "*", "/", "%", "×", "<=", ">=", "<", ">"];
-const DECORATIONS: [&str; 7] = ["\\(", "\\)", "\\[", "\\]", "*", "$", "`"];
+const OPERATORS: [&str; 14] = ["\\times", "\\cdot", "**", "//", "+", "-", "*", "/", "%", "×", "<=", ">=", "<", ">"];
+const DECORATIONS: [&str; 9] = ["<answer>", "</answer>", "\\(", "\\)", "\\[", "\\]", "*", "$", "`"];
 /// Further tokens of a sentence are left out, so that the time for a reply grows only with its length.
 const MAX_TOKENS: usize = 200;
 
@@ -42,12 +42,17 @@ impl Token {
         self.kind != TokenKind::Word
     }
 
+    /// Whether this could be a variable.
+    pub fn is_name(&self) -> bool {
+        is_word(&self.text)
+    }
+
     pub fn is_sign(&self) -> bool {
         SIGNS.contains(&self.text.as_str())
     }
 
     pub fn is_negation(&self) -> bool {
-        self.is("not never cannot") || (!self.is_term() && self.text.replace('’', "'").ends_with("n't"))
+        self.is("not never cannot !=") || (!self.is_term() && self.text.replace('’', "'").ends_with("n't"))
     }
 }
 
@@ -68,8 +73,9 @@ pub(super) struct Sentence<'a> {
 pub(super) fn sentences(blocks: &[Block]) -> Vec<Sentence<'_>> {
     let mut sentences = Vec::new();
     for (index, block) in blocks.iter().enumerate() {
-        let mut scanner = Scanner { text: &block.text, offset: 0, is_in_backticks: false, unclosed_until: 0 };
         let is_set_off = block.is_tagged || block.kind != BlockKind::Prose;
+        let mut scanner =
+            Scanner { text: &block.text, is_set_off, offset: 0, is_in_backticks: false, unclosed_until: 0 };
 
         scanner.begin_line();
         let mut begins_line = true;
@@ -86,6 +92,8 @@ pub(super) fn sentences(blocks: &[Block]) -> Vec<Sentence<'_>> {
 
 struct Scanner<'a> {
     text: &'a str,
+    /// See [`Sentence::is_set_off`].
+    is_set_off: bool,
     offset: usize,
     /// Words in inline code are terms.
     is_in_backticks: bool,
@@ -111,7 +119,7 @@ impl<'a> Scanner<'a> {
         let line = self.rest().trim_start_matches([' ', '\t', '#', '>']);
         let after_number = line.trim_start_matches(|c: char| c.is_ascii_digit());
         let item = [". ", ") ", "- ", "• "].iter().find_map(|marker| after_number.strip_prefix(marker));
-        let item = item.filter(|item| item.starts_with(|c: char| !c.is_whitespace() && !c.is_ascii_digit()));
+        let item = item.filter(|item| item.starts_with(|c: char| !c.is_whitespace()));
         self.offset = self.text.len() - item.unwrap_or(line).len();
         self.is_in_backticks = false;
     }
@@ -163,11 +171,7 @@ impl<'a> Scanner<'a> {
         }
 
         let text = &rest[..rest.len() - self.rest().len()];
-        let is_word = text.starts_with(char::is_alphabetic)
-            && text.chars().all(|c| c.is_alphanumeric() || "_-'’".contains(c))
-            && !text.ends_with('\'')
-            && !["True", "False", "None"].contains(&text);
-        let kind = if is_word && !self.is_in_backticks { TokenKind::Word } else { TokenKind::Term };
+        let kind = if is_word(text) && !self.is_in_backticks { TokenKind::Word } else { TokenKind::Term };
         Token { kind, text: text.to_owned() }
     }
 
@@ -178,7 +182,8 @@ impl<'a> Scanner<'a> {
 
         while let Some(first) = self.rest().chars().next() {
             let rest = self.rest();
-            let ends_paragraph = rest.starts_with("\n\n") || (first == '\n' && self.offset < self.unclosed_until);
+            let ends_paragraph =
+                (rest.starts_with("\n\n") && !self.is_set_off) || (first == '\n' && self.offset < self.unclosed_until);
             let has_ended = if depth == 0 { self.offset > start && ends_operand(rest) } else { ends_paragraph };
             if has_ended {
                 break;
@@ -191,6 +196,7 @@ impl<'a> Scanner<'a> {
             }
             let length = match first {
                 '\'' | '"' => string_length(&self.text[start..self.offset], rest),
+                '\\' if rest[1..].starts_with(['\'', '"']) => Some(2),
                 '<' => printed_form_length(rest),
                 _ => None,
             };
@@ -202,6 +208,13 @@ impl<'a> Scanner<'a> {
             self.offset = self.text[start..self.offset].find('\n').map_or(self.offset, |line_end| start + line_end);
         }
     }
+}
+
+fn is_word(text: &str) -> bool {
+    text.starts_with(char::is_alphabetic)
+        && text.chars().all(|c| c.is_alphanumeric() || "_-'’".contains(c))
+        && !text.ends_with('\'')
+        && !["True", "False", "None"].contains(&text)
 }
 
 fn is_full_stop(text: &str) -> bool {

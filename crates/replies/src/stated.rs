@@ -8,15 +8,12 @@ use python::literals::repr::canonical;
 
 use super::{
     data::Arguments,
+    doubts::{begins_correction, calls_it_wrong, is_conditional, offers_another},
     sentences::{Sentence, Token, sentences},
 };
 
 /// With these words, a sentence draws a conclusion.
 pub(super) const CONCLUDING: &str = "so therefore thus hence finally";
-/// A clause that begins with one of these words states nothing.
-const DOUBTING: &str = "if unless whether suppose assuming otherwise without or maybe perhaps";
-/// A clause begins after one of these.
-const CLAUSE_STARTS: &str = ", ; : so and but then";
 
 /// Only so many sentences of a turn are read, from its end.
 const MAX_SENTENCES: usize = 2_000;
@@ -65,7 +62,9 @@ pub(super) trait Reader {
 }
 
 /// What a part of a reply comes to.
+#[derive(Default)]
 enum Verdict {
+    #[default]
     Silent,
     /// An answer is taken back, or stands beside another.
     Unclear,
@@ -74,11 +73,11 @@ enum Verdict {
 
 /// Returns the answer that a reply states.
 pub(super) fn stated(reply: &str, reader: &mut impl Reader) -> Option<Arguments> {
-    let blocks = blocks(reply);
-    let turns = blocks.chunk_by(|block, next| block.turn == next.turn).rev();
+    let mut blocks = blocks(reply);
+    blocks.retain(|block| !repeats_prompt(block));
 
-    for part in turns.flat_map(parts_to_read) {
-        match read(part, reader) {
+    for turn in blocks.chunk_by(|block, next| block.turn == next.turn).rev() {
+        match read_turn(turn, reader) {
             Verdict::Silent => {}
             Verdict::Unclear => return None,
             Verdict::Stated(claim) => return Some(claim.answer),
@@ -87,68 +86,142 @@ pub(super) fn stated(reply: &str, reader: &mut impl Reader) -> Option<Arguments>
     None
 }
 
-/// Returns what stands between the tags of a turn, the last first. Without tags, that is the whole turn.
-fn parts_to_read(turn: &[Block]) -> Vec<&[Block]> {
-    let parts = turn.chunk_by(|block, next| block.is_tagged == next.is_tagged).rev();
-    let has_tags = turn.iter().any(|block| block.is_tagged);
-    parts.filter(|part| part[0].is_tagged == has_tags).collect()
+/// Whether tags hold only what a prompt shows between them.
+fn repeats_prompt(block: &Block) -> bool {
+    let text = block.text.trim();
+    block.is_tagged && (["and", "value", "dict(name=value)"].contains(&text) || text.ends_with("(...)"))
+}
+
+fn read_turn(turn: &[Block], reader: &mut impl Reader) -> Verdict {
+    // In "the <answer> tags", a sentence only speaks of them.
+    let is_tagged = |block: &Block| block.is_tagged && !block.text.starts_with(" tag");
+    let Some(last) = turn.iter().rposition(is_tagged) else { return read(turn, reader) };
+    let first = turn[..last].iter().rposition(|block| !block.is_tagged).map_or(0, |before| before + 1);
+
+    let mut verdict = read(&turn[first..=last], reader);
+    if !matches!(&verdict, Verdict::Stated(claim) if claim.answer.is_data()) {
+        // The text before the tags may assign the variables of a call.
+        read(&turn[..first], reader);
+        verdict = read(&turn[first..=last], reader);
+    }
+    if matches!(verdict, Verdict::Silent) { Verdict::Unclear } else { verdict }
 }
 
 fn read(blocks: &[Block], reader: &mut impl Reader) -> Verdict {
     if let [only] = blocks
-        && let Some(answer) = reader.whole(&only.text)
+        && let Some(answer) = reader.whole(only.text.trim().trim_matches('`'))
     {
         return Verdict::Stated(Claim::new(answer, Strength::Marked));
     }
 
     let all_sentences = sentences(blocks);
     let sentences = &all_sentences[all_sentences.len().saturating_sub(MAX_SENTENCES)..];
-    let says_more = |sentence: &Sentence| sentence.tokens.iter().any(|token| token.is_term() || token.is(CONCLUDING));
     let closing = sentences.iter().rposition(says_more);
 
-    let mut verdict = Verdict::Silent;
-    // The index of the sentence that the verdict comes from, and whether its answer stands alone.
-    let mut origin = None;
+    let mut reading = Reading::default();
     for (index, sentence) in sentences.iter().enumerate() {
         let previous = index.checked_sub(1).map(|before| &sentences[before]);
-        // In the middle of a line, a number may be that of a step.
-        let may_stand_alone = sentence.begins_line || closing == Some(index);
-        let lone_answer = reader.alone(sentence).filter(|_| may_stand_alone);
-        let is_alone = lone_answer.is_some();
+        reading.add(sentence, previous, closing <= Some(index), reader);
+    }
+    reading.verdict
+}
 
-        if let Verdict::Stated(earlier) = &verdict
-            && let Some((previous, (origin_index, was_alone))) = previous.zip(origin)
-        {
-            let is_next = origin_index + 1 == index;
-            let is_listed_with_it = is_next && was_alone && previous.block == sentence.block;
-            let is_offered = is_listed_with_it || (origin_index + 2 == index && offers_another(&previous.tokens));
-            let is_rival = is_offered && lone_answer.as_ref().is_some_and(|other| !is_same(other, &earlier.answer));
-            if is_rival || (is_next && takes_back(sentence, reader)) {
-                verdict = Verdict::Unclear;
-                continue;
-            }
+/// Whether a sentence has a value or draws a conclusion, and does not only give a reason.
+fn says_more(sentence: &Sentence) -> bool {
+    let mut before_reason = sentence.tokens.iter().take_while(|token| !token.is("because"));
+    before_reason.any(|token| (token.is_term() && !token.is_name()) || token.is(CONCLUDING))
+}
+
+/// What the sentences so far come to.
+#[derive(Default)]
+struct Reading {
+    verdict: Verdict,
+    /// How many sentences have come since the one that gave the verdict.
+    distance: usize,
+    /// Whether that one had nothing but an answer.
+    was_alone: bool,
+    /// Whether a word such as "wait" has come since then.
+    is_correcting: bool,
+}
+
+impl Reading {
+    fn add(&mut self, sentence: &Sentence, previous: Option<&Sentence>, is_closing: bool, reader: &mut impl Reader) {
+        self.distance += 1;
+        self.is_correcting |= begins_correction(&sentence.tokens);
+
+        // In the middle of a line, a number may be that of a step.
+        let lone_answer = reader.alone(sentence).filter(|_| sentence.begins_line || is_closing);
+        let is_alone = lone_answer.is_some();
+        let is_rival = lone_answer
+            .as_ref()
+            .zip(previous)
+            .is_some_and(|(other, previous)| self.is_rival(other, sentence, previous));
+        if is_rival {
+            return self.decide(Verdict::Unclear, is_alone);
         }
 
         let claim = match lone_answer {
             Some(answer) => claim_of_lone_answer(answer, sentence, previous, reader),
             None => reader.claim(sentence),
         };
-        let Some(mut claim) = claim else { continue };
-        if closing <= Some(index) {
-            claim.strength = claim.strength.max(claim.closing_strength);
-        }
-
-        let earlier = if let Verdict::Stated(earlier) = &verdict { Some(earlier) } else { None };
-        if claim.is_denied {
-            if earlier.is_some_and(|earlier| is_same(&earlier.answer, &claim.answer)) {
-                verdict = Verdict::Unclear;
-            }
-        } else if claim.strength >= earlier.map_or(Strength::Mention, |earlier| earlier.strength) {
-            verdict = Verdict::Stated(claim);
-            origin = Some((index, is_alone));
+        match claim {
+            Some(claim) => self.weigh(claim, is_closing, is_alone),
+            None if self.is_taken_back_by(&sentence.tokens, reader) => self.decide(Verdict::Unclear, false),
+            None => {}
         }
     }
-    verdict
+
+    fn claim(&self) -> Option<&Claim> {
+        if let Verdict::Stated(claim) = &self.verdict { Some(claim) } else { None }
+    }
+
+    fn decide(&mut self, verdict: Verdict, was_alone: bool) {
+        *self = Self { verdict, was_alone, ..Self::default() };
+    }
+
+    fn weigh(&mut self, mut claim: Claim, is_closing: bool, is_alone: bool) {
+        if is_closing {
+            claim.strength = claim.strength.max(claim.closing_strength);
+        }
+        let earlier_strength = self.claim().map_or(Strength::Mention, |earlier| earlier.strength);
+        let needed_strength =
+            if self.is_correcting { earlier_strength.min(Strength::Sentence) } else { earlier_strength };
+
+        if claim.is_denied {
+            if self.claim().is_some_and(|earlier| is_same(&earlier.answer, &claim.answer)) {
+                self.decide(Verdict::Unclear, false);
+            }
+        } else if claim.strength >= needed_strength {
+            self.decide(Verdict::Stated(claim), is_alone);
+        }
+    }
+
+    /// Whether an answer that stands alone is listed or offered beside the last one.
+    fn is_rival(&self, other: &Arguments, sentence: &Sentence, previous: &Sentence) -> bool {
+        let is_listed = self.distance == 1 && self.was_alone && previous.block == sentence.block;
+        let is_offered = self.distance == 2 && offers_another(&previous.tokens);
+
+        match &self.verdict {
+            Verdict::Silent => false,
+            Verdict::Unclear => is_listed || is_offered,
+            Verdict::Stated(earlier) => (is_listed || is_offered) && !is_same(other, &earlier.answer),
+        }
+    }
+
+    /// Whether a sentence such as "That is wrong", "Or maybe 5" or "Wait, it is 5" takes the answer back.
+    fn is_taken_back_by(&self, tokens: &[Token], reader: &impl Reader) -> bool {
+        let Some(earlier) = self.claim() else { return false };
+        let words = tokens.split(|token| token.is("?")).next().unwrap_or_default();
+        let Some((last, before)) = words.split_last() else { return false };
+        let ends_with_other = || {
+            let has_one_value = !before.iter().any(Token::is_term);
+            has_one_value && reader.whole(&last.text).is_some_and(|other| !is_same(&other, &earlier.answer))
+        };
+
+        let is_about_answer = self.is_correcting && before.iter().any(|token| token.is("it it's correction"));
+        (self.distance == 1 && (calls_it_wrong(tokens) || (offers_another(tokens) && ends_with_other())))
+            || (is_about_answer && (ends_with_other() || before.iter().any(|token| token.is("raises"))))
+    }
 }
 
 /// Judges an answer that stands alone by the words that lead to it.
@@ -161,46 +234,21 @@ fn claim_of_lone_answer(
     let Some(introduction) = previous.filter(|previous| !previous.is_complete) else {
         return Some(Claim::new(answer, Strength::Marked));
     };
-    if reader.leads_elsewhere(&introduction.tokens) {
+    if reader.leads_elsewhere(&introduction.tokens)
+        || introduction.tokens.split(|token| token.is(", ;")).next_back().is_some_and(calls_it_wrong)
+    {
         return None;
     }
 
     let joined = Sentence { tokens: [&introduction.tokens[..], &sentence.tokens].concat(), ..introduction.clone() };
-    let is_announced = reader.claim(&joined).is_some_and(|claim| is_same(&claim.answer, &answer));
-    let is_marked = is_announced || (sentence.is_set_off && !is_conditional(&introduction.tokens));
-    if is_marked {
+    if let Some(announced) = reader.claim(&joined).filter(|claim| is_same(&claim.answer, &answer)) {
+        return Some(Claim { is_denied: announced.is_denied, ..Claim::new(answer, Strength::Marked) });
+    }
+    if sentence.is_set_off && !is_conditional(&introduction.tokens) {
         return Some(Claim::new(answer, Strength::Marked));
     }
     let closing_strength = if sentence.is_set_off { Strength::Mention } else { Strength::Sentence };
     Some(Claim { closing_strength, ..Claim::new(answer, Strength::Mention) })
-}
-
-fn offers_another(tokens: &[Token]) -> bool {
-    tokens.first().is_some_and(|first| first.is("or maybe perhaps")) || tokens.iter().any(|token| token.is("also"))
-}
-
-/// Whether a sentence takes back the answer before it, as "That is wrong" and "Or maybe 5" do.
-fn takes_back(sentence: &Sentence, reader: &impl Reader) -> bool {
-    let tokens = &sentence.tokens;
-    let calls_it_wrong = tokens.array_windows().any(|[first, second]| {
-        (first.is("is that's") && second.is("wrong incorrect"))
-            || (first.is_negation() && second.is("work right correct"))
-    });
-    let ends_with_answer =
-        || tokens.iter().rfind(|it| !it.is("?")).is_some_and(|last| reader.whole(&last.text).is_some());
-
-    calls_it_wrong
-        || (offers_another(tokens) && tokens.iter().filter(|it| it.is_term()).count() == 1 && ends_with_answer())
-}
-
-/// Whether a clause begins with a condition or a guess.
-pub(super) fn is_conditional(tokens: &[Token]) -> bool {
-    tokens.split(|token| token.is(CLAUSE_STARTS)).any(|clause| clause.first().is_some_and(|first| first.is(DOUBTING)))
-}
-
-/// Returns the last clause of these tokens.
-pub(super) fn last_clause(tokens: &[Token]) -> &[Token] {
-    tokens.rsplit(|token| token.is(CLAUSE_STARTS)).next().unwrap_or_default()
 }
 
 pub(super) fn is_same(answer: &Arguments, other: &Arguments) -> bool {

@@ -121,9 +121,33 @@ fn a_call_that_is_only_tried_or_offered_beside_another_is_no_answer() {
         "f(6) does not give 21.",
         "It is f(5) or f(6).",
         "Could it be f(6)?",
+        "I cannot find an input. I tested n = 6.",
+        "<answer>f(5) or f(6)</answer>",
+        "<answer>f(5), f(6)</answer>",
+        "<answer>f(6)</answer> No: <answer>none exists</answer>",
+        "```python\nassert f(6) != 21\n```",
+        "The answer is not \\boxed{6}.",
+        "This does not work:\n```python\nf(6)\n```",
+        "```python\nn = 5\nfor _ in range(3):\n    n += 1\nf(n)\n```",
         "```python\nf(5)\nf(6)\n```",
         "```python\nf(6)\n```\nBut that does not work.",
     ] {
         assert_eq!(read("def f(n): pass", "f", reply), None, "{reply}");
+    }
+}
+
+#[test]
+fn words_around_a_stated_call_do_not_hide_it() {
+    for reply in [
+        "Let n = 6.\n<answer>f(n)</answer>",
+        "<answer>f(6)</answer>\nThis has the form <answer>f(...)</answer>.",
+        "<answer>`6`</answer>",
+        "After trying a few values, the answer is f(6).",
+        "I tried several values, and the answer is:\n```python\nf(6)\n```",
+        "The answer is f(6), which does not raise.",
+        "```python\nf(6)\n```\nOther values do not work.",
+        "```python\nassert f(6) == 21.0\n```",
+    ] {
+        assert_eq!(read("def f(n): pass", "f", reply).as_deref(), Some("*=[6]"), "{reply}");
     }
 }

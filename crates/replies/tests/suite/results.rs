@@ -112,6 +112,11 @@ fn the_last_answer_between_tags_counts_whatever_else_the_reply_says() {
         ("<think><answer>5</answer></think>It returns 4.", "4"),
         ("[ANSWER]\nassert f(2) == 4\n[/ANSWER]", "4"),
         ("It returns 4. <answer>4 or 5</answer>", ""),
+        ("<answer>4</answer> No: <answer>I do not know</answer>", ""),
+        ("<answer>2\n3\n4</answer>", ""),
+        ("`<answer>4</answer>`", "4"),
+        ("I will use the form <answer>value</answer>.\nSo the output is 4.", "4"),
+        ("<answer>4</answer> is in the <answer> tags.", "4"),
     ]);
 }
 
@@ -129,6 +134,10 @@ fn an_explanation_leaves_a_marked_answer_as_it_is() {
             "If x is negative, it returns -1.",
             "At first the result is 2. Doubling gives 4.",
             "Explanation: the step is x + 1 = 3",
+            "Explanation: `g` is called first, and it returns `6`.",
+            "The checksum is incorrect.",
+            "This also works for 7.",
+            "Wait, let me check that x is 2.",
             "```python\ndef f(x):\n    result = 0\n    return 5\n```",
         ] {
             assert_values(&[(&format!("{marked}{explanation}"), "4")]);
@@ -147,6 +156,10 @@ fn a_conclusion_replaces_the_steps() {
             "Thus, for the given input, `f` would return \\( [4] \\).",
             "The function returns the new list, which is [4].",
             "The output of the function will be [4]. Let me know if that helps!",
+            "Wait, I made a mistake. The correct output is [4].\nThis is because `x` is 2.",
+            "$$\\boxed{f(2) = [4]}$$",
+            "The answer is [4] ✅",
+            "Result:\n```python\n[\n\n    4]\n```",
         ] {
             assert_values(&[(&format!("{steps}{conclusion}"), "[4]")]);
         }
@@ -170,6 +183,16 @@ fn a_value_that_is_denied_or_offered_beside_another_is_no_answer() {
         "```python\n5\n4\n```",
         "```python\n4\n```\nWait, that is wrong.",
         "```python\n4\n```\nOn second thought, the answer is not 4.",
+        "The answer is 4. No wait, it is 5.",
+        "Answer: 4\nWait, I miscounted. It should be 5.",
+        "Answer: 4\nCorrection: 5",
+        "The answer is 4. Actually it raises an IndexError.",
+        "The answer is 4, but it could be 5.",
+        "The answer is 4 (maybe 5).",
+        "At first I thought the output is 4, but that is wrong.",
+        "Either \\boxed{5} or \\boxed{4}.",
+        "It returns 5 or it returns 4.",
+        "The result is not:\n```python\n4\n```",
         "The function returns the length of 'abcd'.",
         "The function returns the string 'ab' reversed.",
     ] {
@@ -179,7 +202,7 @@ fn a_value_that_is_denied_or_offered_beside_another_is_no_answer() {
 
 #[test]
 fn a_huge_reply_is_read() {
-    for noise in ["(", "(\n", "it returns ", "'a' = ", "f(2) ", "4\n", "def f(x):\n", "\\boxed{", "1 + "] {
+    for noise in ["(", "(\n", "it returns ", "'a' = ", "f(2) ", "4\n", "def f(x):\n", "\\boxed{", "1 + ", "\\\""] {
         let reply = format!("{}\n\nAnswer: 4", noise.repeat(200_000 / noise.len()));
         assert_values(&[(&reply, "4")]);
     }
