@@ -85,7 +85,7 @@ impl ExpectedOutput {
 
     /// Like [`Self::compare`], for a run in which servers have answered with nonsense or have refused requests at random.
     /// A function may then have failed. If it has got nonsense, it may also have become another sample. But it is never
-    /// rejected for good unless the undisturbed run rejects it.
+    /// rejected for good unless the undisturbed run rejects it. One that fails in both runs may quote another server.
     pub fn compare_after_bad_answers(
         &self,
         out: &Path,
@@ -102,7 +102,7 @@ impl ExpectedOutput {
             let reason_in = |row: &str| serde_json::from_str::<Rejection>(row).ok().map(|rejection| rejection.reason);
 
             let is_excused = match reason_in(row) {
-                Some(reason) if reason.is_failure() => is_misled || may_any_fail,
+                Some(reason) if reason.is_failure() => is_misled || may_any_fail || reason_in(expected) == Some(reason),
                 Some(_) => is_misled && reason_in(expected).is_some(),
                 None => is_misled,
             };

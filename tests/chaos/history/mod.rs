@@ -79,7 +79,7 @@ fn play_schedule(context: &CaseContext, schedule: &Schedule) -> Result<CaseRepor
     expected.compare_requests(&answers)?;
 
     let has_flapped = schedule.has_condition(Condition::Flapping);
-    if has_flapped || schedule.has_condition(Condition::Nonsense) {
+    if has_flapped || schedule.has_condition(Condition::Nonsense) || schedule.has_condition(Condition::WithoutSchemas) {
         expected.compare_after_bad_answers(&stage.fleet.out(), &answers, has_flapped)?;
     } else {
         expected.compare(&stage.fleet.out())?;
