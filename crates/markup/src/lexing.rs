@@ -42,20 +42,10 @@ pub fn code_chars(text: &str) -> impl Iterator<Item = CodeChar> {
     })
 }
 
-/// Returns the offsets of the [`code_chars`].
-pub fn code_offsets(text: &str) -> impl Iterator<Item = usize> {
-    code_chars(text).map(|code| code.offset)
-}
-
-/// Returns the offsets of the [`code_chars`] after which no bracket is open.
-pub fn offsets_outside_brackets(text: &str) -> impl Iterator<Item = usize> {
-    code_chars(text).filter(|code| code.depth == 0).map(|code| code.offset)
-}
-
 /// Returns what is inside the brackets with which `text` begins.
 pub fn bracketed(text: &str) -> Option<&str> {
-    let closing_bracket = offsets_outside_brackets(text).next()?;
-    text.get(1..closing_bracket)
+    let closing_bracket = code_chars(text).find(|code| code.depth == 0)?;
+    text.get(1..closing_bracket.offset)
 }
 
 /// Returns the length of the string that the quote at the start of `rest` opens, or `None` if it opens no string.
