@@ -31,6 +31,7 @@ import sys
 
 ADDRESS = re.compile(r"\bat 0x[0-9a-f]+")
 FENCE = re.compile(r"^(`{3,})(?:python)?\n(.*?)\n\1$", re.S | re.M)
+TAGS = re.compile(r"<answer>(.*)</answer>", re.S)
 
 
 def looks(row):
@@ -117,7 +118,7 @@ def runs(row):
             else:
                 yield "call is false", f"{call[:80]}: {claim[:80]}"
         return
-    asked, answer = row["examples"][row["shown"][0]], FENCE.search(row["completion"])[2]
+    asked, answer = row["examples"][row["shown"][0]], TAGS.search(row["completion"])[1]
     call = f"{row['function_name']}({asked['input']})"
     call, claim = (call, answer) if row["task"] == "deduction" else (answer, asked["output"])
     if holds(call, claim, scope):

@@ -142,16 +142,20 @@ fn strict_samples_are_true_when_run() -> Result {
                     Some(json!([format!("{call}{})", example.input), output]))
                 });
                 let mut pairs: Vec<Value> = pairs.collect();
-                let fenced = sample.completion.trim_matches('`').strip_prefix("python\n").ok_or("no fence")?;
+                let answer = match sample.task.as_str() {
+                    "induction" => sample.completion.trim_matches('`').strip_prefix("python\n"),
+                    _ => sample.completion.strip_prefix("<answer>").and_then(|it| it.strip_suffix("</answer>")),
+                };
+                let answer = answer.ok_or("the answer has another form")?;
                 let asked = &sample.examples[sample.shown[0]];
                 let program = match sample.task.as_str() {
-                    "induction" => fenced,
+                    "induction" => answer,
                     "deduction" => {
-                        pairs.push(json!([format!("{call}{})", asked.input), fenced.trim_end()]));
+                        pairs.push(json!([format!("{call}{})", asked.input), answer]));
                         sample.code.as_str()
                     }
                     _ => {
-                        pairs.push(json!([fenced.trim_end(), asked.output]));
+                        pairs.push(json!([answer, asked.output]));
                         sample.code.as_str()
                     }
                 };
