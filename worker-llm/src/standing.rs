@@ -138,7 +138,7 @@ pub(crate) struct RunSpending {
     servers: OnceLock<SharedServers>,
     /// The writer of that attempt. While the worker is starting, `status` shows its servers.
     writer: Mutex<Weak<Writer>>,
-    /// Whether this worker was chosen for the review test.
+    /// Whether this worker sends the requests of the review test. One worker does that for the whole fleet.
     is_examiner: AtomicBool,
 }
 

@@ -57,7 +57,8 @@ impl<'a> AskedFunction<'a> {
         asked
     }
 
-    /// Returns the arguments that a reply states. `output` is the `repr` of the wanted result.
+    /// Returns the arguments of the reply's final answer. `output` is the `repr` of the wanted result. A call is skipped
+    /// if the reply says that it returns something else.
     pub fn final_arguments(&self, output: &str, reply: &str) -> Option<Arguments> {
         stated(
             reply,

@@ -30,7 +30,7 @@ pub(super) fn may_be_same(arguments: &str, asked: &str) -> bool {
 struct LiteralArgument {
     /// `None` for a positional argument.
     keyword: Option<String>,
-    /// `None` if the argument is no literal.
+    /// `None` for a variable, a call or other code.
     value: Option<Literal>,
 }
 

@@ -91,8 +91,9 @@ impl Arguments {
     }
 }
 
-/// Reads a text that is exactly one value. It becomes the only argument of a call. The value must be data,
-/// so a calculation such as `1 + 2` is rejected.
+/// Parses a text such as `[1, 2]` as one value. A calculation such as `1 + 2` gives `None`.
+///
+/// The value is returned as the only argument of a call, so that the sandbox can build it like any other input.
 pub fn value(text: &str, names: &ProgramNames) -> Option<Arguments> {
     // Python prints an enum's member and a `defaultdict` in forms that are no code.
     let is_printed_form = text.contains("defaultdict(") || (text.contains('<') && !is_expression(text.trim()));

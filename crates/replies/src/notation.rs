@@ -113,7 +113,7 @@ fn command_as_python<'a>(name: &str, rest: &'a str, depth: usize) -> Option<(Str
     }
 }
 
-/// Reads a text that is a JSON object with the field `key`.
+/// Parses `text` as a JSON object. Returns `None` unless the object has the field `key`.
 pub(super) fn json_object(text: &str, key: &str) -> Option<Literal> {
     let may_be_one = text.trim_start().starts_with('{') && text.contains(&format!("\"{key}\""));
     let object = Literal::parse(&json_as_python(may_be_one.then_some(text.trim())?))?;

@@ -1,6 +1,7 @@
 //! Reads the answer to a deduction: the result of the asked call.
 //!
 //! A *lead* is the part of a sentence that announces the result, such as "it returns", "the output is" or `f(2) ==`.
+//! A *link* is the word or sign directly before a value, such as "is" or `=`.
 
 use python::literals::Literal;
 
@@ -166,7 +167,8 @@ impl ResultReader<'_> {
         Some(Claim { closing_strength: Strength::Sentence, ..claim })
     }
 
-    /// Makes a claim of a value whose lead has this index, unless the sentence doubts it or is about another call.
+    /// Checks the words around a value. Returns `None` if they doubt it, or give it for another call. `index` is the
+    /// position of the token that announces the value.
     fn judged(
         &self,
         tokens: &[Token],

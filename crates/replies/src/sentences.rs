@@ -124,7 +124,7 @@ impl<'a> Scanner<'a> {
         self.is_in_backticks = false;
     }
 
-    /// Returns the tokens and the source of the next sentence, and whether it has a full stop.
+    /// Reads up to the next full stop or line break. Returns the tokens, their text, and `true` after a full stop.
     fn read_sentence(&mut self) -> (Vec<Token>, &'a str, bool) {
         let start = self.offset;
         let mut tokens = Vec::new();

@@ -1,4 +1,5 @@
-//! Decides which answer a reply to a deduction or an abduction states. A [`Reader`] knows the forms of one task.
+//! Picks the final answer among all the values or calls in a reply. Deductions and abductions share this rule. Each has
+//! its own [`Reader`], which finds the candidates.
 //!
 //! In the last turn that has an answer, the last one between tags counts. Without tags, the last *marked* answer counts,
 //! unless the reply ends with another conclusion. Without a marked one, the last sentence that gives an answer counts.
@@ -30,13 +31,13 @@ pub(super) enum Strength {
     Marked,
 }
 
-/// What one sentence says.
+/// An answer that one sentence gives or denies.
 pub(super) struct Claim {
     pub answer: Arguments,
     pub strength: Strength,
     /// Its strength if it closes the reply, which means that no later sentence has a value or draws a conclusion.
     pub closing_strength: Strength,
-    /// Whether the sentence says that this is not the answer.
+    /// Whether the sentence rules `answer` out, as "It does not return 4" does.
     pub is_denied: bool,
 }
 

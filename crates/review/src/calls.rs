@@ -17,7 +17,8 @@ use records::{Call, Example, ExecutedFunction, Execution, Mark, Origin, Outcome,
 
 use crate::batch::NewCall;
 
-/// The writer may add this many calls. The prompt must show them, because each shows a decision of the code.
+/// At most this many of the writer's further calls are used. They are written to reveal rules such as how ties are
+/// broken, so they are marked to appear in the prompt.
 const MAX_ADDED: usize = 10;
 
 /// A call that takes more bytes of JSON is not added, so that the record fits into a message.

@@ -38,7 +38,7 @@ const MAX_REFUSALS: u32 = 3;
 /// A server is too slow for a step once it has failed on this many of its requests in a row.
 const MAX_STEP_FAILURES: u32 = 2;
 
-/// A server takes no schemas once this many tries of requests with one have failed in a row.
+/// After this many failures in a row on requests with a JSON schema, such requests go to other servers.
 const MAX_SCHEMA_FAILURES: u32 = 6;
 
 const RATE_LIMITED: &str = "it limits the rate of requests (HTTP 429)";
@@ -76,7 +76,7 @@ struct RequestHistory {
     failures: HashMap<RequestKind, FailuresInRow>,
 }
 
-/// Requests on all of which a server may fail, although it answers others.
+/// A kind of request. A server may fail on one kind, and still answer all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum RequestKind {
     WithSchema,
